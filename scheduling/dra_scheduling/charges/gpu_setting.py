@@ -33,4 +33,11 @@ def gpu_named(text: str) -> DeviceResource:
     return DeviceResource(GPU, tuple(sorted(classes)), capacity, measures["counter"], tuple(sorted(names)))
 
 
+def gpu_text(gpu: DeviceResource) -> str:
+    """Return the list for which `gpu_named` returns the resource."""
+    capacity = "" if gpu.capacity == ANY_CAPACITY else f"capacity={gpu.capacity or 'none'}"
+    counter = gpu.counter and f"counter={gpu.counter}"
+    return ",".join(filter(None, (*gpu.device_classes, *gpu.resource_names, capacity, counter)))
+
+
 DEFAULT_GPU = gpu_named(DEFAULT_GPU_TEXT)

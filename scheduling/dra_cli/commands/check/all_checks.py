@@ -16,6 +16,7 @@ from dra_cli.commands.check.job_metadata import (
 )
 from dra_cli.commands.check.nodepools import NodeSupply
 from dra_cli.commands.check.offered_devices import OfferedDevices
+from dra_cli.commands.check.partition_sizes import UNEQUAL_PARTITIONS, counter_advice, sharing_queues
 from dra_cli.commands.check.podgroups import GroupChecks
 from dra_cli.commands.check.pods import CONTAINERS, PodContext, pod_remarks
 from dra_cli.commands.check.queues import QueueChecks
@@ -114,6 +115,9 @@ class _Checks:
             if subject_of(value) in self._manifests.files:
                 yield from ((subject_of(value), remark) for remark in self._of(value))
         yield from fault_remarks(self._manifests, self._empty.cluster.features)
+        if advice := counter_advice(self._empty.cluster):
+            first = self._empty.cluster.queues.objects[sharing_queues(self._empty.cluster)[0]]
+            yield subject_of(first), warning("$.spec.resources.gpu", f"{UNEQUAL_PARTITIONS}; {advice}")
         for workload in filter(self._is_ours, self._manifests.workloads):
             subject = ManifestSubject(workload.kind, workload.key)
             yield from ((subject, remark) for remark in metadata_remarks(workload.metadata, self._priority_classes))

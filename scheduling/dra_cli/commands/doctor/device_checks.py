@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from dra_cli.commands.check.offered_devices import OfferedDevices, selected
+from dra_cli.commands.check.partition_sizes import UNEQUAL_PARTITIONS, counter_advice
 from dra_cli.commands.check.resource_slices import SHARED_BY_DEFAULT, WHOLE_BY_DEFAULT, sharing_remarks
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
@@ -11,20 +12,31 @@ from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.charges.gpu_setting import gpu_named
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import INCOMPLETE, PoolIndex
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.wire import KubernetesObject
 
 
 async def check_devices(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
     """Return the drivers, the pools that hand out nothing, and the classes and drivers that do not meet."""
-    features = installation.settings_of(Role.SCHEDULER).feature_gates
+    settings = installation.settings_of(Role.SCHEDULER)
     objects = cluster.objects(ResourceSlice, DeviceClass)
     unread = [
         Diagnosis(Health.WARNING, f"cannot be read: {problem}", "correct the object, or upgrade dra-scheduler")
         for problem in cluster.live.skipped
     ]
-    return [*unread, *diagnoses_of(objects, features)]
+    found = [*unread, *diagnoses_of(objects, settings.feature_gates)]
+    if any(isinstance(one, ResourceSlice) and one.spec.shared_counters for one in objects):
+        state = Cluster(features=settings.feature_gates, gpu=gpu_named(settings.gpu))
+        for value in (*objects, *cluster.objects(Node, Queue)):
+            state.apply(value)
+        if advice := counter_advice(state):
+            found.append(Diagnosis(Health.WARNING, UNEQUAL_PARTITIONS, advice))
+    return found
 
 
 def diagnoses_of(objects: Sequence[KubernetesObject], features: Features) -> list[Diagnosis]:
