@@ -29,7 +29,13 @@ CORDONED, NOT_READY = "cordoned", "not ready"
 PARENT_ATTRIBUTE = "parentUUID"
 """Names the card of a MIG device that was made in advance, and so draws from no counters."""
 MODEL_ATTRIBUTES = ("productName", "modelName", "model", "product")
-MODEL_LABELS = ("{}.product", "{}.product-name", "cloud.google.com/gke-accelerator", "k8s.amazonaws.com/accelerator")
+MODEL_LABELS = (
+    "{}.product",
+    "{}.product-name",
+    "cloud.google.com/gke-accelerator",
+    "k8s.amazonaws.com/accelerator",
+    "karpenter.k8s.aws/instance-gpu-name",
+)
 """Labels of a node that name the model behind an extended resource, which takes the place of the braces."""
 
 
@@ -189,7 +195,10 @@ def pool_devices(
             holders = tuple([_holder(claim, result, device, book) for claim, result in own])
             taints = cluster.faults.taints(id_) if may_be_tainted else []
             blocking = [one.cause for one in taints if is_blocking(one)]
-            (model, profile), (card, size) = _model(device.attributes), _part_of_card(device, pool.totals, siblings)
+            (model, profile), (card, size) = (
+                device_model(device.attributes),
+                _part_of_card(device, pool.totals, siblings),
+            )
             yield DeviceEntry(
                 *id_,
                 node=indexed.content.spec.node_name or device.node_name,
@@ -230,7 +239,7 @@ def plugin_gpus(cluster: Cluster, node: NodeState, book: ChargeBook | None = Non
             node.node.name,
             "",
             node=node.node.name,
-            model=_labelled_model(node.node, resource),
+            model=node.node.metadata.labels.get(model_label(node.node.metadata.labels, resource), ""),
             state=USED if used == total else "partly used" if used else FREE if free else HELD,
             total=total,
             used=used,
@@ -302,21 +311,21 @@ def _text(attribute: DeviceAttribute) -> str:
     return value if isinstance(value, str) else msgspec.json.encode(value).decode()
 
 
-def _model(attributes: Mapping[str, DeviceAttribute]) -> tuple[str, str]:
+def device_model(attributes: Mapping[str, DeviceAttribute]) -> tuple[str, str]:
     """Return the product with the profile of a partition, and that profile."""
-    product, profile = [_text(attributes[name]) if name else "" for name in _naming(tuple(attributes))]
+    product, profile = [_text(attributes[name]) if name else "" for name in model_attributes(tuple(attributes))]
     return f"{product} {profile}".strip(), profile.strip()
 
 
 @lru_cache(maxsize=1024)
-def _naming(names: tuple[str, ...]) -> tuple[str, str]:
+def model_attributes(names: tuple[str, ...]) -> tuple[str, str]:
     """Return the attributes that name product and profile. They may be qualified by a domain."""
     bare = {name.rpartition("/")[2]: name for name in sorted(names)}
     return next((bare[name] for name in MODEL_ATTRIBUTES if name in bare), ""), bare.get("profile", "")
 
 
-def _labelled_model(node: Node, resource: str) -> str:
-    labels = node.metadata.labels
+def model_label(labels: Mapping[str, str], resource: str) -> str:
+    """Return which label of a node names the model behind an extended resource; empty if none does."""
     # Time-sliced GPUs have the labels of whole ones.
     keys = (label.format(resource.removesuffix(".shared")) for label in MODEL_LABELS)
-    return next((labels[key] for key in keys if key in labels), "")
+    return next((key for key in keys if key in labels), "")

@@ -43,22 +43,28 @@ class GpuSupply:
 
     def largest(self) -> int:
         """Return the most GPUs of one node that is there or could be launched."""
-        return max((*map(self.on_node, self._cluster.nodes.values()), *self._on_types()), default=0)
+        return max((gpus for _, _, gpus in self.hosts()), default=0)
 
     def total(self) -> int:
         """Return the GPUs of all nodes, and of one node of each type that could be launched."""
-        return gpus_in(self.capacity()) + sum(self._on_types())
+        return gpus_in(self.capacity()) + sum(self._on(*one) for one in self._of_types())
 
-    def _on_types(self) -> Iterator[int]:
+    def hosts(self) -> Iterator[tuple[NodeState, PoolIndex, int]]:
+        """Yield the nodes with GPUs, and one of each such type that could be launched, with their pools and GPUs."""
+        present = ((state, self._cluster.pools) for state in self._cluster.nodes.values())
+        return ((*one, gpus) for one in (*present, *self._of_types()) if (gpus := self._on(*one)))
+
+    def _of_types(self) -> Iterator[tuple[NodeState, PoolIndex]]:
         inventory = self._cluster.inventory
         machines = {one.name for pool in inventory.templates() for one in inventory.table(pool).machines}
         for expanded in filter(None, map(inventory.expanded, inventory.instance_types)):
             if expanded.name in machines:
-                node = Node(ObjectMeta(name="node"), status=NodeStatus(allocatable=expanded.offered))
+                metadata = ObjectMeta(name="node", labels=expanded.labels)
+                node = Node(metadata, status=NodeStatus(allocatable=expanded.offered))
                 pools = PoolIndex(self._cluster.features)
                 for published in expanded.slices_for_node(node.name, node_uid=""):
                     pools.apply(published)
-                yield self._on(NodeState(node, {}), pools)
+                yield NodeState(node, {}), pools
 
     def _on(self, state: NodeState, pools: PoolIndex) -> int:
         return gpus_in(Capacity(self.measure, {state.node.name: state}, pools, self._cluster.classes))

@@ -21,6 +21,7 @@ from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup, 
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.pods import Container, Pod, PodResourceClaim, PodSpec
+from dra_scheduling.model.slices import CELDeviceSelector, DeviceSelector
 from dra_scheduling.model.workloads import BatchJob, BatchJobSpec
 from dra_scheduling.wire import KubernetesObject
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Family, Quantity
@@ -46,6 +47,8 @@ class JobObjects:
     def __init__(self, api: SimulatedApi, shapes: JobShapes) -> None:
         self._api, self._shapes = api, shapes
         self._templates: dict[ObjectKey, ResourceClaimTemplate] = {}
+        self._models: dict[str, int] = {}
+        """A number for each selector of devices, for the names of templates."""
 
     def owners(self, index: int, row: JobRow, pods: int) -> tuple[BatchJob, PodGroup]:
         """Return the Job and the PodGroup of a row."""
@@ -66,7 +69,8 @@ class JobObjects:
             for entry in spec.resource_claims:
                 key = ObjectKey(NAMESPACE, entry.resource_claim_template_name)
                 if key not in self._templates:
-                    self._templates[key] = self._template(key, device_class, size.gpus)
+                    template = self._template(key, device_class, size.gpus)
+                    self._templates[key] = _narrowed(template, self._shapes.gpus_of(row).expression)
                     yield self._templates[key]
         maker, pods = ClaimMaker({}, self._templates, {}), []
         for number, size in enumerate(sizes):
@@ -95,7 +99,9 @@ class JobObjects:
             "memory": Quantity(size.memory * NANO_PER_UNIT, Family.BINARY),
         }
         limits = {device_class: Quantity(ceil(size.gpus) * NANO_PER_UNIT)} if is_explicit_name(device_class) else {}
-        templates = (f"{device_class}-{size.gpus}",) if device_class and not limits else ()
+        expression = self._shapes.gpus_of(row).expression
+        model = expression and f"-{self._models.setdefault(expression, len(self._models))}"
+        templates = (f"{device_class}-{size.gpus}{model}",) if device_class and not limits else ()
         resources = core.ResourceRequirements(
             requests={name: amount for name, amount in requests.items() if amount.nano} | limits,
             limits=limits,
@@ -120,3 +126,14 @@ def _template(key: ObjectKey, device_class: str, count: int) -> ResourceClaimTem
     )
     meta = ObjectMeta(name=key.name, namespace=key.namespace)
     return with_uid(ResourceClaimTemplate(meta, claims.ResourceClaimTemplateSpec(spec=spec)))
+
+
+def _narrowed(template: ResourceClaimTemplate, expression: str) -> ResourceClaimTemplate:
+    """Return the template with one more selector in each alternative of its request."""
+    if not expression:
+        return template
+    (request,), more = template.spec.spec.devices.requests, DeviceSelector(CELDeviceSelector(expression))
+    exactly = replace(request.exactly, selectors=(*request.exactly.selectors, more)) if request.exactly else None
+    alternatives = tuple(replace(one, selectors=(*one.selectors, more)) for one in request.first_available)
+    devices = claims.DeviceClaim((replace(request, exactly=exactly, first_available=alternatives),))
+    return replace(template, spec=replace(template.spec, spec=claims.ResourceClaimSpec(devices)))

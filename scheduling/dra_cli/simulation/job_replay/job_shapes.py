@@ -3,11 +3,13 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from difflib import get_close_matches
+from functools import cache
 from math import ceil
 from typing import NamedTuple
 
+from dra_cli.simulation.job_replay.gpu_models import TypedGpus, models_of, typed_gpus
 from dra_cli.simulation.job_replay.gpu_supply import GpuSupply
-from dra_cli.simulation.job_replay.job_flavors import JobFlavors
+from dra_cli.simulation.job_replay.job_flavors import Choices, JobFlavors
 from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_tables.rows import JobRow, gpu_amount
 from dra_cli.terminal.near_names import name_among
@@ -60,6 +62,12 @@ class JobShapes:
         self._problems: list[InputProblem] = []
         self._offered = _offered(cluster)
         self._given = {key.casefold(): value for key, value in options.device_classes}
+        self._models = cache(lambda name: tuple(models_of(cluster, name)))
+        self._typed = cache(lambda types, name: typed_gpus(types, self._models(name)))
+        self._aliases = {key: one for key, one in self._given.items() if key and self._is_model(one)}
+        """The GPU types that the flag maps to a model instead of a class."""
+        self._class_for = cache(self._class_of_type)
+        self._choices: dict[tuple[str, str, Choices], Choices] = {}
         self._shared: dict[str, SharedGpus | str] = {}
         self._fractions: dict[tuple[str, float], ResourceClaimTemplate | str] = {}
         self.queues = {name: self._queue(name, own) for name, own in grouped_by(rows, lambda one: one.queue).items()}
@@ -87,10 +95,10 @@ class JobShapes:
         """Yield where the jobs get other GPUs than the table names."""
         yield from self.flavors.notes(self._rows)
         rows = self._with_gpus
-        if types := {name for row in rows if not self._class_name(row) for name in row.gpu_type.split("|") if name}:
-            advice = f"tell them apart with {CLASS_FLAG} {min(types)}=CLASS"
-            yield f"the GPU types of the table ({in_short(sorted(types), SHOWN)}) all count as one class: {advice}"
-        for name in sorted(self._given.keys() - {"", *map(str.casefold, self.classes)}):
+        kinds = {(row.device_class, row.gpu_type): row for row in rows if row.gpu_type}.values()
+        yield from self._type_notes(list(kinds))
+        aliases = self._aliases.keys() & {name for row in kinds for name in row.gpu_type.split("|")}
+        for name in sorted(self._given.keys() - {"", *map(str.casefold, self.classes), *aliases}):
             yield f"{CLASS_FLAG} {name}=… has no effect: no job takes its class from that name"
         whys = ({self._why_whole(row, size.gpus) for size in set(self._asked(row))} - {""} for row in rows)
         for why, count in Counter(min(one) for one in whys if one).items():
@@ -99,6 +107,18 @@ class JobShapes:
     def class_of(self, row: JobRow) -> str:
         """Return the DeviceClass or extended resource of a job's GPUs."""
         return self.classes[self._class_name(row)] if row.gpus else ""
+
+    def gpus_of(self, row: JobRow) -> TypedGpus:
+        """Return the GPUs of a job's class that are of its type."""
+        name = self.class_of(row) if row.gpu_type else ""
+        return self._typed(self._types(row.gpu_type), name) if name else TypedGpus()
+
+    def choices(self, row: JobRow) -> Choices:
+        """Return the flavors that a job may run in, without those whose nodes lack its type of GPU."""
+        every = self.flavors.choices(row)
+        if (key := (self.class_of(row), row.gpu_type, every)) not in self._choices:
+            self._choices[key] = tuple(one for one in every if self.gpus_of(row).allows(one.labels)) or every
+        return self._choices[key]
 
     def pods_of(self, row: JobRow) -> tuple[PodSize, ...]:
         """Return the pods of a job. A fraction is rounded up where GPUs cannot be shared."""
@@ -156,11 +176,47 @@ class JobShapes:
         return min(row.nodes, int(row.gpus)) or ceil(row.gpus / self._gpus_per_pod(row))
 
     def _class_name(self, row: JobRow) -> str:
-        """Return what the table calls the class of a job: its own, or else the first of its types that is mapped."""
-        return row.device_class or next((one for one in row.gpu_type.split("|") if one in self._given), "")
+        """Return what the table calls the class of a job, or else the class that has its type."""
+        return row.device_class or (row.gpu_type and self._class_for(row.gpu_type))
+
+    def _class_of_type(self, gpu_type: str) -> str:
+        """Return the first type that is mapped to a class, or else the class with the most GPUs of the type."""
+        if mapped := [one for one in gpu_type.split("|") if one in self._given and one not in self._aliases]:
+            return mapped[0]
+        types = self._types(gpu_type)
+        counts = {name: sum(one.gpus for one in self._typed(types, name).places) for name in self._gpu_names()}
+        having = [name for name, count in counts.items() if count]
+        given = name_among(self._given[""], self._offered) if "" in self._given else None
+        if not having or (given and self._typed(types, given).places):
+            return ""
+        return min(having, key=lambda one: (-counts[one], "/" in one, len(one), one))
+
+    def _types(self, gpu_type: str) -> tuple[str, ...]:
+        return tuple(self._aliases.get(one, one) for one in gpu_type.split("|"))
+
+    def _is_model(self, name: str) -> bool:
+        is_class = name_among(name, self._offered) is not None
+        return not is_class and any(self._typed((name,), one).places for one in self._gpu_names())
+
+    def _type_notes(self, rows: Sequence[JobRow]) -> Iterator[str]:
+        """Yield why some of these jobs may get GPUs of another type."""
+        if types := sorted({row.gpu_type for row in rows if not (self._class_name(row) or self.gpus_of(row).places)}):
+            models = sorted({one.model for name in self._gpu_names() for one in self._models(name)} - {""})
+            flag, listed = f"{CLASS_FLAG} {types[0].partition('|')[0]}", in_short(types, SHOWN)
+            if models:
+                advice = f"name one of {in_short(models, SHOWN)} with {flag}=MODEL"
+                yield f"no node has the GPU types {listed}, so their jobs take any GPU: {advice}"
+            else:
+                advice = f"tell them apart with {flag}=CLASS, or " * (len(self._gpu_names()) > 1)
+                advice += "give the nodes the label nvidia.com/gpu.product"
+                yield f"the GPU types of the table ({listed}) all count as one class: {advice}"
+        for name in sorted({self.class_of(row) for row in rows if self.gpus_of(row).expression}):
+            if is_explicit_name(name):
+                yield f"on a node with several models, a job that asks for {name} takes any of them"
 
     def _gpus_per_pod(self, row: JobRow) -> int:
-        return self._options.gpus_per_pod or self._offered.get(self.class_of(row)) or ceil(row.gpus)
+        largest = self.gpus_of(row).largest or self._offered.get(self.class_of(row))
+        return self._options.gpus_per_pod or largest or ceil(row.gpus)
 
     def _queue(self, name: str, rows: Sequence[JobRow]) -> str:
         tree = self.tree
@@ -179,7 +235,7 @@ class JobShapes:
     def _class(self, name: str, rows: Sequence[JobRow]) -> str:
         there = [one for one, gpus in self._offered.items() if gpus]
         wanted = self._given.get(name.casefold(), name)
-        found = name_among(wanted, there) if wanted else self._default_class(there)
+        found = name_among(wanted, there) if wanted else self._default_class()
         if found is not None:
             return found
         expected = "a DeviceClass or extended resource that some node has"
@@ -196,10 +252,14 @@ class JobShapes:
             self._refuse(rows, "gpus", f"expected {CLASS_FLAG} to say which of these are meant: {_choices('', there)}")
         return ""
 
-    def _default_class(self, there: Sequence[str]) -> str | None:
+    def _gpu_names(self) -> list[str]:
+        """Return the classes and extended resources with devices that count as GPUs, or else all with devices."""
+        gpu, there = self._cluster.charges.gpu, [one for one, gpus in self._offered.items() if gpus]
+        return [one for one in there if one in gpu.device_classes or gpu.lists(one)] or there
+
+    def _default_class(self) -> str | None:
         """Return the one name that has all GPUs. A DeviceClass comes before the extended resource that it serves."""
-        gpu = self._cluster.charges.gpu
-        names = [one for one in there if one in gpu.device_classes or gpu.lists(one)] or there
+        names = self._gpu_names()
         if len(names) <= 1:
             return next(iter(names), None)
         everything = GpuSupply(self._cluster, names).total()

@@ -283,13 +283,13 @@ class PlayedJobs:
         job = self._live[index] = _Job(index, row, owner, group, sizes, run_seconds(row), self._api.time)
         self._set_waiting(job, 1)
         if self._admission is None:
-            self._create(job, self._shapes.flavors.choices(row))
+            self._create(job, self._shapes.choices(row))
         else:
             self._admission.submit(index, row)
             self.changed = self._api.time
 
     def _create(self, job: _Job, choices: Choices) -> None:
-        job.nodes = nodes_of(choices, job.row.node_selector)
+        job.nodes = self._shapes.gpus_of(job.row).among(nodes_of(choices, job.row.node_selector))
         self._api.put(job.owner)
         self._api.put(job.group)
         self._create_pods(job, job.sizes)

@@ -77,7 +77,7 @@ class QuotaAdmission:
             MEMORY: sum(one.memory for one in pods) * NANO_PER_UNIT,
         }
         asked = tuple(one for one in amounts.items() if one[1])
-        demand = self._demands[index] = _Demand(shapes.queues[row.queue], asked, shapes.flavors.choices(row))
+        demand = self._demands[index] = _Demand(shapes.queues[row.queue], asked, shapes.choices(row))
         heapq.heappush(self._waiting.setdefault(demand.queue, {}).setdefault(demand, []), (-row.priority, index))
         self.is_due = True
 

@@ -15,6 +15,8 @@ from msgspec.structs import replace
 from dra_cli.emulation.admission import HOSTNAME
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.manifests.names_and_uids import metadata_of, with_uid
+from dra_cli.reports.device_census import device_model, model_label
+from dra_cli.simulation.job_replay.gpu_models import is_model
 from dra_cli.simulation.job_replay.options import AmountChange
 from dra_cli.simulation.without_nodes import refuse_unknown_nodes
 from dra_cli.terminal.near_names import name_among
@@ -33,6 +35,7 @@ from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import NO_LIMIT, DeviceQuota, Queue, QueueResource, QueueResources
+from dra_scheduling.model.metadata.fractions import WHOLE_GPU
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, NodeStatus, Pod, claim_keys
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
@@ -111,6 +114,17 @@ def with_nodes(objects: Objects, change: AmountChange) -> list[KubernetesObject]
     return [*objects, *(one for name, own in zip(names, cycle(patterns), strict=False) for one in _copies(own, name))]
 
 
+def model_notes(before: Objects, after: Objects, change: AmountChange) -> Iterator[str]:
+    """Yield which models `with_nodes` has chosen, if there were several and the change names none."""
+    old, new = _models(before), _models(after)
+    both = old | new
+    chosen = sorted({model for name in old.keys() ^ new.keys() for model in both[name]})
+    if chosen and not change.name and (others := set[str]().union(*old.values()).difference(chosen)):
+        flag = f"nodes={change.amount:{'+' * change.is_relative}.0f}"
+        verb, other = "adds" if len(new) > len(old) else "removes", min(others).replace(" ", "-")
+        yield f"{flag} {verb} nodes with {in_short(chosen, SHOWN)}; for another model, write {flag}:{other}"
+
+
 def with_terms(objects: Objects, field: str, change: AmountChange) -> list[KubernetesObject]:
     """Return the objects with another `quota` or `limit` of GPUs for a queue."""
     queues = {one.name: one for one in objects if isinstance(one, Queue)}
@@ -152,8 +166,19 @@ def _node_of(value: KubernetesObject) -> str:
             return ""
 
 
+def _models(objects: Objects) -> dict[str, set[str]]:
+    """Return the models by node: those that its devices name, or else its labels."""
+    slices = grouped_by((one for one in objects if isinstance(one, ResourceSlice)), _node_of)
+    found = {}
+    for node in (one for one in objects if isinstance(one, Node)):
+        named = {device_model(one.attributes)[0] for some in slices.get(node.name, ()) for one in some.spec.devices}
+        keys = (model_label(node.metadata.labels, name) for name in (WHOLE_GPU, *node.status.allocatable))
+        found[node.name] = named - {""} or {node.metadata.labels[key] for key in keys if key}
+    return found
+
+
 def _kinds(objects: Objects) -> dict[str, tuple[object, ...]]:
-    """Return the instance type and the numbers of devices by node. If some nodes have devices, others are left out."""
+    """Return instance type, models and numbers of devices by node. If some have devices, others are left out."""
     nodes = sorted((one for one in objects if isinstance(one, Node)), key=lambda one: one.name)
     devices = {
         node.name: Counter({name: one.nano for name, one in node.status.allocatable.items() if is_explicit_name(name)})
@@ -162,8 +187,13 @@ def _kinds(objects: Objects) -> dict[str, tuple[object, ...]]:
     for one in objects:
         if isinstance(one, ResourceSlice) and one.spec.node_name in devices:
             devices[one.spec.node_name][one.spec.driver] += len(one.spec.devices)
+    models = _models(objects)
     return {
-        node.name: (node.metadata.labels.get(INSTANCE_TYPE_LABEL, ""), *sorted((+devices[node.name]).items()))
+        node.name: (
+            node.metadata.labels.get(INSTANCE_TYPE_LABEL, ""),
+            frozenset(models[node.name]),
+            *sorted((+devices[node.name]).items()),
+        )
         for node in [one for one in nodes if +devices[one.name]] or nodes
     }
 
@@ -173,7 +203,11 @@ def _like(objects: Objects, kinds: Mapping[str, tuple[object, ...]], name: str) 
     if name in kinds:
         return [one for one, kind in kinds.items() if kind == kinds[name]]
     if name:
-        return [one for one, kind in kinds.items() if kind[0] == name]
+        of_type = [one for one, kind in kinds.items() if kind[0] == name]
+        if of_type or any(isinstance(one, InstanceType) and one.instance_type == name for one in objects):
+            return of_type
+        models = _models(objects)
+        return [one for one in kinds if any(is_model(name, model) for model in models[one])]
     if not kinds:
         raise _refusal("--nodes", "expected a Node in the files, or an instance type, as in +8:p5.48xlarge")
     commonest = Counter(kinds.values()).most_common(1)[0][0]
@@ -190,8 +224,10 @@ def _of_type(objects: Objects, name: str) -> list[KubernetesObject]:
     types = {one.instance_type: one for one in objects if isinstance(one, InstanceType)}
     expanded = expand(types[name]) if name in types else None
     if not isinstance(expanded, Expanded):
-        known = in_short([*sorted(types), *_kinds(objects)], SHOWN)
-        raise _refusal("--nodes", f"expected a node with devices or a valid instance type ({known}), got {name!r}")
+        known = in_short([*sorted(set(types).union(*_models(objects).values())), *_kinds(objects)], SHOWN)
+        raise _refusal(
+            "--nodes", f"expected a node with devices, its model or a valid instance type ({known}), got {name!r}"
+        )
     offering = min(expanded.offerings, key=lambda one: one.capacity_type != "on-demand")
     labels = {**expanded.labels, ZONE_LABEL: offering.zone, CAPACITY_TYPE_LABEL: offering.capacity_type}
     status = NodeStatus(expanded.offered, expanded.capacity, declared_features=expanded.declared_features)

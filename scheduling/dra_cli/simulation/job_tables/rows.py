@@ -60,7 +60,7 @@ class JobRow(msgspec.Struct, frozen=True, kw_only=True):
     """Its pods, where the table states them. The amounts above are then their sums."""
     device_class: str = ""
     gpu_type: str = ""
-    """Models between bars, such as `a100`. Unlike a class, it counts only where `--device-class` maps it."""
+    """Models between bars, such as `a100`. Unlike a class, one that the cluster lacks is no error."""
     place: str = ""
     """Where the job is in its file, for messages: `line 7`."""
     preemptibility: str = ""

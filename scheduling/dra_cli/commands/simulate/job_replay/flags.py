@@ -75,11 +75,16 @@ def add_run_flags(group: argparse._ActionsContainer) -> None:
     def repeated(flag: str, word: str, read: Callable[[str], object], meaning: str) -> None:
         add_repeated(group, flag, metavar=word, type=read, help=meaning)
 
-    meaning = "have N nodes with GPUs, or N more or fewer; LIKE: a node or instance type"
+    meaning = "have N nodes with GPUs, or N more or fewer; LIKE: a node, instance type or GPU model"
     repeated("--nodes", "[+-]N[:LIKE]", _nodes, meaning)
     repeated("--quota", "QUEUE=[+-]GPUS", _of_queue, "change the quota of a queue")
     repeated("--limit", "QUEUE=[+-]GPUS", _of_queue, "change the limit of a queue; none takes it away")
-    repeated("--device-class", "[NAME=]CLASS", _device_class, "the DeviceClass or extended resource of the jobs' GPUs")
+    repeated(
+        "--device-class",
+        "[NAME=]CLASS",
+        _device_class,
+        "the DeviceClass or extended resource of the jobs' GPUs, or a GPU type's model",
+    )
     group.add_argument("--no-queues", action="store_true", help="leave out the Queues of the files")
     meaning = "hold jobs back until their queue has quota, as Kueue does; the scheduler then has no Queues"
     group.add_argument("--admit-by-quota", action="store_true", help=meaning)

@@ -102,7 +102,7 @@ def _replay(
         replace(row, time_limit=None, duration=run_seconds(row)) if run.no_time_limits else row for row in table.rows
     )
     try:
-        objects = _objects(manifests, run)
+        objects = _objects(manifests, run, notes)
         settings = manifests.settings
         if not manifests.of(NodePool):
             settings = replace(settings, plan=None, disruption_seconds=None)
@@ -114,10 +114,11 @@ def _replay(
     return replay
 
 
-def _objects(manifests: LoadedManifests, run: argparse.Namespace) -> list[KubernetesObject]:
+def _objects(manifests: LoadedManifests, run: argparse.Namespace, notes: dict[str, None]) -> list[KubernetesObject]:
     objects = list(manifests.objects)
     for change in run.nodes:
-        objects = changed_cluster.with_nodes(objects, change)
+        before, objects = objects, changed_cluster.with_nodes(objects, change)
+        notes.update(dict.fromkeys(changed_cluster.model_notes(before, objects, change)))
     objects = changed_cluster.without_nodes(objects, run.without_node)
     for field in ("quota", "limit"):
         for change in getattr(run, field):
