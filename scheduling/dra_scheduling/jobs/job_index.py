@@ -336,8 +336,12 @@ class JobIndex:
             return None
         if (driver := self.drivers.driver_of(pod)) is not None:
             return None if self.lifetime(driver) is Lifetime.SERVICE else ()
+        return () if self.serves_running_job(pod) else self.relatives.older_reservations(pod)
+
+    def serves_running_job(self, pod: Pod) -> bool:
+        """Whether the pod works for another job that runs already, as the submitter of a RayJob does."""
         top = self._owners.lineage(pod).top
-        return () if top is not None and owner_kind(top).serves_running_job else self.relatives.older_reservations(pod)
+        return top is not None and owner_kind(top).serves_running_job
 
     def later_members(self, job: Job) -> Sequence[LaterMembers]:
         """Return the pods that the controller creates only once a leader is placed or ready."""

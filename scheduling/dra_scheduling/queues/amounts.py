@@ -75,6 +75,11 @@ class QueueCharges(Protocol):
         """Return what is staying plus what pending pods ask for."""
 
 
+def has_devices(amounts: Amounts) -> bool:
+    """Whether there is more in the amounts than cpu and memory."""
+    return any(amount and name not in NODE_RESOURCES for name, amount in amounts.items())
+
+
 def granule(resource: str) -> int:
     """Return the amount that shares are rounded to: a millicore, a byte or a device."""
     return NANO_PER_MILLI if resource == CPU else NANO_PER_UNIT

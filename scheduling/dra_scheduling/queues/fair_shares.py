@@ -57,6 +57,14 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
                 return name
         return ""
 
+    def guarantees(self, queue: str, names: Iterable[str], held: Amounts) -> bool:
+        """Whether a quota that the queue has written covers what it holds of one of these resources.
+
+        An omitted cpu or memory does not count: pods without devices would void the device quotas of all other queues.
+        """
+        written = self.tree.terms(queue).paths
+        return any(name in written and held.get(name, 0) <= self.deserved(queue)[name] for name in names)
+
     def moved_since(self, earlier: "ShareTable", queues: Collection[str]) -> set[str]:
         """Return those of the queues that had another share in an earlier table of the same tree."""
         pairs = ((now, earlier.shares[resource]) for resource, now in self.shares.items())

@@ -27,7 +27,7 @@ class ResourceTerms(NamedTuple):
 
 
 UNRESTRICTED = ResourceTerms(INFINITE, INFINITE, NANO_PER_UNIT)
-"""For cpu and memory where a queue does not name them."""
+"""For cpu and memory where a queue does not name them. Against jobs with devices, see `ShareTable.guarantees`."""
 BEST_EFFORT = ResourceTerms(0, INFINITE, NANO_PER_UNIT)
 """For a device resource that a queue does not name. Any quota here would be taken from the queues that do."""
 

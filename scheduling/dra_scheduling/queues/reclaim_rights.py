@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, figure
+from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, figure, has_devices
 from dra_scheduling.queues.fair_shares import ShareTable
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
@@ -44,6 +44,8 @@ class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
     surplus: Amounts = {}
     guessed: Amounts = {}
     """The part that may be too high. A `VictimTally` has written it off already."""
+    is_cpu_job: bool = False
+    """Whether no pod of their job has devices."""
 
 
 class _Position(msgspec.Struct, frozen=True):
@@ -101,9 +103,7 @@ class ReclaimRights:
         over = [name for name, amount in left.items() if amount > other.deserved[name]]
         if not over:
             return _refusal("WithinQuota", f"queue {other.name} has nothing above its quota left to reclaim")
-        wanted = {
-            name: own.held.get(name, 0) - self._released.get(name, 0) + amount for name, amount in self._demand.items()
-        }
+        wanted = self._wanted(own)
         if all(amount <= own.deserved[name] for name, amount in wanted.items()):
             return None
         after = {name: rests.get(name, 0) for name in over if left[name] > other.entitled[name]}
@@ -113,6 +113,25 @@ class ReclaimRights:
         if all(name in smallest and rest + smallest[name] <= other.deserved[name] for name, rest in after.items()):
             return _refusal("WithinQuota", f"queue {other.name} would lose a job that fits into its quota")
         return self._saturation_refusal(own, wanted, other, after)
+
+    def outranks_cpu_jobs(self, queue: str) -> bool:
+        """Whether the job asks for devices within all its quotas, so that no job of that queue could evict it."""
+        if self.refusal is not None or not has_devices(self._demand):
+            return False
+        own = self._pairs[queue][0]
+        return all(amount <= own.deserved[name] for name, amount in self._wanted(own).items())
+
+    def gives_way(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> bool:
+        """Whether the victim goes despite any `protection`: it has no devices, and no written quota covers it."""
+        if not (victim.is_cpu_job and self.outranks_cpu_jobs(victim.queue)):
+            return False
+        names = [name for name, amount in victim.amounts.items() if amount]
+        earlier = plus(victim.amounts, _last_part(victim), -1)
+        for queue in self.losers(victim):
+            held = self._held_below.get(queue, self._pairs[victim.queue][1].held)
+            if self._table.guarantees(queue, names, plus(held, plus(earlier, taken.get(queue, NO_AMOUNTS)), -1)):
+                return False
+        return bool(names)
 
     def own_quota(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Refusal | None:
         """Return a refusal if a queue below the payer is within its quota: the excess is that of its siblings.
@@ -137,6 +156,8 @@ class ReclaimRights:
         That queue would reclaim in turn, and one more job would be evicted. `taken` is by queue, ancestors included.
         """
         table, at_stake = self._table, self._at_stake(victim)
+        if victim.is_cpu_job and self.protection(victim) and self.gives_way(victim, taken):
+            return None
         for queue in self.losers(victim):
             left = plus(table.charges.staying(queue), taken.get(queue, NO_AMOUNTS), -1)
             entitled, deserved = table.entitled(queue), table.deserved(queue)
@@ -156,6 +177,11 @@ class ReclaimRights:
 
     def _path(self, queue: str) -> tuple[str, ...]:
         return self._table.tree.path(self._table.tree.leaf(queue))
+
+    def _wanted(self, own: _Position) -> Amounts:
+        """Return what the reclaimer's side would hold with the job."""
+        held, released = own.held, self._released
+        return {name: held.get(name, 0) - released.get(name, 0) + amount for name, amount in self._demand.items()}
 
     def _guaranteed_by(self, parent: str) -> frozenset[str]:
         """Return the resources in which the parent's quota covers those of all its children."""
@@ -225,6 +251,8 @@ class VictimTally:
         payer = self._rights.payer(victim)
         taken, smallest = self._taken.get(payer, NO_AMOUNTS), self._smallest.setdefault(payer, {})
         refusal = self._rights.protection(victim, taken, smallest) or self._rights.own_quota(victim, self._taken)
+        if refusal is not None and self._rights.gives_way(victim, self._taken):
+            refusal = None
         if refusal is None:
             certain = plus(victim.amounts, victim.guessed, -1) if victim.guessed else victim.amounts
             for queue in self._rights.losers(victim):

@@ -53,12 +53,12 @@ class SpareDevices:
         self._on: dict[str, float] = occupants.table(SpareDevices)
         for node in occupants.on.keys() - self._on.keys() if len(self._on) < len(occupants.on) else ():
             self._on[node] = self._count(node)
-        self._most = max(self._on.values(), default=0)
+        self.most = max(self._on.values(), default=0)
         self.total = sum(self._on.values())
 
     def may_take(self, one: Occupant, displaced_by: int) -> bool:
         """Whether there may be devices for the pod's replacement, once a pod with so many has taken its place."""
-        return one.size <= self._most or self._on[one.node] >= displaced_by or not one.is_size_fixed
+        return one.size <= self.most or self._on[one.node] >= displaced_by or not one.is_size_fixed
 
     def after_moves(self, node: str, displaced_by: int) -> float:
         """Return the most devices that the node has once every pod is gone that `may_take` allows to."""
@@ -204,10 +204,18 @@ class Consolidate(Rights):
 
 def may_move(occupants: Occupants, preemptor: Preemptor) -> bool:
     """Whether the job may move pods at all, and what is free on all nodes together would be enough for it."""
-    if not preemptor.job.is_preemptible or preemptor.is_over_limit:
+    if preemptor.is_over_limit:
         return False
     is_enough = sum(_sizes(occupants.cluster, preemptor)) <= SpareDevices(occupants).total
     return is_enough and DemandRooms(occupants, preemptor.demands[0]).has_spare()
+
+
+def has_idle_devices(occupants: Occupants, preemptor: Preemptor) -> bool:
+    """Whether idle devices may be enough for the job, or with NodePools for a part of it."""
+    sizes, spare = _sizes(occupants.cluster, preemptor), SpareDevices(occupants)
+    return max(sizes, default=0) <= spare.most and (
+        sum(sizes) <= spare.total or bool(occupants.cluster.inventory.pools)
+    )
 
 
 def _sizes(cluster: Cluster, preemptor: Preemptor) -> list[int]:

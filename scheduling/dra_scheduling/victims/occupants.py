@@ -20,6 +20,7 @@ from dra_scheduling.devices.pool_shares import ONE, PARENT, part_of_resource, pa
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.node_counts import DEVICES
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey
+from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import EXACT_COUNT, AllocationResult, ResourceClaim
@@ -58,6 +59,7 @@ class VictimAttributes(NamedTuple):
     is_infrastructure: bool
     manager: str = ""
     immunity: str = ""
+    is_cpu_pod: bool = False
 
 
 class Occupant:
@@ -81,6 +83,7 @@ class Occupant:
             _is_infrastructure(pod),
             job.manager,
             job.immunity,
+            is_cpu_pod(pod),
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups

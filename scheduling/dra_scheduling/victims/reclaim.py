@@ -1,6 +1,6 @@
 """The rights to reclaim from other queues, applied to units of victims."""
 
-from collections.abc import Hashable, Mapping, Sequence
+from collections.abc import Collection, Hashable, Mapping, Sequence
 from copy import copy
 
 from msgspec.structs import replace
@@ -9,6 +9,7 @@ from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job
 from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.model.crds.holds import MOVE, REPLACEMENT, whole_amounts
 from dra_scheduling.model.ids import ObjectKey
@@ -17,6 +18,7 @@ from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
+from dra_scheduling.victims.consolidation import has_idle_devices
 from dra_scheduling.victims.eviction_units import FREE, Unit, occupants_of, units_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes, job_key_of
 from dra_scheduling.victims.preemptor import Preemptor
@@ -54,8 +56,12 @@ class Reclaim(Rights):
         self._ranks: dict[str, int | str] = dict.fromkeys(sorted(queues - {job.queue}), self.refusal)
         guessed = {} if self.refusal else cluster.charges.guessed()
         self._guessed = [VictimCharge(queue=queue, amounts=amounts) for queue, amounts in guessed.items()]
+        self._cpu_jobs: dict[JobKey, bool] = {}
+        self._stranding: Collection[str] = ()
+        """The queues that can lose only pods without devices."""
         if not self.refusal:
             self._rank_queues()
+            self._stranding = self._stranding_queues(occupants, preemptor)
         super().__init__(occupants, preemptor)
         binding = (some for key, some in occupants.binding.items() if self.verdicts[key] == BEING_BOUND)
         unbound = cluster.charges.freed_by(one.pod for some in binding for one in some if one.job.queue != job.queue)
@@ -74,11 +80,16 @@ class Reclaim(Rights):
         """Whether another queue has pods."""
         return bool(self._ranks)
 
+    @property
+    def has_payers(self) -> bool:
+        """Whether another queue holds more than it may keep."""
+        return any(isinstance(rank, int) for rank in self._ranks.values())
+
     def protection(self, unit: Unit) -> str:
         """Return why the unit's queue keeps it, even if all other consumers of its claims went with it."""
         pods = dict.fromkeys([*unit.occupants, *self._consumers(unit)])
         charge = self._charge((unit,), list(pods))
-        key = charge.queue, (*charge.amounts.items(),), (*charge.surplus.items(),)
+        key = charge.queue, (*charge.amounts.items(),), (*charge.surplus.items(),), charge.is_cpu_job
         if key not in self._protections:
             refusal = self._take(self._tally(self._rights), charge)
             self._protections[key] = "" if refusal is None else self._message(refusal, charge)
@@ -113,6 +124,29 @@ class Reclaim(Rights):
         classes: dict[object, int] = {}
         for queue in in_victim_order(table, payers, lambda _: NO_AMOUNTS):
             self._ranks[queue] = classes.setdefault(_rank_class(table, queue), len(classes))
+
+    def _stranding_queues(self, occupants: Occupants, preemptor: Preemptor) -> Collection[str]:
+        """Return the protected queues whose pods without devices give way; none if the job would lack devices."""
+        queues = {one.queue for one in occupants.attribute_counts if one.is_cpu_pod and one.is_preemptible}
+        found = {one for one in queues if isinstance(self._ranks.get(one), str) and self._may_lose_cpu_pods(one)}
+        if found and (self.has_payers or self._reclaimer.released or has_idle_devices(occupants, preemptor)):
+            return found
+        return ()
+
+    def _may_lose_cpu_pods(self, queue: str) -> bool:
+        held = self._table.charges.staying(queue)
+        least = (VictimCharge(queue=queue, amounts={one: 1}, is_cpu_job=True) for one in NODE_RESOURCES if one in held)
+        return any(self._rights.gives_way(one, {}) for one in least)
+
+    def _is_of_cpu_job(self, one: Occupant) -> bool:
+        """Whether the pod works for no pod with devices. That is unknown of a driver or submitter that is alone."""
+        if not one.attributes.is_cpu_pod:
+            return False
+        jobs, job = self._cluster.jobs, one.job
+        if job.key not in self._cpu_jobs:
+            is_unknown = (jobs.is_vital(one.pod) or jobs.serves_running_job(one.pod)) and jobs.size(job) <= 1
+            self._cpu_jobs[job.key] = not is_unknown and is_cpu_job(jobs, job)
+        return self._cpu_jobs[job.key]
 
     def _demand(self, demand: Amounts) -> None:
         self._reclaimer, self._protections = replace(self._reclaimer, demand=demand), {}
@@ -165,6 +199,8 @@ class Reclaim(Rights):
         return charges
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
+        if attributes.is_cpu_pod and attributes.queue in self._stranding:
+            return len(self._ranks)
         return self._ranks.get(attributes.queue, "of the same queue")
 
     def _queue_protection(self, queue: str, demand: Amounts) -> str:
@@ -177,6 +213,8 @@ class Reclaim(Rights):
     def _charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
         if (key := (*units, *pods)) not in self._charged:
             charge = self._new_charge(units, pods)
+            if all(map(self._is_of_cpu_job, pods)):
+                charge = replace(charge, is_cpu_job=True)
             guessed = self._guessed and self._cluster.charges.guessed(one.pod for one in pods).get(charge.queue)
             self._charged[key] = replace(charge, guessed=guessed) if guessed else charge
         return self._charged[key]
@@ -243,7 +281,7 @@ class ReclaimAndPreempt(Reclaim):
     @property
     def is_relevant(self) -> bool:
         """Whether another queue could lose pods if all of these were preempted."""
-        return any(isinstance(rank, int) for rank in self._ranks.values())
+        return self.has_payers or bool(self._stranding)
 
     @property
     def may_free_quota(self) -> bool:

@@ -41,7 +41,7 @@ class DemandRooms:
     """The room of nodes for one demand, kept until a node changes."""
 
     def __init__(self, occupants: Occupants, demand: PodDemand) -> None:
-        self.count = demand.count
+        self.count, self._classes = demand.count, demand.classes
         self._nodes = occupants.cluster.nodes
         self._counter = NodeCounter(occupants.cluster, demand.classes, demand.shared)
         self._known: dict[str, _Room] = occupants.table((demand.classes, demand.shared))
@@ -71,8 +71,14 @@ class DemandRooms:
         state = self._nodes[node]
         counts = self._counter.on(state)
         helpful = counts if counts and _fits_when_empty(counts, state) else None
-        room = self._known[node] = _Room(helpful, _spare(counts) if counts else {})
+        room = self._known[node] = _Room(helpful, _spare(counts) if counts else self._spare_elsewhere(state))
         return room
+
+    def _spare_elsewhere(self, state: NodeState) -> dict[str, float]:
+        """Return what is free on a node without the job's devices. Pods that need none can move there."""
+        least = self._counter.least_need(frozenset[str]().union(*(one.needs.extended for one in self._classes)))
+        needs = least.resources.items() if least else ()
+        return {name: max(state.free.get(name, 0), 0) / each for name, each in needs if not is_extended_name(name)}
 
 
 class RoomBound:

@@ -1,0 +1,21 @@
+"""Tells jobs without any devices from the launchers and drivers of jobs that have some."""
+
+from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.model.pods import Pod
+
+
+def is_cpu_pod(pod: Pod) -> bool:
+    """Whether the pod has neither claims nor extended resources, be they charged to a queue or not."""
+    if pod.spec.resource_claims:
+        return False
+    for one in (*pod.spec.containers, *pod.spec.init_containers):
+        if any(map(is_extended_name, (*one.resources.requests, *one.resources.limits))):
+            return False
+    return True
+
+
+def is_cpu_job(jobs: JobIndex, job: Job) -> bool:
+    """Whether none of the job's members has devices, nor any that its controller is known to create later."""
+    return all(map(is_cpu_pod, (*jobs.members(job), *(one.template for one in jobs.later_members(job)))))
