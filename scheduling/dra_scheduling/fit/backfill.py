@@ -16,11 +16,13 @@ from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.old_methods import OldReservedNodes
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job
+from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job, is_cpu_pod
 from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.crds.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
+from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, has_devices
 from dra_scheduling.queues.fair_shares import FairShares, ShareTable
 from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import DAEMON_SET
@@ -51,6 +53,44 @@ def share_rank(table: ShareTable, queue: str, demand: Amounts) -> ShareRank:
     return ShareRank.ABOVE_SHARE if table.above_share(queue, demand, table.entitled(queue)) else ShareRank.WITHIN_SHARE
 
 
+class JobRank(NamedTuple):
+    """What decides between jobs of two queues. A job that `gives_way` has no quota but that of its `guarantors`."""
+
+    share: ShareRank
+    path: tuple[str, ...] = ()
+    has_devices: bool = False
+    gives_way: bool = False
+    guarantors: frozenset[str] = frozenset()
+
+    def is_ahead_of(self, other: "JobRank") -> bool:
+        """Whether the job passes the other's reservation."""
+        if self.yields_to(other):
+            return False
+        return self.share is ShareRank.WITHIN_QUOTA if other.yields_to(self) else self.share < other.share
+
+    def yields_to(self, other: "JobRank") -> bool:
+        """Whether the job has no quota against the other. That of a common ancestor is the quota of both."""
+        return self.gives_way and other.has_devices and self.guarantors.issubset(other.path)
+
+
+def job_rank(table: ShareTable, queue: str, demand: Amounts, *, gives_way: bool) -> JobRank:
+    """Return the rank of a job with this demand. `gives_way` counts only if it asks for no devices."""
+    share, path = share_rank(table, queue, demand), table.tree.path(queue)
+    if queue in {"", GUEST_QUEUE}:
+        return JobRank(share)
+    if (with_devices := has_devices(demand)) or not gives_way:
+        return JobRank(share, path, with_devices)
+    guarantors = (one for one in path if table.guarantees(one, demand, plus(table.charges.staying(one), demand)))
+    return JobRank(share, path, gives_way=True, guarantors=frozenset(guarantors))
+
+
+def gives_way_to_devices(jobs: JobIndex, job: Job, pod: Pod) -> bool:
+    """Whether the pod is preemptible, has no devices, and is no launcher or driver of pods with some."""
+    if not (job.is_preemptible and is_cpu_pod(pod)):
+        return False
+    return not (job.is_gang or jobs.is_vital(pod)) or is_cpu_job(jobs, job)
+
+
 def passes_reservation(  # noqa: PLR0913 - the loop and the forecast each find these facts their own way
     pod: Pod,
     job: Job,
@@ -64,7 +104,7 @@ def passes_reservation(  # noqa: PLR0913 - the loop and the forecast each find t
 ) -> bool:
     """Whether a pod of the job, which would `end` then, may use the room that another job has reserved.
 
-    `is_ahead` is asked for a job of another queue: whether its `ShareRank` is better than that of the `holder`, or
+    `is_ahead` is asked for a job of another queue: whether its `JobRank` is better than that of the `holder`, or
     without Queues its priority. `is_borrower` is the answer of `ReservedNodes.is_borrower`.
     `is_needed` says whether a running job needs the pod in order to end.
     """
@@ -122,7 +162,7 @@ class ReservedNodes(OldReservedNodes):
         self.wait_seconds = -1.0
         """After so long a refused job is overdue. It is negative if no job reserves."""
         self._is_waived = False
-        self._ranks: dict[Hashable, ShareRank] = {}
+        self._ranks: dict[Hashable, JobRank] = {}
         self._revisions: object = None
         book.watchers.append(self._changed)
 
@@ -261,20 +301,32 @@ class ReservedNodes(OldReservedNodes):
             return job.priority > terms.priority
         if terms.is_in_quota:
             return False
-        own = self.rank_of(job, pod)
+        own = self.job_rank_of(job, pod)
         key = (terms.queue, *terms.demand.items())
         if key not in self._ranks:
-            self._ranks[key] = share_rank(self._shares.current(), terms.queue, whole_amounts(terms.demand))
-        return own < self._ranks[key]
+            # A holder without devices that does not give way `is_in_quota`, or above it and passed in any case.
+            demand = whole_amounts(terms.demand)
+            self._ranks[key] = job_rank(self._shares.current(), terms.queue, demand, gives_way=True)
+        return own.is_ahead_of(self._ranks[key])
 
     def rank_of(self, job: Job, pod: Pod) -> ShareRank:
-        """Return where the queue would be after the pod's attempt. During a trial, the answer from before it holds."""
+        """Return where the queue would be after the pod's attempt."""
+        return self.job_rank_of(job, pod).share
+
+    def is_firm_without_devices(self, job: Job, pod: Pod) -> bool:
+        """Whether the pod's attempt is charged no devices, and its quota counts even if that is only omitted."""
+        rank = self.job_rank_of(job, pod)
+        return bool(rank.path) and rank.share is ShareRank.WITHIN_QUOTA and not (rank.has_devices or rank.gives_way)
+
+    def job_rank_of(self, job: Job, pod: Pod) -> JobRank:
+        """Return the rank of the pod's attempt. During a trial, the answer from before it holds."""
         if not self.sources.tree:
-            return ShareRank.WITHIN_QUOTA
+            return JobRank(ShareRank.WITHIN_QUOTA)
         self.refresh()
         key = job.key if job.is_gang else pod.metadata.uid
         if key not in self._ranks:
-            self._ranks[key] = share_rank(self._shares.current(), job.queue, self.demand_of(job, pod))
+            demand, gives_way = self.demand_of(job, pod), gives_way_to_devices(self.sources.jobs, job, pod)
+            self._ranks[key] = job_rank(self._shares.current(), job.queue, demand, gives_way=gives_way)
         return self._ranks[key]
 
     def refresh(self) -> None:

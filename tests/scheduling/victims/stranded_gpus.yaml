@@ -8,6 +8,11 @@
     h: &h {gpus: 4, queue: p, cpu: 2}
   victims: [l]
   says: (Reclaim)
+- name: a limit of 0 GPUs makes no pod a job with GPUs
+  nodes: *node
+  quotas: *quotas
+  pods: {<<: *pods, l: {<<: *young, asks: {nvidia.com/gpu: 0}}}
+  victims: [l]
 - name: it goes for its memory too
   nodes: *node
   quotas: *quotas

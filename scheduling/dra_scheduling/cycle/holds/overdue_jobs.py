@@ -1,8 +1,10 @@
 """The pods that have waited long enough to reserve, in queue order within each `reservation_class`."""
 
 import heapq
+from bisect import insort
 from collections.abc import Iterable, Iterator
 from hashlib import sha256
+from typing import NamedTuple
 
 from msgspec import json
 from msgspec.structs import replace
@@ -15,6 +17,7 @@ from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import JobPositions, JobSortKey
 from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.fit.backfill import JobRank, ShareRank
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
@@ -131,6 +134,21 @@ class OverduePods:
             (self._timers if one.turn is None else self._heaps[one.line]).discard(one.uid)
 
 
+class _Head(NamedTuple):
+    """The next pod of a queue. The first three fields order it."""
+
+    share: ShareRank
+    turn: tuple[object, ...]
+    uid: str
+    queue: str
+    rank: JobRank
+    since: float
+
+    def overtakes(self, other: "_Head") -> bool:
+        """Whether it goes before a job without devices. By rank alone, a backlog of those would never let it."""
+        return other.rank.yields_to(self.rank) and (self.rank.is_ahead_of(other.rank) or self.since <= other.since)
+
+
 class ReviewOrder:
     """The first pods of the classes. Shares order the queues, and only priority and age the jobs of one queue."""
 
@@ -149,19 +167,26 @@ class ReviewOrder:
     def __iter__(self) -> Iterator[tuple[RefusedPod, Pod]]:
         """Yield each pod once. A guest has no share, so it is compared with the queues' next pod."""
         heads = sorted(map(self._head, self._queues.keys() - {GUEST_QUEUE}))
+        with_devices = [one for one in heads if one.rank.has_devices]
         guests = self._queues.get(GUEST_QUEUE, [])
         while heads or guests:
-            if guests and (not heads or guests[0][-1].rank < self._queues[heads[0][-1]][0][-1].rank):
+            if guests and (not heads or guests[0][-1].rank < self._queues[heads[0].queue][0][-1].rank):
                 yield heapq.heappop(guests)[2:]
                 continue
-            queue = heapq.heappop(heads)[-1]
-            yield heapq.heappop(self._queues[queue])[2:]
-            if self._queues[queue]:
-                heapq.heappush(heads, self._head(queue))
+            head = with_devices[0] if with_devices and with_devices[0].overtakes(heads[0]) else heads[0]
+            heads.remove(head)
+            if head.rank.has_devices:
+                with_devices.remove(head)
+            yield heapq.heappop(self._queues[head.queue])[2:]
+            if self._queues[head.queue]:
+                insort(heads, head := self._head(head.queue))
+                if head.rank.has_devices:
+                    insort(with_devices, head)
 
-    def _head(self, queue: str) -> tuple[int, tuple[object, ...], str, str]:
-        turn, uid, _, pod = self._queues[queue][0]
-        return self._cluster.reservations.rank_of(self._cluster.jobs.job_of(pod), pod), turn, uid, queue
+    def _head(self, queue: str) -> _Head:
+        turn, uid, one, pod = self._queues[queue][0]
+        rank = self._cluster.reservations.job_rank_of(self._cluster.jobs.job_of(pod), pod)
+        return _Head(rank.share, turn, uid, queue, rank, one.since)
 
 
 def was_refused(pod: Pod) -> bool:

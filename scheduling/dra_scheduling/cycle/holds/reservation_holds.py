@@ -63,7 +63,7 @@ def _terms(cluster: Cluster, preemptor: Preemptor, claims: JobClaims) -> Reserva
         queue=job.queue,
         priority=job.priority,
         demand=dict(demand),
-        is_in_quota=claims.quota.is_in_quota,
+        is_in_quota=claims.quota.is_in_quota or reserved.is_firm_without_devices(job, preemptor.pods[0]),
         may_reclaim=reserved.fits_quota(job.queue, whole_amounts(dict(demand)), ending),
     )
     return lent_until_end_of(terms, awaited)

@@ -30,7 +30,7 @@ from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
 from dra_scheduling.cycle.holds.reservations import may_add_reservation
 from dra_scheduling.cycle.pending.sort_keys import Fullness, JobPositions, JobSortKey
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, ordering_queue
-from dra_scheduling.fit.backfill import ShareRank, passes_reservation, share_rank
+from dra_scheduling.fit.backfill import JobRank, gives_way_to_devices, job_rank, passes_reservation
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.job_placement import place_job, room_check
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job
@@ -132,7 +132,7 @@ class _Forecaster:
         """The kinds and classes that do not fit outside of some nodes, since the last pod ended."""
         self._hopeful: set[tuple[int | PodClass, _Nodes]] = set()
         """Those for which there is a node, since the last pod ended or started."""
-        self._ranks: dict[int, ShareRank] = {}
+        self._ranks: dict[int, JobRank] = {}
         self._starts: dict[ObjectKey, float] = {}
 
     def run(self, waiting: Collection[WaitingJob], ends: Iterable[tuple[float, Pod]]) -> Forecast:
@@ -244,8 +244,9 @@ class _Forecaster:
             return attempt.job.priority > other.job.priority
         for one in (attempt, other):
             if one.kind not in self._ranks:
-                self._ranks[one.kind] = share_rank(self._shares, one.job.queue, one.demand)
-        return self._ranks[attempt.kind] < self._ranks[other.kind]
+                gives_way = gives_way_to_devices(self._cluster.jobs, one.job, one.pods[0])
+                self._ranks[one.kind] = job_rank(self._shares, one.job.queue, one.demand, gives_way=gives_way)
+        return self._ranks[attempt.kind].is_ahead_of(self._ranks[other.kind])
 
     def _is_refused(self, attempt: ForecastAttempt, closed: _Nodes) -> bool:
         """Whether it is known, or found cheaply, that the attempt does not fit outside of these nodes."""

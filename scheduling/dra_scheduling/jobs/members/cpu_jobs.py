@@ -11,8 +11,9 @@ def is_cpu_pod(pod: Pod) -> bool:
     if pod.spec.resource_claims:
         return False
     for one in (*pod.spec.containers, *pod.spec.init_containers):
-        if any(map(is_extended_name, (*one.resources.requests, *one.resources.limits))):
-            return False
+        for name, amount in (one.resources.limits | one.resources.requests).items():
+            if amount.nano and is_extended_name(name):
+                return False
     return True
 
 

@@ -68,7 +68,7 @@ class ReservationTerms(Value, frozen=True, kw_only=True):
     takes_back: bool = False
     """Whether the job may evict. Then the room is also lent to its possible victims."""
     is_in_quota: bool = False
-    """Whether the job keeps its queue's quota, and that is free when the nodes are. Then no other queue passes."""
+    """Whether the job is sure of its queue's quota when the nodes are free. Then no other queue passes."""
     may_reclaim: bool = False
     """Whether the job is within all its quotas once the awaited pods have ended."""
 

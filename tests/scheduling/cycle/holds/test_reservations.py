@@ -32,6 +32,7 @@ pytestmark = pytest.mark.slow
 
 CASES = load_yaml(Path(__file__).with_name("reservations.yaml").read_text())
 CASES |= load_yaml(Path(__file__).with_name("drivers.yaml").read_text())
+CASES |= load_yaml(Path(__file__).with_name("cpu_jobs.yaml").read_text())
 RESTARTS = ("never", "stored", "replayed")
 REFUSED = (PodCondition(type="PodScheduled", status="False", reason="Unschedulable"),)
 
