@@ -805,6 +805,10 @@ spec:
                             type: string
                           uid:
                             type: string
+                          reason:
+                            description: Why this pod has to go, if not for the reason of the promise.
+                            type: string
+                            enum: [Consolidate]
                           violatesBudget:
                             description: The pod goes even if a PodDisruptionBudget forbids its eviction.
                             type: boolean

@@ -153,7 +153,10 @@ class SimulatedEvictions:
     def _victims(self, requests: Sequence[BindRequest]) -> list[PodEviction]:
         return [
             PodEviction(
-                pod=pod, reason=promise.reason, time=self._api.time, preemptor=request.spare_for or request.pod_key
+                pod=pod,
+                reason=promise.reason_for(victim),
+                time=self._api.time,
+                preemptor=request.spare_for or request.pod_key,
             )
             for request in requests
             if (promise := request.spec.promise)

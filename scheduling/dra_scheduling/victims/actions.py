@@ -18,6 +18,7 @@ from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
+from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
@@ -113,7 +114,7 @@ class _Searches(msgspec.Struct):
         failures: dict[str, NoVictims] = {}
         if isinstance(awaited := self.among_leaving(), Victims):
             return SearchResult(victims=awaited, steps=self.steps, placements=self.placements)
-        for rights in (one for one in rights_of(self.occupants, self.preemptor, self.settings) if one.is_relevant):
+        for rights in self._in_turn(failures):
             if (refused := ineligible(self.preemptor, self.now)) is not None:
                 return refused
             found = NoVictims(message=rights.refusal) if rights.refusal else self.under(rights)
@@ -123,7 +124,8 @@ class _Searches(msgspec.Struct):
             failures[rights.title] = found
         # One that took several attempts stays at its end. If it started over, two of them might never end together.
         searched = {name: one.searched for name, one in failures.items() if one.is_cut or name in self.attempt.searched}
-        parts = tuple(map(_part, failures, failures.values()))
+        # Reclaim has said already who stays.
+        parts = tuple(_part(title, one) for title, one in failures.items() if title != ReclaimAndMove.title)
         return SearchResult(
             message="; ".join(part.forms[-1] for part in parts),
             parts=parts,
@@ -132,6 +134,19 @@ class _Searches(msgspec.Struct):
             steps=self.steps,
             placements=self.placements,
         )
+
+    def _in_turn(self, failures: Mapping[str, NoVictims]) -> Iterator[Rights]:
+        """Yield the rights that are worth a search. Moves join reclaim last, once that has failed everywhere."""
+        reclaim: Reclaim | None = None
+        for rights in rights_of(self.occupants, self.preemptor, self.settings):
+            if rights.is_relevant:
+                reclaim = rights if type(rights) is Reclaim and rights.tiers and not rights.refusal else reclaim
+                yield rights
+        if reclaim is None or not self.settings.consolidation or self.preemptor.is_over_limit:
+            return
+        if not failures[reclaim.title].is_cut:
+            both = ReclaimAndMove(self.occupants, self.preemptor, reclaim)
+            yield from (both,) if both.is_relevant else ()
 
     def among_leaving(self) -> Victims | NoVictims | None:
         """Search the places of terminating pods and their volumes, if the job is a running gang below its minimum."""
@@ -161,8 +176,8 @@ class _Searches(msgspec.Struct):
     def under(self, rights: Rights) -> Victims | NoVictims:
         """Return the victims under one kind of rights."""
         limit = self.budget.steps
-        if isinstance(rights, Consolidate):
-            # In a fragmented cluster every job tries this first, mostly without success.
+        if rights.has_moves:
+            # In a fragmented cluster every job tries this, mostly without success.
             limit = min(limit, limit // SMALLEST_PART + MEMBER_STEPS * (self.preemptor.count - 1))
         found = self._run(rights, limit, self.attempt.searched.get(rights.title, 0))
         if isinstance(found, NoVictims) or type(rights) is not Reclaim or rights.is_sparing(found.units):

@@ -5,8 +5,9 @@ the moved pods since their last checkpoint, plus a restart. Each must have a con
 """
 
 from collections import Counter
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Container, Mapping, Sequence
 from functools import cached_property
+from itertools import accumulate
 from math import inf
 
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
@@ -62,8 +63,11 @@ class SpareDevices:
 
     def after_moves(self, node: str, displaced_by: int) -> float:
         """Return the most devices that the node has once every pod is gone that `may_take` allows to."""
-        pods = (one for one in self._occupants.on[node] if not one.is_leaving)
-        return self._on[node] + sum([_freed(one) for one in pods if self.may_take(one, displaced_by)])
+        return self.without(node, [one for one in self._occupants.on[node] if self.may_take(one, displaced_by)])
+
+    def without(self, node: str, pods: Sequence[Occupant]) -> float:
+        """Return the most devices that the node has once these of its pods are gone."""
+        return self._on[node] + sum([_freed(one) for one in pods if not one.is_leaving])
 
     def part_asked(self, pod_class: PodClass) -> int:
         """Return the largest part of a device that the class asks for, in thousandths."""
@@ -106,6 +110,7 @@ class Consolidate(Rights):
 
     reason = CONSOLIDATE
     title = "consolidation"
+    has_moves = True
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
         self._pods, demand = preemptor.pods[: preemptor.count], preemptor.demands[0]
@@ -117,6 +122,13 @@ class Consolidate(Rights):
 
     def protection(self, unit: Unit) -> str:
         """Return why the unit would not come back elsewhere, or is not worth moving."""
+        if why := self.why_tied(unit):
+            return why
+        has_place = all(self._spare.may_take(one, self._least) for one in unit.occupants)
+        return self.why_too_dear(unit) if has_place else NO_PLACE
+
+    def why_tied(self, unit: Unit) -> str:
+        """Return why the unit would not come back elsewhere even if there were room; empty if it would."""
         if any(one.hold for one in unit.occupants):
             return "held for a later pod"
         pods = [one.pod for one in unit.occupants]
@@ -124,8 +136,10 @@ class Consolidate(Rights):
             return why
         if any(entry.resource_claim_name for pod in pods for entry in pod.spec.resource_claims):
             return "tied to a named ResourceClaim"
-        if not all(self._spare.may_take(one, self._least) for one in unit.occupants):
-            return NO_PLACE
+        return ""
+
+    def why_too_dear(self, unit: Unit) -> str:
+        """Return why the unit alone is not worth moving; empty if it may be."""
         return NOT_WORTH if self._lost((unit,)) >= self._weight * self._seconds else ""
 
     def _why_not_back(self, pods: Sequence[Pod]) -> str:
@@ -156,6 +170,29 @@ class Consolidate(Rights):
             return None
         slots = sum([min(self._spare.after_moves(node, each), each * len(self._pods)) // each for node in nodes])
         return STUCK if slots < len(self._pods) else None
+
+    def has_enough_with(self, gone: Container[VictimAttributes]) -> bool:
+        """Whether the cluster may have the job's devices once the pods with these attributes are gone."""
+        pods = (one for one in self._occupants.by_uid.values() if one.attributes in gone and not one.is_leaving)
+        lacking = sum(self._sizes) - self._spare.total
+        return any(freed >= lacking for freed in accumulate(map(_freed, pods), initial=0))
+
+    def may_complete(self, nodes: Collection[str], gone: Container[VictimAttributes]) -> bool:
+        """Whether cheap moves may make room in a domain, once the pods with these attributes are gone."""
+        each, count, slots, has_cheap = self._least, len(self._pods), 0.0, False
+        for node in nodes:
+            cheap = self._cheap_on(node)
+            has_cheap |= bool(cheap)
+            if each and (cheap or len(nodes) > 1):
+                pods = [one for one in self._occupants.on[node] if one.attributes in gone or one in cheap]
+                slots += min(self._spare.without(node, pods), each * count) // each
+        return has_cheap and (not each or slots >= count)
+
+    def _cheap_on(self, node: str) -> list[Occupant]:
+        now, gain = self._occupants.now, self._weight * self._seconds
+        lost = lost_work if any(self._sizes) else lost_seconds
+        pods = (one for one in self._occupants.on[node] if one.attributes in self.tiers and not one.is_leaving)
+        return [one for one in pods if lost(one, now) < gain and one.pod.metadata.controller]
 
     def _lost(self, units: Sequence[Unit]) -> int:
         """Return the work that is lost. Unlike in the order of victims, that of an overdue pod counts in full."""
@@ -211,11 +248,13 @@ def may_move(occupants: Occupants, preemptor: Preemptor) -> bool:
 
 
 def has_idle_devices(occupants: Occupants, preemptor: Preemptor) -> bool:
-    """Whether idle devices may be enough for the job, or with NodePools for a part of it."""
+    """Whether other pods may strand the devices for the job, or with NodePools for a part of it."""
     sizes, spare = _sizes(occupants.cluster, preemptor), SpareDevices(occupants)
-    return max(sizes, default=0) <= spare.most and (
-        sum(sizes) <= spare.total or bool(occupants.cluster.inventory.pools)
-    )
+    is_enough = sum(sizes) <= spare.total
+    if max(sizes, default=0) <= spare.most:
+        return is_enough or bool(occupants.cluster.inventory.pools)
+    # Scattered devices take moves, and these alone will do unless cpu or memory is short too.
+    return is_enough and DemandRooms(occupants, preemptor.demands[0]).lacks_anywhere(NODE_RESOURCES)
 
 
 def _sizes(cluster: Cluster, preemptor: Preemptor) -> list[int]:

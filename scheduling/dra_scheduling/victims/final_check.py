@@ -30,6 +30,7 @@ from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.reclaim import GUESSED, Reclaim, ReclaimAndPreempt
+from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.rights import FOREIGN, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
@@ -182,11 +183,11 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit in units if (why := protections.reason(unit)))
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.unjustified(units).items())
     running = [one for one in victims if one.pod.spec.node_name]
-    if found.reason == CONSOLIDATE:
-        yield from (f"{one.pod.key}: {NO_PLACE}" for one in running if one.uid not in found.moves)
+    moved = occupants_of(rights.moved_among(units))
+    yield from (f"{one.pod.key}: {NO_PLACE}" for one in moved if one.uid not in found.moves)
     for job, pods in _by_job(running):
         yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
-    may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and found.reason != CONSOLIDATE
+    may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and not rights.has_moves
     forced = {one.uid for one in found.violating if may_violate}
     yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in forced))
 
@@ -295,6 +296,8 @@ def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
         return Consolidate(occupants, preemptor)
     if reason != RECLAIM:
         return (SystemPreempt if preemptor.is_system else Preempt)(occupants, preemptor)
+    if eviction.found.moves:
+        return ReclaimAndMove(occupants, preemptor, Reclaim(occupants, preemptor)).moving(eviction.found.moves)
     own = [one for one in victims if one.job.queue == preemptor.job.queue]
     return ReclaimAndPreempt(occupants, preemptor, own) if own else Reclaim(occupants, preemptor)
 

@@ -10,7 +10,7 @@ from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.model.crds.bindrequests import BindPromise, Victim
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, BindPromise, Victim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.victims.group_claims import freed_group_claims
@@ -47,13 +47,17 @@ def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]
     names = tuple(real) if len(real) > 1 else ()
     freed = freed_group_claims(cluster, found.pods, (one.pod for one in found.assignments))
 
+    def victim(one: Occupant) -> Victim:
+        is_exception = one.uid in found.moves and found.reason != CONSOLIDATE
+        return Victim(*one.pod.key, one.uid, one in found.violating, CONSOLIDATE if is_exception else "")
+
     def promise(part: list[Occupant]) -> BindPromise:
         awaited = dict.fromkeys(one for one in part if is_leaving(cluster, one.uid))
         claims = (claim for one in part for claim in one.claims if not claim.reserving_group or claim.key in freed)
         destinations = {place.node for one in part if (place := found.moves.get(one.uid))}
         return BindPromise(
             reason=found.reason,
-            victims=tuple(Victim(*one.pod.key, one.uid, one in found.violating) for one in part if one not in awaited),
+            victims=tuple(victim(one) for one in part if one not in awaited),
             awaited=tuple(one.uid for one in awaited),
             victim_claims=tuple(sorted({str(claim.key) for claim in claims})),
             destinations=tuple(sorted(destinations)),

@@ -9,7 +9,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption.do_not_disrupt import stays_until
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, EVICTION_REFUSED
+from dra_scheduling.model.crds.bindrequests import EVICTION_REFUSED
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.eviction_units import FREE, Tier, Unit
@@ -119,10 +119,15 @@ class Protections:
             return "of the same job"
         if not unit.is_surplus and self._cluster.jobs.has_guests(unit.job) and not unit.job.is_evicted_singly:
             return "in a gang with guests"
-        if self._rights.reason == CONSOLIDATE and self._lasts(max(stays_until(one.pod) for one in unit.occupants)):
-            return f"annotated with {DO_NOT_DISRUPT}"
+        if self._rights.must_move(unit) and (why := self.pin(unit)):
+            return why
         of_job = (of_members and of_members[0]) or self._min_runtime(unit) or self._pause(unit)
         return of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
+
+    def pin(self, unit: Unit) -> str:
+        """Return the annotation that forbids moving the unit, as a reason; empty if there is none."""
+        is_pinned = self._lasts(max(stays_until(one.pod) for one in unit.occupants))
+        return f"annotated with {DO_NOT_DISRUPT}" if is_pinned else ""
 
     def _pause(self, unit: Unit) -> str:
         until = self._backoff.spared_until(one.pod for one in unit.occupants) if self._backoff else 0.0

@@ -28,6 +28,8 @@ class Rights:
     reason: ClassVar[str]
     title: ClassVar[str]
     """What messages call it."""
+    has_moves: ClassVar[bool] = False
+    """Whether some victims may go only if they have another place."""
     refusal = ""
     """Why the job may evict nobody in this way; empty if it may."""
 
@@ -44,6 +46,14 @@ class Rights:
     def protection(self, unit: Unit) -> str:  # noqa: ARG002 - by default the attributes decide
         """Return why the unit stays although its attributes allow an eviction; empty if it may go."""
         return ""
+
+    def must_move(self, unit: Unit) -> bool:  # noqa: ARG002 - by default all victims are alike
+        """Whether the unit may go only if it has another place, whoever else goes."""
+        return self.has_moves
+
+    def moved_among(self, units: Sequence[Unit]) -> list[Unit]:
+        """Return those of a set of victims that need another place."""
+        return [unit for unit in units if unit.tier != FREE] if self.has_moves else []
 
     @property
     def may_free_quota(self) -> bool:

@@ -4,7 +4,7 @@
   quotas: &quotas {p: 4, q: 0}
   pods: &pods
     k: &old {runs: a, queue: q, cpu: 4, started: 900}
-    l: &young {<<: *old, started: 60}
+    l: &young {runs: a, queue: q, cpu: 4, started: 60}
     h: &h {gpus: 4, queue: p, cpu: 2}
   victims: [l]
   says: (Reclaim)

@@ -84,6 +84,32 @@ def test_victims_pass_only_with_a_right_as_whole_units_and_within_budgets(cluste
 
 
 @pytest.mark.parametrize(
+    ("more", "has_place", "refusal"),
+    [("", False, ""), ("young", False, "without another place"), ("old", True, "with more work to lose")],
+)
+def test_a_reclaim_with_moves_takes_a_pod_within_its_quota_only_by_a_cheap_move(more, has_place, refusal):
+    pods = {
+        "small": {**OWN, "started": 1},
+        "young": {**OWN, "runs": "b", "started": 1},
+        "old": {**OWN, "runs": "b", "started": 90_000},
+        "borrower": {**OWN, "gpus": 3, "queue": "r"},
+        "h": {"gpus": 4, "queue": "p"},
+    }
+    world = {"nodes": {"a": {"gpus": 4}, "b": {"gpus": 3}}, "quotas": {"p": 4, "q": 3, "r": 0}, "pods": pods}
+    occupants = Occupants(cluster := VictimWorld(objects_of(world)).scheduler.cluster)
+    preemptor = preemptor_of(cluster, decide_pods(cluster, pods_named(cluster, "h")).outcomes)
+    found = find_victims(occupants, preemptor, DEFAULT_EVICTION, NOW).victims
+    added, (place,) = occupants.of(pods_named(cluster, more)), found.moves.values()
+    moves = found.moves | {one.uid: place for one in added if has_place}
+    proposal = replace(found, pods=[*found.pods, *added], moves=moves)
+
+    said = eviction_refusal(cluster, ForJob(occupants, preemptor, proposal), DEFAULT_EVICTION, NOW)
+
+    assert refusal in said
+    assert bool(said) == bool(refusal), said
+
+
+@pytest.mark.parametrize(
     ("names", "refusal"),
     [
         ("g1 g2 g3", "default/g1 belongs to a part that has its minimum"),

@@ -1,6 +1,7 @@
 """The YAML files beside this one: a world, its `victims`, who is `placed` once they are gone, and what pod h `says`.
 
 `placed` is a list of pods, or their nodes; by default it is h if there are victims. `eviction` holds settings.
+`moves` has the new nodes of the pods that move during a reclaim.
 """
 
 from pathlib import Path
@@ -15,6 +16,7 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.wait_messages import wait_message
+from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.victims.search.candidates import LIMIT_VICTIMS
 from dra_scheduling.wire import read
 
@@ -36,6 +38,8 @@ def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
         one for request in world.requests.values() if request.spec.promise for one in request.spec.promise.victims
     ]
     assert sum(one.violates_budget for one in listed) == case.get("violations", 0)
+    held = {one.id: one.node for one in world.scheduler.cluster.holds.of_kind(MOVE)}
+    assert {one.name: held[one.uid] for one in listed if one.reason} == case.get("moves", {})
     world.assert_consistent()
 
     world.finish_evictions()

@@ -105,7 +105,8 @@ def promise_text(cluster: Cluster, pod: Pod) -> str:
     placements = cluster.placements
     for assignment in (one.assignment for one in placements.plans.awaiting(pod.metadata.uid)):
         if assignment.promise and placements.is_victim(pod.metadata.uid):
-            return f"It is evicted for pod {assignment.pod.key} ({assignment.promise.reason})"
+            reason = next((one.reason for one in assignment.promise.victims if one.uid == pod.metadata.uid), "")
+            return f"It is evicted for pod {assignment.pod.key} ({reason or assignment.promise.reason})"
     own = placements.promise_of(pod.metadata.uid)
     if own is None or own.assignment.promise is None:
         return ""

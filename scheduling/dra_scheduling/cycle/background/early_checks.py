@@ -38,7 +38,7 @@ class _Verdict(NamedTuple):
 
 def portions_of(found: FoundVictims | None) -> list[dict[str, list[str]]]:
     """Return the UIDs of the victims by the nodes of the job, in portions; none if the attempt can check them all."""
-    if found is None or found.reason == CONSOLIDATE:
+    if found is None or found.reason == CONSOLIDATE or found.moved:
         return []
     on: dict[str, list[str]] = {one.node: [] for one in found.places}
     for unit in found.units:

@@ -88,6 +88,7 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
         reason=found.reason,
         units=tuple(map(_as_unit, found.units)),
         violating=tuple(sorted(one.uid for one in found.violating)),
+        moved=() if found.reason == CONSOLIDATE else tuple(sorted(found.moves)),
         spared=dict(found.spared),
         pods_on={one.node: _pods_on(occupants.cluster, one.node) for one in found.assignments},
         steps=result.steps,
@@ -153,9 +154,6 @@ def checked_victims(
         return None
     changed = {node for node, digest in found.pods_on.items() if digest != _pods_on(cluster, node)}
     suspects = [unit for unit in units if _may_be_needless(unit, bounds, changed)]
-    moves: dict[str, Assignment] = {}
-    # Sizes cannot be read while the pods are evicted by trial.
-    moved = sorted((one for one in pods if found.reason == CONSOLIDATE and not one.is_leaving), key=lambda x: -x.size)
     known = {} if settled is None else settled(preemptor, pods)
     tried = {one.node for one in found.places} - known.keys() | {one.node for one in occupants_of(suspects)}
     places = [one for one in found.places if one.node in tried]
@@ -168,10 +166,8 @@ def checked_victims(
             return None
         by_uid = {one.pod.metadata.uid: one for one in chain(*known.values(), checked)}
         assignments = tuple(by_uid[one.uid] for one in found.places)
-        if found.reason == CONSOLIDATE:
-            trials.evict_only(one for one in pods if one.is_leaving)
-            if len(moves := trials.move(assignments, [one.pod for one in moved])) < len(moved):
-                return None
+    if (moves := _checked_moves(cluster, preemptor, found, units, assignments)) is None:
+        return None
     violating = frozenset(one for one in pods if one.uid in found.violating)
     victims = Victims(
         reason=found.reason,
@@ -184,6 +180,28 @@ def checked_victims(
         spared=found.spared,
     )
     return SearchResult(victims=victims, steps=found.steps)
+
+
+def _checked_moves(
+    cluster: Cluster, preemptor: Preemptor, found: FoundVictims, units: Sequence[Unit], placed: Sequence[Assignment]
+) -> dict[str, Assignment] | None:
+    """Return the places of the moved victims; None if one has none, or they can do with fewer other victims."""
+    if found.reason != CONSOLIDATE and not found.moved:
+        return {}
+    pods, nodes = occupants_of(units), {one.node for one in placed}
+    moved = [one for one in pods if (found.reason == CONSOLIDATE or one.uid in found.moved) and not one.is_leaving]
+    with cluster.statement() as statement:
+        trials = Trials(cluster, statement, preemptor.pods, SearchBudget())
+        for unit in units:
+            if unit.tier != FREE and not any(one.node in nodes or one in moved for one in unit.occupants):
+                others = occupants_of(other for other in units if other is not unit)
+                with trials.undone():
+                    trials.evict_only(others)
+                    fits = trials.still_fit(placed)
+                if fits and len(trials.places_of(moved, placed, others)) == len(moved):
+                    return None
+        moves = trials.places_of(moved, placed, pods)
+    return moves if len(moves) == len(moved) else None
 
 
 def _as_place(assignment: Assignment) -> FoundPlace:

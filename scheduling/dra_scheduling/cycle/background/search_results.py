@@ -48,6 +48,8 @@ class FoundVictims(Value, frozen=True, kw_only=True):
     reason: str = ""
     units: tuple[FoundUnit, ...] = ()
     violating: tuple[str, ...] = ()
+    moved: tuple[str, ...] = ()
+    """The victims of a reclaim that need another place. In a consolidation all do."""
     spared: dict[str, int] = field(default_factory=dict)
     pods_on: dict[str, str] = field(default_factory=dict)
     room: tuple[int, ...] = ()

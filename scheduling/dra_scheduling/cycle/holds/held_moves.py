@@ -8,10 +8,12 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import charge_for, controller_of, place_hold
+from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.holds.old_methods import OldHeldMoves
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.membership import GroupSource
 from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.crds.holds import MOVE, Beneficiary, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
@@ -62,11 +64,19 @@ class HeldMoves(OldHeldMoves):
         for terms in (one.assignment.promise for one in cluster.placements.promised()):
             if terms is None or not terms.destinations:
                 continue
-            uids = {one.uid for one in terms.victims} - known
+            uids = {one.uid for one in terms.victims if terms.reason_for(one) == CONSOLIDATE} - known
             pods = [pod for one in terms.victims if (pod := cluster.pod(one.key)) and pod.metadata.uid in uids]
             with cluster.statement() as statement:
+                for pod in self._reclaimed_on(terms.destinations) if pods and terms.reason != CONSOLIDATE else ():
+                    if pod.metadata.uid not in uids:
+                        statement.evict(pod, EvictedAs.GONE)
                 places = Trials(cluster, statement, (), SearchBudget()).move((), pods, terms.destinations)
             self.hold(HeldMove(uid, place, seconds_of(terms.expires)) for uid, place in places.items())
+
+    def _reclaimed_on(self, nodes: Iterable[str]) -> list[Pod]:
+        """Return the pods that leave these nodes. Another member of the gang may list them as its victims."""
+        pods = (pod for node in nodes for pod in self._cluster.placements.pods_on(node))
+        return [pod for pod in pods if is_leaving(self._cluster, pod.metadata.uid)]
 
     def _hold_of(self, move: HeldMove) -> Hold:
         """Return the hold for the victim's group, whose controllers may be made anew, else for its controller."""

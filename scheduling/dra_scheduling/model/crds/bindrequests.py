@@ -70,6 +70,8 @@ class Victim(Value, frozen=True):
     name: str
     uid: str
     violates_budget: bool = False
+    reason: str = ""
+    """Why it goes, if not for the reason of the promise: `CONSOLIDATE` for a pod that moves during a reclaim."""
 
     @property
     def key(self) -> ObjectKey:
@@ -98,6 +100,10 @@ class BindPromise(Value, frozen=True, kw_only=True):
     expires: str = ""
     spare_for: str = ""
     """The name of the gang member that gets a spare. The request then names no pod that exists, and holds no place."""
+
+    def reason_for(self, victim: Victim) -> str:
+        """Return why one of the victims has to go."""
+        return victim.reason or self.reason
 
 
 class BindGang(Value, frozen=True):

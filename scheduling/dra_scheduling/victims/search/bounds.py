@@ -67,6 +67,11 @@ class DemandRooms:
         # Devices come first because they are short most often.
         return suffices(DEVICES) and all(map(suffices, set[str]().union(*rooms)))
 
+    def lacks_anywhere(self, names: Collection[str]) -> bool:
+        """Whether a node on which evictions could help has too little of one of these resources for a pod."""
+        rooms = self.helpful(self._nodes).values()
+        return any(room.free[name] < room.need[name] for room in rooms for name in names if name in room.need)
+
     def _read(self, node: str) -> _Room:
         state = self._nodes[node]
         counts = self._counter.on(state)

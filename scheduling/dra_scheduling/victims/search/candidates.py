@@ -15,7 +15,6 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.plugins.inter_pod_affinity import AntiAffinityDomains
 from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.topology.domains import Domains
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit, key_of_tiers, units_of
@@ -131,7 +130,7 @@ class Candidates:
         remote = [*self._anywhere, *self._on_shared_pools]
         self._costs = LeastCosts(occupants, rights.tiers)
         self._first_remote = [self._costs.of_any(remote)] if remote else []
-        self._is_lazy = not remote and rights.reason != CONSOLIDATE
+        self._is_lazy = not remote and not rights.has_moves
         """Whether bounds of nodes may stand in for counting. Moves are ruled out by the exact cost."""
 
     def domains(self) -> Iterator[tuple[Cost, Domain]]:
@@ -221,7 +220,9 @@ class Candidates:
         if self._first_remote:
             return answer((node,))
         if question not in self._answers:
-            self._answers[question] = self._occupants.cost_table((self._rights.reason, question))
+            self._answers[question] = self._occupants.cost_table(
+                (self._rights.reason, self._rights.has_moves, question)
+            )
         table, tiers = self._answers[question], self._tiers
         terms = self._occupants.now, [tiers.get(one.attributes) for one in self._occupants.on[node]]
         if node not in table or table[node][0] != terms:

@@ -125,6 +125,16 @@ class Trials:
                     pending = [pod for pod in pending if uids[pod.key] not in found]
         return found
 
+    def places_of(
+        self, moved: Collection[Occupant], placed: Iterable[Assignment], victims: Iterable[Occupant]
+    ) -> dict[str, Assignment]:
+        """Return what `move` does for some of the victims, once the others are gone. Nobody may be evicted yet."""
+        # Sizes cannot be read while the pods are evicted by trial.
+        pods = [one.pod for one in sorted(moved, key=lambda one: -one.size)]
+        with self.undone():
+            self.evict_only(one for one in victims if one not in moved)
+            return self.move(placed, pods)
+
     def refusal(self, nodes: Collection[str]) -> Refusal:
         """Return why the job has no placement on these nodes."""
         cluster = self._cluster

@@ -11,6 +11,7 @@ arrangement of a gang might need fewer.
 
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 from itertools import islice
 from math import inf
 
@@ -32,10 +33,12 @@ from dra_scheduling.victims.eviction_units import (
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Budgets, Protections
+from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import NOT_HELPFUL
 from dra_scheduling.victims.search.candidates import Candidates, Domain
 from dra_scheduling.victims.search.domain_search import FEW_UNITS, DomainSearch, Solution
+from dra_scheduling.victims.search.move_room import MoveRoom
 from dra_scheduling.victims.search.shortlist import Shortlist
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.settings import BudgetPolicy
@@ -103,7 +106,8 @@ class VictimSearch:
         self._occupants, self._on, self._now = occupants, occupants.on, now
         self._budgets = Budgets(occupants)
         self._is_moving = isinstance(rights, Consolidate)
-        self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not self._is_moving
+        self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not rights.has_moves
+        self._move_room: MoveRoom | None = None
         self._lone_tier: Tier | None = None
         """That of a single pod that makes room, once a gang has called for the search of one."""
         self._without_lone = FREE
@@ -354,7 +358,7 @@ class VictimSearch:
 
     def _without_offenders(self, units: list[Unit], solution: Solution, offenders: Mapping[Unit, str]) -> list[Unit]:
         left = self._protections.without(units, offenders)
-        if len(left) > FEW_UNITS and not self._is_moving:
+        if len(left) > FEW_UNITS and not self._rights.has_moves:
             # Drop at once what an exhausted queue or budget would refuse in the next rounds.
             chosen = [unit for unit in solution.units if unit not in offenders]
             refused, causes = self._offenders(list(dict.fromkeys(chosen + left))), set(offenders.values())
@@ -376,7 +380,12 @@ class VictimSearch:
         return None
 
     def _offenders(self, units: Sequence[Unit], placed: Sequence[Assignment] = ()) -> dict[Unit, str]:
-        rights = self._rights.for_placed([one.pod for one in placed]) if placed else self._rights
+        return self._offenders_under(self._rights_for(placed), units)
+
+    def _rights_for(self, placed: Sequence[Assignment]) -> Rights:
+        return self._rights.for_placed([one.pod for one in placed]) if placed else self._rights
+
+    def _offenders_under(self, rights: Rights, units: Sequence[Unit]) -> dict[Unit, str]:
         found = dict.fromkeys(beyond_surplus(self._occupants, units), OF_MINIMUM)
         paid = [unit for unit in units if unit.tier != FREE and unit not in found]
         violating = {} if self._may_violate else self._budgets.violations(occupants_of(paid))
@@ -385,17 +394,18 @@ class VictimSearch:
 
     def _accepted(self, solution: Solution) -> Victims | Mapping[Unit, str]:
         """Return the solution as victims, or the units that may not be among them."""
-        if offenders := self._offenders(solution.units, solution.assignments):
+        rights = self._rights_for(solution.assignments)
+        if offenders := self._offenders_under(rights, solution.units):
             return offenders
+        moved = rights.moved_among(solution.units)
+        if pinned := {unit: why for unit in moved if (why := self._protections.pin(unit))}:
+            return pinned
+        moves = self._places_of(moved, solution)
+        if stuck := [unit for unit in moved if any(one.uid not in moves for one in unit.occupants)]:
+            if (larger := self._with_room_for(moved, solution, rights)) is None:
+                return dict.fromkeys(stuck, NO_PLACE)
+            solution, moves = larger, self._places_of([unit for unit in moved if unit in larger.units], larger)
         pods = occupants_of(solution.units)
-        moves: dict[str, Assignment] = {}
-        if self._is_moving:
-            moved = sorted((one for one in pods if not one.is_leaving), key=lambda one: -one.size)
-            with self._trials.undone():
-                self._trials.evict_only(one for one in pods if one.is_leaving)
-                moves = self._trials.move(solution.assignments, [one.pod for one in moved])
-            if stuck := {one for one in moved if one.pod.metadata.uid not in moves}:
-                return {unit: NO_PLACE for unit in solution.units if stuck.intersection(unit.occupants)}
         violating = frozenset(self._budgets.violations(pods))
         return Victims(
             reason=self._rights.reason,
@@ -406,6 +416,23 @@ class VictimSearch:
             violating=violating,
             moves=moves,
         )
+
+    def _places_of(self, moved: Sequence[Unit], solution: Solution) -> dict[str, Assignment]:
+        if not moved:
+            return {}
+        return self._trials.places_of(occupants_of(moved), solution.assignments, occupants_of(solution.units))
+
+    def _with_room_for(self, moved: Sequence[Unit], solution: Solution, rights: Rights) -> Solution | None:
+        """Return the solution with more pods reclaimed, whose places the moved ones get."""
+        if not isinstance(rights, ReclaimAndMove):
+            return None
+
+        def reclaimable(units: list[Unit]) -> list[Unit]:
+            return self._allowed([unit for unit in units if unit.tier == FREE or not self._rights.must_move(unit)])
+
+        self._move_room = self._move_room or MoveRoom(self._occupants, rights.reclaim, self._trials, reclaimable)
+        settled = rights.moving({one.uid for one in occupants_of(moved)})
+        return self._move_room.added_to(solution, moved, partial(self._offenders_under, settled))
 
     def _failure(self, searched: int) -> NoVictims:
         refused, trials = self._candidates.refused, self._trials

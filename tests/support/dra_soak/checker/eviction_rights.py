@@ -20,7 +20,8 @@ class Promise(NamedTuple):
     time: float
     decision: str
     preemptor: str
-    reason: str
+    reasons: dict[str, str]
+    """By the name of each victim."""
     victims: dict[str, str]
     """Their names, by UID."""
 
@@ -39,7 +40,8 @@ class EvictionRights:
             victims = {one["uid"]: one["name"] for one in promise.get("victims", ())}
             decision = new["spec"].get("gang", {}).get("id") or str(key)
             preemptor = promise.get("spareFor") or new["spec"]["podName"]
-            self._promises[key] = Promise(now, decision, preemptor, promise["reason"], victims)
+            reasons = {one["name"]: one.get("reason", promise["reason"]) for one in promise.get("victims", ())}
+            self._promises[key] = Promise(now, decision, preemptor, reasons, victims)
 
     def judge(self, pod: Member, uid: str) -> tuple[ev.Evicted, str]:
         """Return the eviction with the reason that justifies it; else also what is wrong."""
@@ -47,7 +49,7 @@ class EvictionRights:
         for key, promise in reversed(self._promises.items()):
             if uid in promise.victims and self._ended.get(key, inf) >= oldest:
                 if not (fault := self._fault_of(pod, promise)):
-                    return ev.Evicted(pod.made.pod, promise.reason, promise.preemptor), ""
+                    return ev.Evicted(pod.made.pod, promise.reasons[promise.victims[uid]], promise.preemptor), ""
                 why = why or fault
         for books in moments(self._history, self._books, oldest):
             for eviction in _unpromised(pod.made) if _runs(books, pod.made) else ():
@@ -64,7 +66,7 @@ class EvictionRights:
         for books in moments(self._history, self._books, since):
             if _runs(books, pod.made):
                 evicted = [
-                    ev.Evicted(name, one.reason, one.preemptor)
+                    ev.Evicted(name, one.reasons[name], one.preemptor)
                     for name, one in victims.items()
                     if name in books.pods and books.pods[name].runs and one.preemptor in books.known
                 ]

@@ -1,0 +1,88 @@
+"""The right to reclaim some pods and move others, for a job that neither helps alone.
+
+Each victim is judged by one of the two rights: it moves if it may not be reclaimed.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+from copy import copy
+
+from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.model.crds.bindrequests import RECLAIM
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.consolidation import STUCK, Consolidate
+from dra_scheduling.victims.eviction_units import FREE, Cost, Unit
+from dra_scheduling.victims.occupants import Occupants, VictimAttributes
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.reclaim import Reclaim
+from dra_scheduling.victims.rights import Rights
+
+
+class ReclaimAndMove(Rights):
+    """Both rights together. A moved pod may take the place of pods that are reclaimed for that."""
+
+    reason = RECLAIM
+    title = "reclaim with consolidation"
+    has_moves = True
+
+    def __init__(self, occupants: Occupants, preemptor: Preemptor, reclaim: Reclaim) -> None:
+        self.reclaim, self._move = reclaim, Consolidate(occupants, preemptor)
+        self._last_rank = 1 + max((tier.queue_rank for tier in reclaim.tiers.values()), default=0)
+        self.moved: Collection[str] | None = None
+        """The UIDs of the pods that move, once that is settled."""
+        super().__init__(occupants, preemptor)
+
+    @property
+    def is_relevant(self) -> bool:
+        """Whether each right has candidates, and idle and borrowed devices may be enough: a move frees none."""
+        has_both = all(any(tier != FREE for tier in one.tiers.values()) for one in (self.reclaim, self._move))
+        return has_both and self._move.has_enough_with(self.reclaim.tiers)
+
+    def moving(self, uids: Collection[str]) -> "ReclaimAndMove":
+        """Return the rights if exactly these pods move."""
+        settled = copy(self)
+        settled.moved = uids
+        return settled
+
+    def for_placed(self, pods: Sequence[Pod]) -> "ReclaimAndMove":
+        """Return the rights for what these pods demand."""
+        exact = copy(self)
+        exact.reclaim = self.reclaim.for_placed(pods)
+        return exact
+
+    def must_move(self, unit: Unit) -> bool:
+        """Whether the unit is among the `moved`, or else may not be reclaimed even alone."""
+        if self.moved is not None and any(one.uid in self.moved for one in unit.occupants):
+            return True
+        return bool(_verdict_on(self.reclaim, unit) or self.reclaim.protection(unit))
+
+    def moved_among(self, units: Sequence[Unit]) -> list[Unit]:
+        """Return the units that need another place. Until that is settled, also those that are one too many."""
+        lost = [unit for unit in units if unit.tier != FREE and not self.must_move(unit)]
+        reclaimed = set(lost).difference(self.reclaim.unjustified(lost) if self.moved is None else ())
+        return [unit for unit in units if unit.tier != FREE and unit not in reclaimed]
+
+    def protection(self, unit: Unit) -> str:
+        """Return why the unit may neither be reclaimed nor moved."""
+        return self._why_unmovable(unit) if self.must_move(unit) else ""
+
+    def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+        """Return the units that take too much from their queue, or that may not move."""
+        moved = self.moved_among(units)
+        refused = {unit: why for unit in moved if (why := self._why_unmovable(unit))} or self._move.unjustified(moved)
+        return {**refused, **self.reclaim.unjustified([unit for unit in units if unit not in moved])}
+
+    def rules_out(self, nodes: Collection[str], least: Cost) -> Refusal | None:  # noqa: ARG002 - it includes reclaim
+        """Return a refusal if no move in the domain is cheap enough. Reclaim alone has been tried."""
+        return None if self._move.may_complete(nodes, self.reclaim.tiers) else STUCK
+
+    def _why_unmovable(self, unit: Unit) -> str:
+        return _verdict_on(self._move, unit) or self._move.why_tied(unit) or self._move.why_too_dear(unit)
+
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
+        if (tier := self.reclaim.tiers.get(attributes)) is not None:
+            return tier.queue_rank
+        return why if isinstance(why := self._move.verdicts[attributes], str) else self._last_rank
+
+
+def _verdict_on(rights: Rights, unit: Unit) -> str:
+    return next((why for one in unit.occupants if isinstance(why := rights.verdicts[one.attributes], str)), "")

@@ -1,0 +1,102 @@
+"""Finds the pods to reclaim so that moved pods have a place.
+
+The borrowers of the cheapest node are tried, then those of twice as many nodes in each round. Once all moved pods fit,
+victims are put back, the most important first. So the victims are irreducible, but not always the cheapest.
+"""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cached_property
+from itertools import islice
+
+from msgspec.structs import replace
+
+from dra_scheduling.cluster.held_places import is_usable
+from dra_scheduling.victims.eviction_units import Unit, occupants_of, units_of
+from dra_scheduling.victims.lost_work import loss_of
+from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.search.domain_search import Solution
+from dra_scheduling.victims.search.trials import Trials
+
+Offenders = Callable[[Sequence[Unit]], Mapping[Unit, str]]
+
+
+class MoveRoom:
+    """The room for moves in one search. `allowed` returns those of some units that may be reclaimed, each alone."""
+
+    def __init__(
+        self, occupants: Occupants, reclaim: Rights, trials: Trials, allowed: Callable[[list[Unit]], list[Unit]]
+    ) -> None:
+        self._occupants, self._tiers, self._trials, self._allowed = occupants, reclaim.tiers, trials, allowed
+
+    def added_to(self, solution: Solution, moved: Sequence[Unit], offenders: Offenders) -> Solution | None:
+        """Return the solution with the victims that give the moved units a place; None if none are found."""
+        pods, taken = occupants_of(moved), occupants_of(solution.units)
+        rest, nodes = self._nodes_for(pods), list[str]()
+        refused: set[tuple[Occupant, ...]] = set()
+        while not self._trials.is_spent and (more := list(islice(rest, len(nodes) or 1))):
+            nodes += more
+            units = [unit for unit in self._units_on(nodes, taken) if set(pods).isdisjoint(unit.occupants)]
+            while found := self._fewest(solution, pods, [unit for unit in units if unit.occupants not in refused]):
+                if not (wrong := offenders(found.units)):
+                    return found
+                # If the job's own victims are refused, the added ones have used up their queue's excess.
+                added = [unit for unit in found.units if unit not in solution.units]
+                if not added or self._trials.is_spent:
+                    return None
+                refused.update(unit.occupants for unit in [one for one in added if one in wrong] or added[-1:])
+        return None
+
+    def _fewest(self, solution: Solution, moved: Sequence[Occupant], units: list[Unit]) -> Solution | None:
+        """Return the solution with those of the units that the moved pods need."""
+        placed, own = solution.assignments, list(solution.units)
+
+        def destinations(some: Sequence[Unit]) -> set[str]:
+            places = self._trials.places_of(moved, placed, occupants_of(some))
+            return {one.node for one in places.values()} if len(places) == len(moved) else set()
+
+        if not units or not (used := destinations(own + units)):
+            return None
+        near = [unit for unit in units if any(one.node in used for one in unit.occupants)]
+        kept = near if near == units or destinations(own + near) else units
+        for unit in kept[::-1]:
+            self._trials.check()
+            if (fewer := [other for other in kept if other is not unit]) and destinations(own + fewer):
+                kept = fewer
+        return self._without_needless(Solution(own + kept, placed), moved, kept)
+
+    def _without_needless(self, found: Solution, moved: Sequence[Occupant], added: Sequence[Unit]) -> Solution:
+        """Put back the job's own victims that a gang among the `added` ones has made needless."""
+        trials, nodes = self._trials, {one.node for one in found.assignments}
+        if nodes.isdisjoint(one.node for one in occupants_of(added)):
+            return found
+        for unit in found.units[::-1]:
+            pods = occupants_of(fewer := [other for other in found.units if other is not unit])
+            with trials.undone():
+                trials.evict_only(pods)
+                placed = trials.place(nodes)
+            left = [one for one in moved if one in pods]
+            if placed and len(trials.places_of(left, placed, pods)) == len(left):
+                found = Solution(fewer, placed)
+        return found
+
+    def _units_on(self, nodes: Sequence[str], taken: Sequence[Occupant]) -> list[Unit]:
+        """Return the units that would add victims. With those `taken`, a job may have to go as a whole."""
+        tiers, pods = self._tiers, dict.fromkeys([*taken, *(one for node in nodes for one in self._occupants.on[node])])
+        self._trials.steps += len(pods)
+        units = units_of(self._occupants, [(one, tiers[one.attributes]) for one in pods if one.attributes in tiers])
+        units = [unit for unit in units if any(one not in taken for one in unit.occupants)]
+        # As substitutes they count against the surplus that the job's own victims have left.
+        return self._allowed([replace(unit, is_substitute=unit.is_surplus) for unit in units])
+
+    def _nodes_for(self, moved: Sequence[Occupant]) -> Iterator[str]:
+        cluster = self._occupants.cluster
+        pods = [replace(one.pod, spec=replace(one.pod.spec, node_name="")) for one in moved]
+        return (node for node in self._cheapest_first if any(is_usable(cluster, node, pod) for pod in pods))
+
+    @cached_property
+    def _cheapest_first(self) -> list[str]:
+        tiers, now = self._tiers, self._occupants.now
+        pods = (one for one in self._occupants.by_uid.values() if one.attributes in tiers)
+        prices = sorted((tiers[one.attributes], loss_of((one,), now), one.node) for one in pods)
+        return list(dict.fromkeys(node for _, _, node in prices))
