@@ -173,11 +173,20 @@ class VictimOracle:
         preempted, own_path = gone & self._below.get(OWN, gone), cluster.path(OWN)
         for queue in cluster.queues_of(gone - preempted):
             own, other = next(pair for pair in zip(own_path, cluster.path(queue), strict=False) if pair[0] != pair[1])
-            if not self._may_reclaim(own, self._held(own, preempted) + self._demand, other, gone & self._below[other]):
+            wanted = self._held(own, preempted) + self._demand
+            paid = Pods(filter(self._has_devices, gone)) if wanted <= self._quota(own) else gone
+            if queue not in cluster.queues_of(paid):
+                continue
+            if not self._may_reclaim(own, wanted, other, paid & self._below[other]):
                 return False
-            if self._pays_for_sibling(queue, other, gone):
+            if self._pays_for_sibling(queue, other, paid):
                 return False
         return gone == preempted or self._held(OWN, preempted) + self._demand <= self._shares[OWN]
+
+    def _has_devices(self, name: str) -> bool:
+        """Whether the pod's job has any. Other jobs give way to one within its quota, since no queue names cpu."""
+        cluster = self._cluster
+        return any("claims" in cluster.pods[one] for one in (cluster.gang if name in cluster.gang else (name,)))
 
     def _pays_for_sibling(self, queue: str, payer: str, gone: Pods) -> bool:
         """Whether a queue below the payer loses pods within a quota that its parent's quota covers."""
