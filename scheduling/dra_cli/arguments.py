@@ -45,6 +45,7 @@ LATER_FLAGS = (
     | {"--no-operator"},
     {"--kueue-fractions", "--autoscaler", "--opt-in", "--all-devices", "--device-resource", "--own-nodes"}
     | {"--own-taint"},
+    {"--reclaim-delay-seconds"},
 )
 """Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
 _RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}

@@ -143,6 +143,7 @@ def scheduler_settings(
             budgets=options.budgets,
             consolidation=options.pod_consolidation,
             brake=options.eviction_brake,
+            reclaim_delay_seconds=options.reclaim_delay_seconds,
             fault_taints=options.fault_taints,
             fault_limit_percent=options.fault_limit_percent,
         ),

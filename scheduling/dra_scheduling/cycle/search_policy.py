@@ -30,8 +30,8 @@ from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import RemarkPart
-from dra_scheduling.victims.actions import SearchAttempt, SearchResult
+from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart
+from dra_scheduling.victims.actions import SearchAttempt, SearchResult, delayed_result
 from dra_scheduling.victims.preemptor import Preemptor
 
 # One attempt
@@ -54,6 +54,8 @@ MOST_ATTEMPTS = 2
 STEPS_PER_SECOND = 20_000
 """What the repeated searches of all jobs may take together."""
 SHORTEST_PAUSE_SECONDS = 1.0
+DELAYED_PAUSE_SECONDS = 120.0
+"""A job that spares costly victims looks for cheaper ones at most this often."""
 
 # Tenants
 CROWD, SMALL_CROWD = 500, 50
@@ -112,6 +114,8 @@ class PausedSearch(Value, frozen=True, kw_only=True):
     is_enforced: bool = True
     """False for a short pause, which only counts towards the pauses of other jobs."""
     parts: tuple[RemarkPart, ...] = field(default=(), name=FOR_SHORT_TEXTS)
+    delay: PreemptionDelay | None = None
+    """Set if it has found victims, and spares them."""
 
     @property
     def retry_at(self) -> float:
@@ -140,6 +144,21 @@ class SearchPauses:
     def unfinished(self) -> set[str]:
         """The jobs whose searches have domains left."""
         return {uid for uid, one in self._by_job.items() if one.searched}
+
+    def delayed(self, preemptor: Preemptor, end: float, now: float) -> SearchResult | None:
+        """Return the result that stands while the job spares its victims, given the `end` of its delay as it is now."""
+        own = self._by_job.get(preemptor.uid)
+        if own is None or own.delay is None:
+            return None
+        if now < own.until and own.delay.until == end:
+            return replace(delayed_result(own.delay), retry_at=own.until)
+        self.forget(preemptor.uid)
+        return None
+
+    def delay(self, preemptor: Preemptor, delay: PreemptionDelay, now: float) -> None:
+        """Start the pause of a job that spares its victims. It does not shorten the searches of other jobs."""
+        until = min(now + DELAYED_PAUSE_SECONDS, delay.until)
+        self._by_job[preemptor.uid] = PausedSearch(message="", until=until, delay=delay)
 
     def forget(self, uid: str) -> None:
         """Forget a job that has found victims, is bound or is gone."""
@@ -171,7 +190,7 @@ class SearchPauses:
         own = self._by_job.get(preemptor.uid)
         jobs = self._recent if now >= self._checked_at else self._by_job
         self._recent, self._checked_at = {uid for uid in jobs if now < self._by_job[uid].until}, now
-        others = {self._by_job[uid].searcher for uid in self._recent} - {preemptor.uid}
+        others = {self._by_job[uid].searcher for uid in self._recent} - {preemptor.uid, ""}
         return SearchAttempt(searched={} if own is None else own.searched, jobs=1 + len(others))
 
     def pause(self, preemptor: Preemptor, turn: SearchAttempt, result: SearchResult, now: float) -> SearchResult:

@@ -154,6 +154,16 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     eviction_brake: Annotated[
         bool, described("Eviction back-off: protect a job that is evicted repeatedly, for a growing time.")
     ] = True
+    reclaim_delay_seconds: Annotated[
+        float,
+        duration(
+            "Let a new preemptible job wait this long for free room, if a reclaim would lose far more work than the "
+            "job gains. off or 0: reclaim at once.",
+            0,
+            86_400,
+            off=0,
+        ),
+    ] = DEFAULT_EVICTION.reclaim_delay_seconds
     fault_taints: Annotated[
         frozenset[Annotated[str, Meta(pattern=TAINT_KEY)]],
         described(

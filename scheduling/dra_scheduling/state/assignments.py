@@ -75,17 +75,26 @@ class Promise(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class PreemptionDelay(Value, frozen=True):
-    """A job may not evict `until` this time, in seconds since 1970: by its own setting, or after failed binds."""
+    """A job may not evict `until` this time, in seconds since 1970: by its own setting, unless a cause is given."""
 
     until: float
     has_failed_binds: bool = False
     lost_to: str = ""
     """The scheduler that took the room of its last victims, if that is the cause."""
+    spared_work: int = 0
+    """The device seconds that the victims of a reclaim would lose, if that is the cause."""
+
+    @property
+    def brief(self) -> str:
+        """The beginning of its text."""
+        return f"{'reclaim' if self.spared_work else 'preemption'}: delayed until {time_of(self.until)}"
 
     def __str__(self) -> str:
+        if self.spared_work:
+            return f"{self.brief}, because its victims would lose far more work than it gains"
         cause = ", because its binds keep failing" if self.has_failed_binds else ""
         cause = f", because {self.lost_to} took the room of its last victims" if self.lost_to else cause
-        return f"preemption: delayed until {time_of(self.until)}{cause}"
+        return self.brief + cause
 
 
 class RemarkKind(StrEnum):
@@ -179,6 +188,12 @@ class Nominated(_NotPlaced, frozen=True, kw_only=True):
 Refused = Unschedulable | OutOfBudget
 Outcome = Assignment | Unschedulable | Waiting | OutOfBudget
 _Remarked = TypeVar("_Remarked", bound=_NotPlaced)
+
+
+def reclaim_delay_of(outcome: object) -> PreemptionDelay | None:
+    """Return the delay of a refused pod that spares costly victims."""
+    delay = outcome.delay if isinstance(outcome, Refused) else None
+    return delay if delay and delay.spared_work else None
 
 
 def remarked(

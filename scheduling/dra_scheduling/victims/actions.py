@@ -9,7 +9,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import IsLate, SearchBudget, never
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.model.crds.bindrequests import PREEMPT
+from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.consolidation import Consolidate, may_move
@@ -19,6 +19,7 @@ from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
+from dra_scheduling.victims.reclaim_delay import reclaim_delay
 from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
@@ -59,6 +60,12 @@ class SearchResult(msgspec.Struct, frozen=True, kw_only=True):
     is_delayed: bool = False
     parts: tuple[RemarkPart, ...] = ()
     """The message for people."""
+    delay: PreemptionDelay | None = None
+
+
+def delayed_result(delay: PreemptionDelay, steps: int = 0) -> SearchResult:
+    """Return the result of a job that evicts nobody before the delay ends."""
+    return SearchResult(message=str(delay), retry_at=delay.until, is_delayed=True, delay=delay, steps=steps)
 
 
 def find_victims(
@@ -88,6 +95,18 @@ def find_victims(
     return msgspec.structs.replace(results[-1], steps=steps, placements=placements)
 
 
+def find_leaving(
+    occupants: Occupants, preemptor: Preemptor, settings: EvictionSettings, now: float, is_late: IsLate
+) -> SearchResult:
+    """Return the place that terminating pods free for a job whose reclaim is delayed, if they do."""
+    occupants.refresh(now)
+    budget = SearchBudget(steps=settings.steps, is_late=is_late)
+    searches = _Searches(occupants, preemptor, settings, now, budget, FIRST_ATTEMPT)
+    found = searches.of_terminating()
+    victims = msgspec.structs.replace(found, reason=RECLAIM) if isinstance(found, Victims) else None
+    return SearchResult(victims=victims, steps=searches.steps)
+
+
 def _part(title: str, failure: NoVictims) -> RemarkPart:
     forms = tuple(f"{title}: {one}" for one in failure.forms or (failure.message,))
     return RemarkPart(forms, Topic.MOVES if title == Consolidate.title else Topic.OTHER)
@@ -112,6 +131,7 @@ class _Searches(msgspec.Struct):
     def result(self) -> SearchResult:
         """Return the victims under the first kind of rights that has any, else why each has none."""
         failures: dict[str, NoVictims] = {}
+        delay = None
         if isinstance(awaited := self.among_leaving(), Victims):
             return SearchResult(victims=awaited, steps=self.steps, placements=self.placements)
         for rights in self._in_turn(failures):
@@ -120,8 +140,13 @@ class _Searches(msgspec.Struct):
             found = NoVictims(message=rights.refusal) if rights.refusal else self.under(rights)
             if isinstance(found, Victims):
                 found = self.once_detached() or found
+                if delay := reclaim_delay(self.occupants, self.preemptor, found, self.settings, self.now):
+                    # It may still preempt by priority.
+                    continue
                 return SearchResult(victims=found, steps=self.steps, placements=self.placements)
             failures[rights.title] = found
+        if delay:
+            return delayed_result(delay, self.steps)
         # One that took several attempts stays at its end. If it started over, two of them might never end together.
         searched = {name: one.searched for name, one in failures.items() if one.is_cut or name in self.attempt.searched}
         # Reclaim has said already who stays.
@@ -144,7 +169,7 @@ class _Searches(msgspec.Struct):
                 yield rights
         if reclaim is None or not self.settings.consolidation or self.preemptor.is_over_limit:
             return
-        if not failures[reclaim.title].is_cut:
+        if reclaim.title in failures and not failures[reclaim.title].is_cut:
             both = ReclaimAndMove(self.occupants, self.preemptor, reclaim)
             yield from (both,) if both.is_relevant else ()
 
@@ -153,8 +178,10 @@ class _Searches(msgspec.Struct):
         job, jobs = self.preemptor.job, self.occupants.cluster.jobs
         if not job.is_gang or not (tally := jobs.tally(job)).bound or job.root.is_satisfied(tally.counts):
             return None
-        if found := self.once_detached():
-            return found
+        return self.once_detached() or self.of_terminating()
+
+    def of_terminating(self) -> Victims | NoVictims | None:
+        """Search the places of terminating pods, if there are any."""
         rights = AwaitLeaving(self.occupants, self.preemptor)
         return self._run(rights, self.budget.steps // SMALLEST_PART, 0) if rights.is_relevant else None
 
@@ -246,7 +273,7 @@ def ineligible(preemptor: Preemptor, now: float) -> SearchResult | None:
     if job.preemption_delay:
         start = max(job.created, min(pod.metadata.creation_timestamp for pod in preemptor.pods))
         if now < (end := seconds_of(start) + job.preemption_delay):
-            return SearchResult(message=str(PreemptionDelay(end)), retry_at=end, is_delayed=True)
+            return delayed_result(PreemptionDelay(end))
     return None
 
 

@@ -21,6 +21,7 @@ from dra_scheduling.devices.pool_shares import ONE, PoolShares, part_of_profile,
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter
+from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.pods import Pod
@@ -204,11 +205,7 @@ class Consolidate(Rights):
 
     @cached_property
     def _weight(self) -> float:
-        """The job's devices, with those that idle until it is repaired. Without any, its pods are weighed."""
-        is_repair = any(self._sizes) and self._cluster.repairs.is_under_repair(self._job)
-        leaves = self._occupants.groups.get(self._job.key, {}).values() if is_repair else ()
-        own = sum(self._sizes) * max(map(self._spare.part_asked, self._classes), default=ONE)
-        return (own + sum(one.weight for leaf in leaves for one in leaf)) / ONE or len(self._sizes)
+        return _weight(self._occupants, self._job, self._classes, self._sizes)
 
     @cached_property
     def _spare(self) -> SpareDevices:
@@ -255,6 +252,18 @@ def has_idle_devices(occupants: Occupants, preemptor: Preemptor) -> bool:
         return is_enough or bool(occupants.cluster.inventory.pools)
     # Scattered devices take moves, and these alone will do unless cpu or memory is short too.
     return is_enough and DemandRooms(occupants, preemptor.demands[0]).lacks_anywhere(NODE_RESOURCES)
+
+
+def job_weight(occupants: Occupants, preemptor: Preemptor) -> float:
+    """Return the job's devices, with those that idle until it is repaired. Without any, its pods are weighed."""
+    return _weight(occupants, preemptor.job, preemptor.demands[0].classes, _sizes(occupants.cluster, preemptor))
+
+
+def _weight(occupants: Occupants, job: Job, classes: Sequence[PodClass], sizes: Sequence[int]) -> float:
+    is_repair = any(sizes) and occupants.cluster.repairs.is_under_repair(job)
+    leaves = occupants.groups.get(job.key, {}).values() if is_repair else ()
+    own = sum(sizes) * max(map(SpareDevices(occupants).part_asked, classes), default=ONE)
+    return (own + sum(one.weight for leaf in leaves for one in leaf)) / ONE or len(sizes)
 
 
 def _sizes(cluster: Cluster, preemptor: Preemptor) -> list[int]:

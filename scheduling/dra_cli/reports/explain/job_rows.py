@@ -93,6 +93,9 @@ def _search(kept: ExplainCache, tried: JobPlacement, settings: EvictionSettings,
     if preemptor is None:
         return SearchResult()
     result, pending = find_victims(kept.occupants, preemptor, settings, now), kept.cluster.pending
+    if result.delay and (work := result.delay.spared_work):
+        then = "It takes room that comes free until then, and otherwise evicts (DRA_RECLAIM_DELAY_SECONDS)"
+        return SearchResult(message=f"{result.delay}: {work / 3_600:,.1f} device hours. {then}")
     rivals = OutrankedReclaims(
         kept.cluster, lambda time: (one for one in pending() if seconds_of(one.metadata.creation_timestamp) <= time)
     )

@@ -21,7 +21,7 @@ from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.model.crds.holds import MOVE, QUEUE_SPEC, QUOTA, RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, Unschedulable
+from dra_scheduling.state.assignments import Outcome, Unschedulable, reclaim_delay_of
 
 COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
 """What `Prechecks` counts. A job that waits for none of this would have more attempts in a set than alone."""
@@ -153,6 +153,9 @@ class EqualJobs:
             return seat
         job = cluster.jobs.job_of(pods[0])
         key = equivalence_key_of(cluster, job, pods)
+        if key is not None and (delay := reclaim_delay_of(outcome)):
+            # An older job must not wait for the end of this one's delay.
+            key = key._replace(terms=f"{key.terms} {delay.until:.0f}")
         if key is None or not self._sets.has_room_for(key):
             return None
         positions = JobPositions(cluster, self._queue.arrival_or_zero)

@@ -47,7 +47,15 @@ from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim, plan_in_steps
 from dra_scheduling.provisioning.pending_changes import ExpectedDevices
-from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Refused, Unschedulable, Waiting
+from dra_scheduling.state.assignments import (
+    Assignment,
+    Nominated,
+    Outcome,
+    Refused,
+    Unschedulable,
+    Waiting,
+    reclaim_delay_of,
+)
 from dra_scheduling.victims.actions import find_victims
 from dra_scheduling.victims.preemptor import next_step, refused_among
 from dra_scheduling.victims.settings import Prefer
@@ -318,7 +326,8 @@ class JobAttempts:
         else:
             find = find_victims if search is None else search.find_victims
             searched, more = self._preemption.search(refused, now, budget.is_late, find)
-            if self._both and not self._searches.is_planning and all(isinstance(one, Refused) for one in searched):
+            has_none = all(isinstance(one, Refused) and not reclaim_delay_of(one) for one in searched)
+            if self._both and not self._searches.is_planning and has_none:
                 self._both.without_victims(refused, now)
         return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
 

@@ -81,6 +81,7 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
             searched=result.searched,
             steps=result.steps,
             is_delayed=result.is_delayed,
+            delay=result.delay,
         )
     occupants.refresh()
     finding = FoundVictims(
@@ -141,6 +142,7 @@ def checked_victims(
             searched=found.searched,
             steps=found.steps,
             is_delayed=found.is_delayed,
+            delay=found.delay,
         )
     cluster = occupants.cluster
     occupants.refresh(now)

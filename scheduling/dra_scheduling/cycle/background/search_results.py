@@ -8,7 +8,7 @@ from dra_scheduling.basics.refusals import FOR_SHORT_TEXTS, ClusterEvent, Folded
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.provisioning.result import ProvisioningResult
-from dra_scheduling.state.assignments import RemarkPart
+from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart
 from dra_scheduling.state.gang_refusals import GangRefusal
 from dra_scheduling.victims.eviction_units import Tier
 
@@ -60,6 +60,7 @@ class FoundVictims(Value, frozen=True, kw_only=True):
     steps: int = 0
     is_delayed: bool = False
     parts: tuple[RemarkPart, ...] = field(default=(), name=FOR_SHORT_TEXTS)
+    delay: PreemptionDelay | None = None
 
 
 class BackgroundResult(Value, frozen=True, kw_only=True):

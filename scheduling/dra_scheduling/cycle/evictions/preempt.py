@@ -39,12 +39,21 @@ from dra_scheduling.state.assignments import (
     parts_of,
     remarked,
 )
-from dra_scheduling.victims.actions import FIRST_ATTEMPT, SearchAttempt, SearchResult, find_victims, rights_of
+from dra_scheduling.victims.actions import (
+    FIRST_ATTEMPT,
+    SearchAttempt,
+    SearchResult,
+    delayed_result,
+    find_leaving,
+    find_victims,
+    rights_of,
+)
 from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
+from dra_scheduling.victims.reclaim_delay import delay_end
 from dra_scheduling.victims.rights import BEING_BOUND, Preempt
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -140,7 +149,7 @@ class Preemption(LoopPart):
             woken = [replace(one, wake=one.wake | ClusterEvent.VICTIMS) for one in refused] if is_running else refused
             return woken, result.steps
         noted = _explained(refused, result.message, result.parts)
-        return _as_delayed(noted, PreemptionDelay(result.retry_at)) if result.is_delayed else noted, result.steps
+        return _as_delayed(noted, result.delay) if result.is_delayed else noted, result.steps
 
     def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
         """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
@@ -207,10 +216,28 @@ class Preemption(LoopPart):
         return Preempt.may_apply(self.occupants, job)
 
     def _result(self, preemptor: Preemptor, now: float, is_late: IsLate, find: FindVictims) -> SearchResult:
+        end = delay_end(self._cluster, preemptor, self.settings)
+        if (delayed := self.pauses.delayed(preemptor, end, now)) is not None:
+            # Otherwise a later job would be promised the room that is coming free.
+            freed = find_leaving(self.occupants, preemptor, self.settings, now, is_late)
+            if freed.victims is None:
+                return replace(delayed, steps=freed.steps)
+            self.pauses.forget(preemptor.uid)
+            return freed
+        result = self._searched(preemptor, now, is_late, find, may_wait=now < end)
+        if result.delay is None or not result.delay.spared_work:
+            return result
+        # The search may be that of an equal job of another age.
+        self.pauses.delay(preemptor, delay := replace(result.delay, until=max(end, now)), now)
+        return delayed_result(delay, result.steps)
+
+    def _searched(
+        self, preemptor: Preemptor, now: float, is_late: IsLate, find: FindVictims, *, may_wait: bool
+    ) -> SearchResult:
         if (last := self.pauses.last_result(preemptor, now)) is not None:
             return last
         key = (preemptor.signature, self._cluster.changes.end)
-        if key in self._results:
+        if key in self._results and (may_wait or not self._results[key].is_delayed):
             self.pauses.forget(preemptor.uid)
             return replace(self._results[key], steps=0)
         attempt = self.pauses.next_attempt(preemptor, now)
@@ -219,7 +246,7 @@ class Preemption(LoopPart):
         if result.victims is not None:
             self.pauses.forget(preemptor.uid)
             return result
-        self._results[key] = self.pauses.pause(preemptor, attempt, result, now)
+        self._results[key] = result if result.is_delayed else self.pauses.pause(preemptor, attempt, result, now)
         return self._results[key]
 
 

@@ -22,6 +22,7 @@ from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.state.assignments import PreemptionDelay
 from dra_scheduling.victims.search.later_attempt import LaterPlace
 
 FIRST_PAUSE, LONGEST_PAUSE = 30.0, 900.0
@@ -40,6 +41,8 @@ class RefusedPod(Value, frozen=True, kw_only=True):
     place: LaterPlace | None = None
     """What its job gets once the pods that have passed it are gone, as it was `tried_at`."""
     tried_at: float | None = None
+    reclaims_at: float | None = None
+    """The end of its delay, while it spares costly victims."""
 
 
 class OverduePods:
@@ -67,6 +70,15 @@ class OverduePods:
         if known.turn.negated_priority == -job.priority and known.turn.queue in {"", job.queue}:
             return False
         self._set(replace(known, turn=None, due=now))
+        return True
+
+    def note_delay(self, uid: str, delay: PreemptionDelay | None, now: float) -> bool:
+        """Let a refused pod be overdue while it spares costly victims; return whether that begins or ends."""
+        known, end = self.pods[uid], delay.until if delay else None
+        if known.reclaims_at == end:
+            return False
+        due = now if delay else known.since + self._seconds
+        self._set(replace(known, reclaims_at=end, due=due, turn=None, place=None, tried_at=None))
         return True
 
     def note_place(self, uid: str, place: LaterPlace | None, now: float | None) -> None:

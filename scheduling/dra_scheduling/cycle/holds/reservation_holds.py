@@ -42,6 +42,9 @@ def store_claims(
     lends = record.state is not ReservationState.NOT_LENDING and not any(one.node_claims for one in claims.node_pools)
     takes_back = lends and reserved.may_evict and ineligible(preemptor, now) is None
     terms = replace(_terms(cluster, preemptor, claims), takes_back=takes_back)
+    if (end := claims.reclaims_at) is not None:
+        terms = replace(terms, lent_until=min(terms.lent_until or end, end) if terms.is_end_known else end)
+        terms = replace(terms, is_end_known=True, takes_back=False)
     book.end(*(hold for node, hold in before.items() if node not in claims.nodes.pods))
     holds = holds_for(key, claims.nodes, terms, before, record.passers)
     book.put(*(hold for hold in holds if hold != before.get(hold.node)))

@@ -34,7 +34,14 @@ from dra_scheduling.model.crds.holds import COOLDOWN, RESERVATION, ReservationTe
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.provisioning import nominated_nodeclaim
-from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget, Unschedulable
+from dra_scheduling.state.assignments import (
+    Assignment,
+    Nominated,
+    Outcome,
+    OutOfBudget,
+    Unschedulable,
+    reclaim_delay_of,
+)
 from dra_scheduling.victims.borrowers import is_protected
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
@@ -111,7 +118,7 @@ class Reservations(LoopPart):
         """
         self._due = inf if state.due is None else state.due
         self._busy_until = state.busy_until
-        by_trial = replace(eviction, consolidation=False, steps=REVIEW_STEPS)
+        by_trial = replace(eviction, consolidation=False, steps=REVIEW_STEPS, reclaim_delay_seconds=0)
         self._means = RoomMeans(by_trial, launches_nodes=outdate_plans is not None, removes_nodes=removes_nodes)
         self._reserved.is_protected = partial(is_protected, cluster)
         cluster.jobs.watchers.append(self._regrouped)
@@ -186,7 +193,7 @@ class Reservations(LoopPart):
         if self._jobs and isinstance(outcome, Assignment):
             self._placed(outcome, now)
         if isinstance(outcome, Unschedulable) and self._is_on:
-            if self._overdue.refused(outcome.pod, now) or self._called.get(uid) is False:
+            if self._note_refusal(outcome, now) or self._called.get(uid) is False:
                 self._due = 0.0
             if uid in self._called:
                 self._called[uid] = True
@@ -194,6 +201,11 @@ class Reservations(LoopPart):
                 self._jobs[record.job], self._due = replace(record, state=ReservationState.REFUSED), 0.0
         elif self._overdue.pods and not isinstance(outcome, OutOfBudget):
             self._drop(uid)
+
+    def _note_refusal(self, outcome: Unschedulable, now: float) -> bool:
+        """Return whether the pod is to be sorted in again."""
+        has_left = self._overdue.refused(outcome.pod, now)
+        return self._overdue.note_delay(outcome.pod.metadata.uid, reclaim_delay_of(outcome), now) or has_left
 
     def _record_of(self, pod: Pod) -> ReservationRecord | None:
         return self._jobs.get(self._cluster.jobs.job_of(pod).key) if self._jobs else None
@@ -221,10 +233,12 @@ class Reservations(LoopPart):
 
     def reserves_at_once(self, outcome: Outcome | None, now: float) -> bool:
         """Whether the pod has just been refused and need not wait to reserve. The attempts then stop for a review."""
-        if self._reserved.wait_seconds or not isinstance(outcome, Unschedulable) or is_yielding(outcome):
+        if not isinstance(outcome, Unschedulable) or not self._is_on:
+            return False
+        if (self._reserved.wait_seconds and not reclaim_delay_of(outcome)) or is_yielding(outcome):
             return False
         if self._has_no_place(outcome.pod):
-            self._overdue.refused(outcome.pod, now)
+            self._note_refusal(outcome, now)
         if is_first := self._overdue.advance(now):
             self._due = 0.0
         return is_first
@@ -406,7 +420,11 @@ class Reservations(LoopPart):
                 if record:
                     self._keep(record.job, current, current.now + OVERDUE_SECONDS)
                 return None
-        found = choice.with_later_place(lack or choice.confirm(), first, self._overdue)
+        found = lack or choice.confirm()
+        if first.reclaims_at is None:
+            found = choice.with_later_place(found, first, self._overdue)
+        else:
+            found = choice.until_reclaim(found, first.reclaims_at)
         if isinstance(found, NoRoom):
             return found
         self._reserve(first, preemptor, found, current)

@@ -134,6 +134,15 @@ class ClaimChoice:
                     return JobClaims(QuotaClaim(ceilings, self._needed or ()), may_launch=True)
         return NoRoom.NO_NODES
 
+    def until_reclaim(self, found: JobClaims | NoRoom, time: float) -> JobClaims | NoRoom:
+        """Return the claims of a job that will reclaim at this time. It keeps the quota that gives it the right."""
+        if isinstance(found, NoRoom) and found not in {NoRoom.NO_NODES, NoRoom.NODES_TAKEN}:
+            return found
+        if self._quota.is_free and (ceilings := self._quota.reserved(self._earlier)):
+            quota = QuotaClaim(ceilings, ())
+            found = JobClaims(quota) if isinstance(found, NoRoom) else found._replace(quota=quota)
+        return found if isinstance(found, NoRoom) else found._replace(reclaims_at=time)
+
     def with_later_place(
         self, found: JobClaims | NoRoom, first: RefusedPod, overdue: OverduePods
     ) -> JobClaims | NoRoom:

@@ -35,6 +35,8 @@ WORD = re.compile(r"[\w.:/+-]{0,253}")
 """What an annotation of a pod must be to be recorded: decisions read names, numbers and durations only."""
 _OF_REASON = ("reason", "message", "nodes")
 _LEFT_OUT = frozenset({LAST_APPLIED_ANNOTATION, *UNRECORDED})
+_RECLAIM_DELAY = "reclaimDelaySeconds"
+"""Is written even at its default: a header without it is from a release that reclaimed at once."""
 
 Json = dict[str, Any]
 LateCall = tuple[int, int]
@@ -70,7 +72,9 @@ class InvalidRecordingError(ValueError):
 
 def header_line(settings: SchedulerSettings, state: SchedulerState) -> bytes:
     """Return the first line."""
-    return _line({"format": FORMAT, "settings": write_value(settings), "state": _without_copies(write_value(state))})
+    stated = write_value(settings)
+    stated["eviction"] = write_value(settings.eviction) | {_RECLAIM_DELAY: settings.eviction.reclaim_delay_seconds}
+    return _line({"format": FORMAT, "settings": stated, "state": _without_copies(write_value(state))})
 
 
 def object_line(value: KubernetesObject) -> bytes:
@@ -96,6 +100,9 @@ def read_header(line: bytes) -> Header:
         raise InvalidRecordingError(f"expected a recording with format {FORMAT}, got {found.get('format')!r}")
     try:
         settings = read_as(SchedulerSettings, found["settings"])
+        if _RECLAIM_DELAY not in found["settings"].get("eviction", {}):
+            eviction = msgspec.structs.replace(settings.eviction, reclaim_delay_seconds=0.0)
+            settings = msgspec.structs.replace(settings, eviction=eviction)
         state = with_named_states(read_as(SchedulerState, found["state"]), found["state"])
         return Header(format=FORMAT, settings=settings, state=state)
     except (KeyError, ValueError) as error:

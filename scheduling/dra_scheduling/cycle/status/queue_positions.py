@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Mapping
+from math import inf
 from typing import NamedTuple
 
 from dra_deprecated.old_members import old_arguments
@@ -14,6 +15,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import POD_SCHEDULED, Pod
 
 IN_LINE, RESERVED, UNRESERVED = "InLine", "RoomReserved", "NoRoomReserved"
 SHOWN_NODES = 5
@@ -22,6 +24,7 @@ TOLERANCE, LEAST_SHIFT = 0.2, 300.0
 _MESSAGE = re.compile(
     r"position ([0-9]{1,9}) in line(?:; expected to start by ([^;]+))?(?:; has reserved (.+?)(?: and [0-9]+ more)?)?"
 )
+_RECLAIM_DELAY = re.compile(r"reclaim: delayed until ([-0-9T:]{19}Z)")
 
 
 class QueuePositions(NamedTuple):
@@ -46,8 +49,16 @@ def position_of(cluster: Cluster, waiting: WaitingJob, starts: Mapping[ObjectKey
     start = min((starts[pod.key] for pod in waiting.pods if pod.key in starts), default=None)
     if reservation is not None and reservation.free_at is not None:
         start = max(reservation.free_at, now)
+    if (reclaim := _announced_reclaim(waiting.pods[0])) >= now:
+        start = min(start or reclaim, reclaim)
     nodes = () if reservation is None else reservation.nodes
     return QueuePosition(waiting.position, "" if start is None else time_of(start), nodes)
+
+
+def _announced_reclaim(pod: Pod) -> float:
+    """Return when the pod's reclaim delay ends, by its condition. To work that out would take a search for victims."""
+    found = (_RECLAIM_DELAY.search(one.message) for one in pod.status.conditions if one.type == POD_SCHEDULED)
+    return max((seconds_of(one[1]) for one in found if one), default=-inf)
 
 
 @old_arguments(told="reported")

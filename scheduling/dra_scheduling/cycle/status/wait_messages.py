@@ -47,6 +47,7 @@ from dra_scheduling.state.assignments import (
     RemarkPart,
     Topic,
     parts_of,
+    reclaim_delay_of,
 )
 from dra_scheduling.state.gang_refusals import ObstacleKind
 
@@ -204,7 +205,11 @@ def _clauses(cluster: Cluster, outcome: Refused, counted: KnownRoom | None) -> I
     # Until when room is held is less important than the figures of the cause.
     yield from (Clause([*_in_part(one.forms[0], Keep.CAUSE), Form(Keep.OTHER_CAUSE, one.forms[-1])]) for one in holds)
     reserved = (Form(Keep.DETAIL, one.forms[-1]) for one in parts[RemarkKind.RESERVED])
-    yield Clause([*_start(cluster, outcome.pod), *reserved])
+    if delay := reclaim_delay_of(outcome):
+        yield Clause([Form(Keep.ESSENTIAL, f"{delay.brief} to spare running work"), Form(Keep.DETAIL, str(delay))])
+        parts[RemarkKind.VICTIMS] = []
+    else:
+        yield Clause([*_start(cluster, outcome.pod), *reserved])
     # A resource that nobody serves is not freed by any eviction.
     if unserved is None or len(own) > 1 + bool(outcome.gang):
         # Nobody has asked to move other pods, and that fails wherever the cluster is full.

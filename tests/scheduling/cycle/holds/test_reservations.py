@@ -33,6 +33,7 @@ pytestmark = pytest.mark.slow
 CASES = load_yaml(Path(__file__).with_name("reservations.yaml").read_text())
 CASES |= load_yaml(Path(__file__).with_name("drivers.yaml").read_text())
 CASES |= load_yaml(Path(__file__).with_name("cpu_jobs.yaml").read_text())
+CASES |= load_yaml(Path(__file__).with_name("reclaim_delays.yaml").read_text())
 RESTARTS = ("never", "stored", "replayed")
 REFUSED = (PodCondition(type="PodScheduled", status="False", reason="Unschedulable"),)
 
@@ -59,7 +60,9 @@ class Waiting(VictimWorld):
             cooldown_seconds=world.get("cooldown", 0.0),
             profile=world.get("profile", "pack"),
             reservation_seconds=world.get("seconds", 900),
-            eviction=EvictionSettings(mode=EvictionMode(world.get("eviction", "on"))),
+            eviction=EvictionSettings(
+                mode=EvictionMode(world.get("eviction", "on")), reclaim_delay_seconds=world.get("delay", 1800)
+            ),
         )
         super().__init__(objects_of(start), replace(settings, plan=PlanSettings() if "pools" in world else None))
         self._restart, self.started = restart, {}

@@ -26,6 +26,7 @@ SYNONYMS = {
     "node": "nodes",
     "reservation": "reservation-seconds",
     "reservations": "reservation-seconds",
+    "reclaim-delay": "reclaim-delay-seconds",
     "repair": "replacement-seconds",
     "repairs": "replacement-seconds",
     "failures": "failure-rate",

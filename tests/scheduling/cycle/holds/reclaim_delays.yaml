@@ -1,0 +1,109 @@
+# A job spares costly victims for half an hour. The words are those of reservations.yaml; `delay` is the setting.
+
+a small job waits for half an hour before it stops a long run:
+  nodes: &one {a: {gpus: 4}}
+  quotas: &quotas {own: 2, other: 0}
+  pods: &costly
+    long: &long {gpus: 4, runs: a, queue: other, started: 36000}
+    job: &job {gpus: 2, queue: own}
+  steps:
+    - {wait: 10, says: {job: "reclaim: delayed until"}}
+    - {wait: 19.9}
+    - &evicts {wait: 0.1, evicts: [long]}
+    - {end: [long], started: {job: a}}
+
+the delay does not need reservations:
+  {nodes: *one, quotas: *quotas, pods: *costly, seconds: -1, steps: [{wait: 29.9, reserved: {}}, *evicts]}
+
+the setting gives the length of the delay:
+  {nodes: *one, quotas: *quotas, pods: *costly, delay: 60, steps: [{wait: 0.9}, *evicts]}
+
+or turns the delay off:
+  nodes: *one
+  quotas: *quotas
+  pods: {long: *long}
+  delay: 0
+  steps: &at-once [{add: {pods: {job: *job}}, evicts: [long]}]
+
+cheap victims go at once:
+  {nodes: *one, quotas: *quotas, pods: {long: {<<: *long, started: 3600}}, steps: *at-once}
+
+a job that is not preemptible is not delayed:
+  nodes: *one
+  quotas: *quotas
+  pods: {long: *long}
+  steps: [{add: {pods: {job: {<<: *job, is: non-preemptible}}}, evicts: [long]}]
+
+nor is one that becomes so:
+  nodes: *one
+  quotas: *quotas
+  pods: *costly
+  steps: [{change: {pods: {job: {<<: *job, is: non-preemptible}}}, evicts: [long]}]
+
+a job preempts by priority instead of waiting:
+  nodes: &two {a: {gpus: 4}, b: {gpus: 2}}
+  quotas: {own: 4, other: 0}
+  pods: {long: *long, low: {gpus: 2, runs: b, queue: own, priority: -1, started: 36000}}
+  steps: [{add: {pods: {job: *job}}, evicts: [low]}]
+
+a running gang does not wait for its missing member:
+  nodes: *two
+  quotas: {own: 4, other: 0}
+  groups: {g: {min: 2, queue: own}}
+  pods: {long: *long, first: {gpus: 2, runs: b, group: g}}
+  steps: [{add: {pods: {second: {gpus: 2, group: g}}}, evicts: [long]}]
+
+room that comes free bit by bit goes to the delayed job:
+  nodes: *two
+  quotas: *quotas
+  pods: &bits
+    long: *long
+    x: &bit {gpus: 1, runs: b, queue: other, started: 36000, limit: 900}
+    y: *bit
+    job: *job
+  steps:
+    - {add: {pods: {later: {gpus: 1, queue: other, limit: 60}}}, reserved: {b: job}}
+    - {end: [x], wait: 5}
+    - {end: [y], started: {job: b}, reserved: {}}
+
+a delayed job takes victims that have become cheap:
+  nodes: *two
+  quotas: *quotas
+  pods: {<<: *bits, y: {<<: *bit, started: 60}}
+  steps: [{wait: 1}, {end: [x], wait: 2, evicts: [y]}]
+
+a delayed job is promised the place of a terminating pod:
+  nodes: *one
+  quotas: *quotas
+  pods: *costly
+  steps: [{change: {pods: {long: {<<: *long, deleting: true}}}, says: {job: nominated to node a}}]
+
+later jobs of its queue do not take the right to reclaim:
+  nodes: {a: {gpus: 4}, b: {gpus: 1}}
+  quotas: {own: 2, other: 3}
+  pods: *costly
+  steps:
+    - {add: {pods: {later: {gpus: 1, queue: own}}}, wait: 29.9}
+    - {<<: *evicts, started: {later: b}}
+
+equal jobs each have their own delay:
+  nodes: {a: {gpus: 4}, b: {gpus: 4}}
+  quotas: {own: 8, other: 0}
+  pods: {long: *long, longer: {<<: *long, runs: b, started: 40000}, job: &whole {gpus: 4, queue: own}}
+  steps:
+    - {wait: 10}
+    - {add: {pods: {second: *whole}}, wait: 19.9}
+    - *evicts
+    - {end: [long], wait: 9.9, started: {job: a}}
+    - {wait: 0.1, evicts: [longer]}
+
+new members do not renew the delay of a gang:
+  nodes: *one
+  quotas: *quotas
+  groups: {g: {min: 2, queue: own}}
+  pods: {long: *long, m: &members {gpus: 1, group: g, count: 2}}
+  steps:
+    - {wait: 20}
+    - {delete: [m-00, m-01]}
+    - {add: {pods: {n: *members}}, wait: 9.9}
+    - *evicts
