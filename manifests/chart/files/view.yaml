@@ -23,6 +23,7 @@ flags:
   DRA_POD_CONSOLIDATION: --pod-consolidation=
   DRA_PREFER: --prefer=
   DRA_READY_SECONDS: --ready-seconds=
+  DRA_RECLAIM_DELAY_SECONDS: --reclaim-delay-seconds=
   DRA_REPLACEMENT_SECONDS: --replacement-seconds=
   DRA_REPUBLISH_TIMEOUT_SECONDS: --republish-timeout-seconds=
   DRA_RESERVATION_SECONDS: --reservation-seconds=

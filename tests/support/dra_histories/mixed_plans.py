@@ -15,6 +15,7 @@ from dra_histories.slow_plans import FIRST_SLOW, slow_plan
 from dra_soak.cluster_objects import MACHINE_GPUS
 
 FIRST_MIXED = 1_000_000
+FIRST_AGED = 11_000_000
 MONTH = 30 * 86_400
 STREAM_SECONDS = 4500
 """Longer than any job may starve."""
@@ -23,6 +24,8 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 
 def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
+    if seed >= FIRST_AGED:
+        return aged_plan(seed)
     if seed >= FIRST_MODELS:
         plan = with_models((contested_plan, random_plan, contested_plan, mixed_plan, random_plan)[seed % 5](seed), seed)
         return plan if seed % 7 else with_guests(with_foreign_jobs(plan, seed), seed)
@@ -40,6 +43,14 @@ def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
     if seed >= FIRST_FOREIGN:
         return with_foreign_jobs(mixed_plan(seed) if seed % 3 else random_plan(seed), seed)
     return mixed_plan(seed) if seed >= FIRST_MIXED else random_plan(seed)
+
+
+def aged_plan(seed: int) -> Plan:
+    """Return a plan whose first workload has run for hours when the others come, so that a reclaim is costly."""
+    plan = (contested_plan, contested_plan, random_plan)[seed % 3](seed)
+    gap = 3600 * Random(f"aged {seed}").choice([2, 5, 10])
+    first, *later = plan.steps
+    return plan._replace(steps=(first, *(one._replace(time=one.time + gap) for one in later)))
 
 
 def mixed_plan(seed: int) -> Plan:

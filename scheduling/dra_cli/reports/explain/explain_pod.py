@@ -14,7 +14,7 @@ from dra_cli.reports.explain.hold_rows import HoldRow, hold_rows
 from dra_cli.reports.explain.job_rows import JobExplanation, explain_job
 from dra_cli.reports.explain.node_rows import NodeGroup, NodeView, node_groups, wanted_groups
 from dra_cli.reports.explain.node_source import NodeSource, node_source
-from dra_cli.reports.explain.position_rows import PositionRow, position_row
+from dra_cli.reports.explain.position_rows import PositionRow, position_row, with_latest_start
 from dra_cli.reports.explain.remedies import POD_REMEDIES, single_changes
 from dra_cli.reports.explain.score_rows import ScoreGroup, score_groups
 from dra_cli.reports.explain.shared_cache import ExplainCache
@@ -154,7 +154,9 @@ def explain_with_supply(
     """Return the explanation of a pod at this time (RFC 3339), nodes to be included. The cluster stays as it is."""
     with as_the_loop_has_it(cluster, pod, seconds_of(now)):
         explanation = _with_job(kept or ExplainCache(cluster), pod, eviction, seconds_of(now))
-        return _with_supply(cluster, replace(explanation, line=position_row(cluster, pod, now)), now)
+        reclaims_at = explanation.job.reclaims_at if explanation.job else ""
+        line = with_latest_start(position_row(cluster, pod, now), reclaims_at, now)
+        return _with_supply(cluster, replace(explanation, line=line), now)
 
 
 def explain_briefly(kept: ExplainCache, pod: Pod, now: str, eviction: EvictionSettings | None) -> Explanation:

@@ -9,7 +9,7 @@ from dra_cli.reports.eviction_rows import SHOWN, VictimChoice, choice_of, choice
 from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.refusals import Wording, in_short, in_words, one_line
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import no_hints
 from dra_scheduling.cycle.allocate import TO_THE_END, by_steps, other_members
@@ -52,6 +52,8 @@ class JobExplanation(Value, frozen=True, kw_only=True):
     preemption: str
     victims: VictimChoice | None
     guest: bool = False
+    reclaims_at: str = ""
+    """The end of its delay, if it spares costly victims."""
 
 
 def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: float) -> JobExplanation | None:
@@ -76,6 +78,7 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
         gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
         preemption=cluster.jobs.named(search.message) if victims is None else choice_text(victims),
         victims=victims,
+        reclaims_at=time_of(search.delay.until) if search.delay and search.delay.spared_work else "",
     )
 
 
@@ -95,7 +98,7 @@ def _search(kept: ExplainCache, tried: JobPlacement, settings: EvictionSettings,
     result, pending = find_victims(kept.occupants, preemptor, settings, now), kept.cluster.pending
     if result.delay and (work := result.delay.spared_work):
         then = "It takes room that comes free until then, and otherwise evicts (DRA_RECLAIM_DELAY_SECONDS)"
-        return SearchResult(message=f"{result.delay}: {work / 3_600:,.1f} device hours. {then}")
+        return replace(result, message=f"{result.delay}: {work / 3_600:,.1f} device hours. {then}")
     rivals = OutrankedReclaims(
         kept.cluster, lambda time: (one for one in pending() if seconds_of(one.metadata.creation_timestamp) <= time)
     )

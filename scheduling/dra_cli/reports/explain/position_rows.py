@@ -3,6 +3,8 @@
 from collections.abc import Iterable
 from math import inf
 
+from msgspec.structs import replace
+
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.queue_positions import positions_in, start_text
 from dra_cli.sources.snapshots import Snapshot
@@ -59,6 +61,13 @@ def position_row(cluster: Cluster, pod: Pod, now: str, positions: QueuePositions
     start = place.expected_start if is_first else "" if own is None else time_of(own)
     length = sum(ordering_queue(cluster, one.job) == queue for one in positions.jobs.values())
     return _row(place, start, _expected(start, now) or _why_unknown(cluster, pod, positions), queue, length)
+
+
+def with_latest_start(row: PositionRow | None, start: str, now: str) -> PositionRow | None:
+    """Return the row of a job that starts by that time, if one is given."""
+    if row is None or not start or (row.expected_start and row.expected_start <= start):
+        return row
+    return replace(row, expected_start=start, start=_expected(start, now))
 
 
 def written_position_row(cluster: Cluster, pod: Pod, now: str) -> PositionRow | None:

@@ -370,6 +370,8 @@ def _start_of(found: Explanation, eviction: EvictionSettings, never: Callable[[]
         return (
             f"after {evicted}" if eviction.mode is EvictionMode.ON else f"{start}; with evictions on, after {evicted}"
         )
+    if found.job and (end := found.job.reclaims_at):
+        return f"when room comes free, or else by reclaim at {end}: its victims would lose far more work than it gains"
     if found.supply and not found.supply.refusals:
         return f"{start}; a NodePool offers a node that would take the pod"
     # A new node, or one that is being set up, may be all that is missing.

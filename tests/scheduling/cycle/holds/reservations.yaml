@@ -585,6 +585,7 @@ a job keeps its quota from later jobs if it can then reclaim:
     - {end: [guest], started: {big: a}}
 
 it does so too if the borrower never ends:
+  delay: 0
   nodes: *shared
   quotas: {q: 4, r: 0}
   pods: {guest: {gpus: 1, runs: a, queue: r, started: 4000000}, x: *drip, big: {gpus: 4, queue: q}}
@@ -794,6 +795,7 @@ the setting says when a job is overdue and holds up a reclaim of its queue:
 
 a quota that is kept for a reclaim is lent to a job that ends before it is free:
   nodes: {a: {gpus: 4}, b: {gpus: 3}}
+  delay: 0
   quotas: {q: 4, r: 3}
   pods:
     guest: {gpus: 4, runs: a, queue: r, started: 4000000}

@@ -7,6 +7,7 @@ from math import ceil
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
 from dra_histories.checker.events import IN_QUEUES, NODE_CPUS
 from dra_histories.checker.packing import model_room, packs_on
+from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.rivals import collision_fault, collisions
 
 CanMount = Callable[[Gang, int, dict[str, int]], bool]
@@ -167,7 +168,8 @@ def _may(books: Books, gang: Gang, amount: float, ahead: set[Gang]) -> bool:
         rivals = [one for one in ahead if queue in books.path(one.workload.queue)]
         if books.used(queue) + amount + sum(sum(sizes_of(one)) for one in rivals) > queue.limit:
             return False
-        passed = [one for one in rivals if one.was_passed and one.workload.queue == gang.workload.queue == queue.name]
+        keeping = [one for one in rivals if one.was_passed or may_spare(books, one, sum(sizes_of(one)))]
+        passed = [one for one in keeping if one.workload.queue == gang.workload.queue == queue.name]
         if any(0 <= queue.quota - sum(sizes_of(one)) < books.used(queue) + amount for one in passed):
             return False
         reserved = sum(sum(sizes_of(one)) for one in rivals if not books.is_preemptible(one.workload))

@@ -8,6 +8,7 @@ from dra_histories.checker.asks import Ask, ask_of, can_start, may_start
 from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.exemptions import exemptions
 from dra_histories.checker.kept_room import KeptRoom, goes_first, kept_models, takes_queue_room
+from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.shares import fair_parts, fair_shares, without_excess
 from dra_histories.checker.starvation import awaits_long_job, lasting_pods
 from dra_histories.checker.victims import Victims
@@ -116,6 +117,8 @@ class Verdicts:
             if ask.is_fraction and may_start(books, ask, staying):
                 return Verdict(UNJUDGED, "its fractions might fit")
             return Verdict(RIGHT, "it has neither room nor victims")
+        if may_spare(books, ask.gang, sum(ask.sizes)) and not Victims(books, ask, staying, closed).by_priority():
+            return Verdict(RIGHT, "it may spare costly victims for half an hour")
         ahead = {node: one for node, one in holders.items() if not goes_first(books, ask, one, staying)}
         closed = closed | dict.fromkeys(ahead, inf) | kept_models(books, ask, ahead.values(), staying)
         is_behind = any(takes_queue_room(books, ask, one, staying) for one in ahead.values())

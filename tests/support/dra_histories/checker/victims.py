@@ -35,9 +35,12 @@ class Victims:
         self._foreign = [one for one in foreign if gpus(one.running) and ask.account in books.accounts_of(one.running)]
         self._without_gpus = [one for one in foreign if books.has_only_cpus(one.workload)]
 
+    def by_priority(self) -> bool:
+        return self._has_lower and can_start(self._books, self._ask._replace(account=None), self._staying, self._kept)
+
     def by_priority_or_quota(self) -> bool:
         books, ask = self._books, self._ask
-        if self._has_lower and can_start(books, ask._replace(account=None), self._staying, self._kept):
+        if self.by_priority():
             return True
         if not self._foreign or not is_in_quota(books, ask, self._charged):
             return False
