@@ -107,6 +107,7 @@ def test_off_is_the_number_that_means_never() -> None:
     assert found == {
         **dict.fromkeys(("staleness_seconds", "ready_seconds", "reservation_seconds"), -1),
         **dict.fromkeys(("replacement_seconds", "cooldown_seconds", "kwok_pod_seconds", "yield_seconds"), 0),
+        "reclaim_delay_seconds": 0,
     }
 
 

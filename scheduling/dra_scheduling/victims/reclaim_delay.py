@@ -8,19 +8,21 @@ from math import floor, inf
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.pool_shares import ONE
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.state.assignments import PreemptionDelay
 from dra_scheduling.victims.consolidation import job_weight
-from dra_scheduling.victims.lost_work import lost_work
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
-COSTLY_SECONDS = 5 * 3_600
+COSTLY_SECONDS = 3 * 3_600
 """Victims are costly if they lose more work than the job's devices do in this time."""
+START_SECONDS = 300
+"""What a victim loses besides its work so far. It is little, since a delay multiplies the loss of a young victim."""
 DEADLINE_PART = 0.1
 """A job whose deadline runs while it waits spends at most this part of it on the delay."""
 
@@ -47,7 +49,7 @@ def reclaim_delay(
         return None
     running = (one for one in found.pods if one.pod.spec.node_name and not one.is_leaving)
     reclaimed = (one for one in running if one.job.queue != preemptor.job.queue and one.uid not in found.moves)
-    lost = sum(lost_work(one, now) for one in reclaimed)
+    lost = sum(one.weight * (START_SECONDS + int(max(now - one.works_since, 0))) for one in reclaimed) // ONE
     return PreemptionDelay(end, spared_work=lost) if lost > COSTLY_SECONDS * job_weight(occupants, preemptor) else None
 
 

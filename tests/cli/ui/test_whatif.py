@@ -97,7 +97,7 @@ def test_a_sample_gets_the_answer_of_dra_simulate_on_a_dump(example, tmp_path, c
     (tmp_path / "new.yaml").write_text(text)
     main(["dump", "-f", str(WEB_VIEW_EXAMPLE), "-o", "json"])
     (tmp_path / "dump.json").write_text(capsys.readouterr().out)
-    assert main(["simulate", str(tmp_path), "-o", "json"]) == 0
+    assert main(["simulate", str(tmp_path), "--reclaim-delay-seconds", "off", "-o", "json"]) == 0
     result = json.loads(capsys.readouterr().out)
 
     found = all_answers(example, text)[-1]

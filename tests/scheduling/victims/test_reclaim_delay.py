@@ -41,7 +41,7 @@ def world_of(hours=10, **pods):
     return VictimWorld(objects_of(said), SchedulerSettings(reservation_seconds=-1))
 
 
-@pytest.mark.parametrize(("hours", "victims"), [(2, ["long"]), (4.4, ["long"]), (4.6, [])])
+@pytest.mark.parametrize(("hours", "victims"), [(2, ["long"]), (2.9, ["long"]), (3, [])])
 def test_a_victim_of_the_same_size_is_costly_after_some_hours(hours, victims):
     world = world_of(hours)
     world.run()
@@ -60,7 +60,7 @@ def test_the_condition_names_the_end_of_the_delay_which_becomes_the_expected_sta
 def test_explain_names_the_work_at_stake_and_the_start():
     world, now = world_of(), time_of(NOW)
     found = explain_with_supply(world.cluster, world.find(Pod, "job"), now)
-    assert found.job.preemption.startswith(f"{DELAYED}: 42.0 device hours")
+    assert found.job.preemption.startswith(f"{DELAYED}: 40.3 device hours")
     assert found.line.expected_start == END
     assert f"by reclaim at {END}" in wait_summary(ExplainCache(world.cluster), found, now).start
 

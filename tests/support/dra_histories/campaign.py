@@ -14,7 +14,7 @@ from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import CRASH, judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
-from dra_histories.mixed_plans import FIRST_MIXED, plan_of
+from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, plan_of
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.slow_plans import FIRST_SLOW
 
@@ -48,6 +48,7 @@ def with_mixed(seeds: range) -> Iterator[int]:
             yield FIRST_AUTOSCALED + seed // 8
         if seed < FIRST_MIXED and seed % 8 == 4:
             yield FIRST_UNLUCKY + seed // 8
+            yield FIRST_AGED + seed // 8
 
 
 def run(asked: range, workers: int | None) -> int:

@@ -95,7 +95,8 @@ def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | 
 
 def _manifests(question: WhatIfQuestion, loaded: RawManifests) -> LoadedManifests:
     flags = vars(question.arguments) | {"namespace": question.namespace, "now": question.now}
-    return manifests_of(loaded, Namespace(**flags))
+    # No time passes here, so a delay would hide the victims.
+    return manifests_of(loaded, Namespace(**flags | {"reclaim_delay_seconds": 0.0}))
 
 
 def _pasted(manifests: LoadedManifests, kind: type[Pod | Queue]) -> set[ObjectKey]:

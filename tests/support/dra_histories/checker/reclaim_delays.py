@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from dra_histories.checker.books import Books, Gang, Member, gpus
 
-BOUND_SECONDS, RESTART_SECONDS, COSTLY_SECONDS = 1800.0, 1800.0, 5 * 3600.0
+BOUND_SECONDS, RESTART_SECONDS, COSTLY_SECONDS = 1800.0, 300.0, 3 * 3600.0
 MARGIN_SECONDS = 300.0
 """A gang may be so much older than its first pod, and a pod may start so long after it was bound."""
 
