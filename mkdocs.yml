@@ -25,6 +25,7 @@ nav:
       - use/placement.md
       - use/queues.md
       - use/queue-edits.md
+      - use/models.md
       - use/gangs.md
       - use/failures.md
       - use/waiting.md

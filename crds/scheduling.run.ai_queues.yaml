@@ -119,6 +119,27 @@ spec:
                         minItems: 1
                         maxItems: 32
                         items: {type: string, minLength: 1, maxLength: 253}
+                      nodeSelector:
+                        description: Only devices on nodes with these labels count. Without deviceClasses, those of gpu.
+                        type: object
+                        minProperties: 1
+                        maxProperties: 32
+                        additionalProperties: {type: string, maxLength: 63}
+                      selectors:
+                        description: Only DRA devices that all of these select count. Without deviceClasses, those of gpu.
+                        type: array
+                        minItems: 1
+                        maxItems: 32
+                        items:
+                          type: object
+                          required: [cel]
+                          properties:
+                            cel:
+                              description: A CEL expression, as in a DeviceClass.
+                              type: object
+                              required: [expression]
+                              properties:
+                                expression: {type: string, minLength: 1, maxLength: 10240}
                       capacity:
                         description: A share of a device counts the part of this capacity that it consumes.
                         type: string

@@ -109,7 +109,7 @@ class JobSummaries:
         charges, pods = self._cluster.charges, self.pods_of(key)
         amounts = Counter[str]()
         for name, amount in (*charges.held_by(pods).items(), *charges.demand(pods).items()):
-            if amount and name not in NODE_RESOURCES:
+            if amount and name not in NODE_RESOURCES and name not in self._cluster.queues.models.of_gpu:
                 amounts[name] += amount
         return amounts
 

@@ -4,18 +4,23 @@ A node has its device plugin's `allocatable` where that is above 0, and otherwis
 reaches. A device, or a partitioned card, counts once however many nodes reach it.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import NamedTuple
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.basics.mappings import add_count, exchange
-from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, drawn_from_cards, extended_names_of
-from dra_scheduling.charges.restricted_nodes import OPEN, NodeBarrier, add_under, barrier_of, has_capacity
+from dra_scheduling.charges.device_measure import (
+    ONE_DEVICE,
+    DeviceMeasure,
+    classes_of,
+    drawn_from_cards,
+)
+from dra_scheduling.charges.restricted_nodes import OPEN, NodeBarrier, add_under, barrier_of, is_down
 from dra_scheduling.devices import PoolIndex, PoolOnNode
 from dra_scheduling.devices.bits import members
-from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
+from dra_scheduling.devices.device_criteria import DeviceCriteria, SelectorText, device_criteria, selection
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.devices.ledger import Charge
 from dra_scheduling.devices.partitionable_devices import charge_of
@@ -68,6 +73,8 @@ class Capacity:
         self._cards_in: dict[ResourceView, frozenset[_Card]] = {}
         self._cards: dict[_Card, dict[NodeBarrier, int]] = {}
         self._is_all_touched = False
+        self.watcher: Callable[[str], bool] = lambda _name: False
+        """Is called with each node that is read again, and says whether it sees a change."""
 
     def touch(self, reach: Reach) -> None:
         """Note that these nodes, or their slices, have changed."""
@@ -81,6 +88,7 @@ class Capacity:
         names = self._touched | self._nodes.keys() if self._is_all_touched else self._touched
         self._touched, self._is_all_touched, is_changed = set(), False, False
         for name in names:
+            is_changed |= self.watcher(name)
             now = self._read(name)
             before = exchange(self._by_node, name, now)
             if before != now:
@@ -107,9 +115,11 @@ class Capacity:
         state = self._nodes.get(name)
         if state is None or state.node.is_being_set_up:
             return None
-        own, pools = self._measure.of_requests(state.allocatable.items()), self.pools.on_node(state.place)
-        views = tuple((one, view) for one in self._all_criteria if one.name not in own for view in pools)
-        if not has_capacity(state.node):
+        models = self._measure.models_on(state.node.metadata.labels)
+        own, pools = self._measure.of_requests(state.allocatable.items(), models), self.pools.on_node(state.place)
+        served = (one for one in self._all_criteria if one.name not in own and (one.name in models or not one.is_model))
+        views = tuple((one, view) for one in served for view in pools)
+        if is_down(state.node):
             return _NodeCapacity(uncounted=views)
         return _NodeCapacity(own, views, barrier_of(state.node))
 
@@ -186,14 +196,12 @@ def devices_for(wishes: Iterable[DeviceCriteria], view: PoolOnNode) -> Iterator[
 
 
 def criteria_of(resource: DeviceResource, classes: ClassIndex) -> Iterator[DeviceCriteria]:
-    """Yield what the resource's classes select."""
-    offered = (one.spec.extended_resource_name for one in classes.classes.values()) if resource.resource_names else ()
-    names = extended_names_of(resource).union(filter(resource.lists, offered))
-    serving = {one.metadata.name: one for one in map(classes.serving, names) if one is not None}
-    for device_class in serving.values():
+    """Yield what the resource's classes and its own selectors select."""
+    own = [SelectorText(f"a selector of {resource.name}", one) for one in resource.selectors]
+    for device_class in classes_of(resource, classes):
         # An invalid class has no devices; the pods that use it are told why.
         with suppress(CompileError):
-            yield device_criteria(selection(tuple(class_selector_texts(device_class))))
+            yield device_criteria(selection((*class_selector_texts(device_class), *own)))
 
 
 keep_old_names(__name__)

@@ -1,28 +1,33 @@
 """The charges of a cluster's queues, as others read them. Without Queues all figures but `in_use` are empty."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Sequence
 
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.mappings import plus
+from dra_scheduling.basics.mappings import add_amounts, plus
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.charges.capacity import Capacity, ResourceView
+from dra_scheduling.charges.card_index import CardIndex
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
-from dra_scheduling.charges.entries import ChargeSources, EntryReader, LastCharge, PodEntry
+from dra_scheduling.charges.entries import ChargeSources, ClaimEntry, EntryReader, LastCharge, PodEntry
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
 from dra_scheduling.charges.restricted_nodes import barrier_of, is_down
+from dra_scheduling.charges.usable_requests import UsableRequests
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.ids import ObjectKey, PoolKey
+from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts, DeviceResource
+from dra_scheduling.queues.bottlenecks import Bottleneck
 from dra_scheduling.queues.device_hours import DevicesInUse
+from dra_scheduling.state.assignments import Assignment
 
 
 class ClusterCharges:
@@ -35,6 +40,9 @@ class ClusterCharges:
         self._followed: ChargeBook | None = None
         """The book that follows changes. Without Queues it is one that only `in_use` reads, if that is called."""
         self._capacity: Capacity | None = None
+        self._requests: UsableRequests | None = None
+        self.is_stuck: Callable[[Pod], bool] = lambda _pod: False
+        """Whether a pending pod lacks a PersistentVolumeClaim."""
         self._tree_revision = self._class_revision = self._revision = 0
         self._usable: tuple[int, Amounts] = (-1, NO_AMOUNTS)
         self._is_demand_stale = False
@@ -53,8 +61,10 @@ class ClusterCharges:
 
     def touched_since(self, mark: int) -> tuple[int, Collection[str]]:
         """Return the next mark, and the queues whose own pods or claims may have changed under the present tree."""
-        book = self.book()
-        return book.touched_queues.since(mark) if book else (0, ())
+        if (book := self.book()) is None or self._requests is None:
+            return 0, ()
+        self._requests.waiting()
+        return book.touched_queues.since(mark)
 
     def total(self) -> Amounts:
         """Return the cluster's capacity, less what pods of other schedulers take. It is never negative."""
@@ -109,8 +119,21 @@ class ClusterCharges:
         return self._figure(queue, Figure.NON_PREEMPTIBLE)
 
     def requested(self, queue: str) -> Amounts:
-        """Return `staying` plus what pending pods are expected to be charged."""
-        return self._figure(queue, Figure.REQUESTED)
+        """Return `staying` plus what pending pods are expected to be charged, of each model that they may get."""
+        found = self._figure(queue, Figure.REQUESTED)
+        if self._requests is None or not self.sources.tree.models:
+            return found
+        return plus(found, self._requests.waiting().optional.get(queue, Figure.REQUESTED))
+
+    def claimed(self, queue: str) -> Amounts:
+        """Return what is `requested`, without the pods that can never start."""
+        found = self.requested(queue)
+        ruled_out = self._requests.waiting().ruled_out.get(queue, Figure.REQUESTED) if self._requests else NO_AMOUNTS
+        return plus(found, ruled_out, -1) if ruled_out else found
+
+    def bottlenecks(self) -> Sequence[Bottleneck]:
+        """Return the sets of devices that cannot hold the pods which can use no others."""
+        return self._requests.bottlenecks() if self.book() and self._requests else ()
 
     def in_use(self) -> DevicesInUse:
         """Return the devices that pods hold, by their own queue and namespace. No statement may be open."""
@@ -128,7 +151,32 @@ class ClusterCharges:
 
     def demand(self, pods: Iterable[Pod]) -> Amounts:
         """Return what placing these pending pods is expected to add; a claim that they share counts once."""
-        return sum_of([one.demand.expected for one in self._entries_of(pods) if one.payer.stage is Stage.PENDING])
+        pods = list(pods)
+        found = sum_of([one.demand.expected for one in self._entries_of(pods) if one.payer.stage is Stage.PENDING])
+        if self._requests is not None and self.sources.tree.models:
+            add_amounts(found, ((name, one) for name, one, is_only in self._requests.models_of(pods) if is_only))
+        return found
+
+    def optional_models(self, pods: Iterable[Pod]) -> Amounts:
+        """Return the models with quotas that these pending pods may get or not, each with the least that one takes."""
+        models, found = self.sources.tree.models.with_quota, dict[str, int]()
+        for name, amount, is_only in (
+            self._requests.models_of(pods) if models and self.book() and self._requests else ()
+        ):
+            if name in models and not is_only:
+                found[name] = min(amount, found.get(name, amount))
+        return found
+
+    def demand_at(self, placed: Sequence[Assignment]) -> Amounts:
+        """Return the `demand` of pending pods, with the models of these places."""
+        demand, book = self.demand(one.pod for one in placed), self.book()
+        if book is None or not (models := book.reader.measure.models):
+            return demand
+        pending = {key for one in placed for key in one.claim_keys if _is_pending(book.claims.get(key))}
+        taken = sum_of(part for one in placed for part in book.reader.of_place(one, pending))
+        return {name: one for name, one in demand.items() if name not in models} | {
+            name: one for name, one in taken.items() if name in models
+        }
 
     def least_demand(self, pods: Iterable[Pod]) -> Amounts:
         """Return what placing these pending pods adds on any host."""
@@ -172,7 +220,8 @@ class ClusterCharges:
         if self._book is not None:
             self.touch_nodes(Reach(frozenset((name,))))
             state = self.sources.nodes.get(name)
-            if (state and (barrier_of(state.node), is_down(state.node))) != (now and (barrier_of(now), is_down(now))):
+            measure = self._book.reader.measure
+            if (state and _read_of(state.node, measure)) != (now and _read_of(now, measure)):
                 self._touch_pods(self.sources.placements.pods_on(name))
 
     def observed(self, kind: type, value: object = None) -> ClusterEvent:
@@ -183,6 +232,9 @@ class ClusterCharges:
         if book is None:
             return ClusterEvent.NOTHING
         self._is_demand_stale |= kind is ResourceClaimTemplate
+        if kind is PersistentVolumeClaim and self._requests is not None:
+            self._requests.are_volumes_changed = True
+            self._revision += 1
         if kind is InstanceType:
             book.reader.estimator.shares.follow_instance_types()
         # Not `book()`: the tree and the capacity wait for a reader, or a burst of their objects would be quadratic.
@@ -199,6 +251,7 @@ class ClusterCharges:
             return None
         if self._class_revision != self.sources.classes.revision:
             book.reader, self._is_demand_stale = self._new_reader(book.reader.measure), True
+            self._follow_requests(book)
         if self._capacity.refresh():
             self._revision += 1
             book.touch_estimates()
@@ -206,6 +259,9 @@ class ClusterCharges:
             self._is_demand_stale = False
             book.touch_pending()
         book.refresh()
+        if len(book.changed_pods) > 2 * len(book.pods) and self._requests is not None:
+            # Shares are not read while no pod waits, and pods that are gone would pile up.
+            self._requests.waiting()
         return book
 
     def _figure(self, queue: str, figure: Figure) -> Amounts:
@@ -242,14 +298,25 @@ class ClusterCharges:
         self._revision += 1 + (book.changes if book else 0)
         self.sources.claims.on_change = self._touch_claim if tree else None
         if not tree:
-            self._book = self._followed = self._capacity = None
+            self._book = self._followed = self._capacity = self._requests = None
             return
         resources = (self.gpu, *tree.device_resources.values())
-        if book is None or book.reader.measure.resources != resources:
+        if book is None or book.reader.measure.written != resources:
             last, self._restored = book.last.values() if book else self._restored, ()
-            book = self._book = ChargeBook(self._new_reader(DeviceMeasure(resources)), self._journal, last)
+            reader = self._new_reader(DeviceMeasure(resources, self.sources.classes))
+            book = self._book = ChargeBook(reader, self._journal, last)
+            self._follow_requests(book)
         self._followed = book
         book.follow_tree()
+
+    def _follow_requests(self, book: ChargeBook) -> None:
+        """Begin anew with all that depends on what DeviceClasses select."""
+        index = CardIndex(self.sources, book.reader.measure)
+        self._requests = UsableRequests(book, index, self.is_stuck)
+        if self._capacity is not None:
+            self._capacity.watcher = index.follow
+        if book.reader.measure.models:
+            book.touched_claims.update(book.claims)
 
     def _may_use_devices(self, key: ObjectKey) -> bool:
         """Whether the pod is placed and has claims or extended resources. This is much cheaper than its entry."""
@@ -273,6 +340,15 @@ class ClusterCharges:
         self._capacity = Capacity(measure, sources.nodes, sources.pools, sources.classes)
         estimator = Estimator(measure, sources.classes, self._capacity, sources.instance_types)
         return EntryReader(sources, measure, estimator)
+
+
+def _read_of(node: Node, measure: DeviceMeasure) -> object:
+    """Return what the entries of a node's pods depend on."""
+    return barrier_of(node), is_down(node), measure.models_on(node.metadata.labels)
+
+
+def _is_pending(claim: ClaimEntry | None) -> bool:
+    return claim is not None and claim.own.payer.stage is Stage.PENDING
 
 
 def _pod_entries(book: ChargeBook, pods: Iterable[Pod]) -> list[PodEntry]:

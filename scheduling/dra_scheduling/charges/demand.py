@@ -17,6 +17,7 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.charges.capacity import Capacity
 from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, alternatives_of, fraction_of
+from dra_scheduling.charges.model_match import NO_MODELS, ModelScope
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import portion
 from dra_scheduling.devices.device_criteria import DeviceCriteria
@@ -154,29 +155,33 @@ class Estimator:
         """Drop the estimates."""
         self._estimates.clear()
 
-    def of_requests(self, requests: Resources) -> ChargeRange:
+    def of_requests(self, requests: Resources, models: ModelScope = NO_MODELS) -> ChargeRange:
         """Return the demand of a pod's containers, whether device plugins or DRA will serve them."""
         parts = [ChargeRange.exactly(self._measure.of_requests((name, requests.get(name)) for name in NODE_RESOURCES))]
         for name, count in requests.items():
             if (serving := self._classes.serving(name)) is not None:
                 asked = ExactDeviceRequest(device_class_name=serving.metadata.name, count=count)
-                parts.append(self.of_alternative(asked, name))
+                parts.append(self.of_alternative(asked, name, models))
             elif "/" in name:
-                parts.append(ChargeRange.exactly(self._measure.of_requests([(name, count)])))
+                least = self._measure.of_requests([(name, count)], models.certain)
+                most = self._measure.of_requests([(name, count)], models.possible) if models.possible else least
+                parts.append(ChargeRange(least, least, most))
         return ChargeRange.of_all(parts)
 
-    def of_claim(self, requests: Iterable[DeviceRequest]) -> ChargeRange:
+    def of_claim(self, requests: Iterable[DeviceRequest], models: ModelScope = NO_MODELS) -> ChargeRange:
         """Return the demand of a claim. Of `firstAvailable` the first alternative is expected."""
         parts = []
         for request in requests:
-            ways = [self.of_alternative(one) for _, one in alternatives_of(request)]
+            ways = [self.of_alternative(one, "", models) for _, one in alternatives_of(request)]
             names = dict.fromkeys(name for way in ways for name in way.most)
             least = {name: low for name in names if (low := min(way.least.get(name, 0) for way in ways))}
             most = {name: max(way.most.get(name, 0) for way in ways) for name in names}
             parts.append(ChargeRange(least, ways[0].expected, most))
         return ChargeRange.of_all(parts)
 
-    def of_alternative(self, asked: ExactDeviceRequest | DeviceSubRequest, resource_name: str = "") -> ChargeRange:
+    def of_alternative(
+        self, asked: ExactDeviceRequest | DeviceSubRequest, resource_name: str = "", models: ModelScope = NO_MODELS
+    ) -> ChargeRange:
         """Return the demand of one way to serve a request, which may stand for an extended resource."""
         if isinstance(asked, ExactDeviceRequest) and asked.admin_access:
             return ChargeRange()
@@ -184,8 +189,16 @@ class Estimator:
         count = max(asked.wanted, 1) if asked.mode == EXACT_COUNT else 0
         if count > MAX_DEVICES_PER_CLAIM and not resource_name:
             return ChargeRange()
-        parts = []
-        for resource in self._measure.counting(asked.device_class_name, resource_name):
+        parts, counting = [], self._measure.counting(asked.device_class_name, resource_name)
+        if models.possible:
+            listing = self._measure.models_listing(asked.device_class_name, resource_name)
+            counting += (one for one in listing if one.name in models.certain and not one.selectors)
+            # Any class may select a device of the others.
+            others = (
+                one for one in self._measure.models.values() if one.name in models.possible and one not in counting
+            )
+            parts.append(ChargeRange(most={one.name: bounds_of(one, count)[1] for one in others}))
+        for resource in counting:
             least, most = bounds_of(resource, count)
             expected = least if least == most else self._estimate(resource, asked) or (count or 1) * ONE_DEVICE
             may_be_share = resource.capacity and not resource.has_fractions and self.shares.has_shareable

@@ -1,17 +1,23 @@
 """How much allocated devices and resource requests count, in the resources that queues share.
 
 A device counts by the class name in its request, or by the extended resource name that the request stands for. Both
-are immutable, so no later change of a DeviceClass alters a charge, with or without a restart.
+are immutable, so no later change of a DeviceClass alters a charge, with or without a restart. A model counts the
+device that was taken instead, however it was asked for. Those who name no models get none counted.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
+
+from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldTuple
 from dra_scheduling.basics.mappings import add_count, keep_bounded
+from dra_scheduling.charges.model_match import expressions_of, has_labels, selects
+from dra_scheduling.devices.cel_views import device_view
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_allocatable_resources import DeviceLookup
 from dra_scheduling.devices.partitionable_devices import charge_of
+from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.model.claims import (
     DeviceRequest,
@@ -21,8 +27,9 @@ from dra_scheduling.model.claims import (
 )
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest
-from dra_scheduling.model.slices import Device
+from dra_scheduling.model.slices import Device, DeviceClass
 from dra_scheduling.queues.amounts import ANY_CAPACITY, NODE_RESOURCES, DeviceResource, granule
+from kube_cel import DeviceView
 from kube_cel.quantity import NANO_PER_UNIT
 
 ONE_DEVICE = NANO_PER_UNIT
@@ -41,8 +48,12 @@ class ClaimResults(OldTuple, frozen=True):
 class DeviceMeasure:
     """The device resources of a cluster. One class or resource name may count for several of them."""
 
-    def __init__(self, resources: Iterable[DeviceResource]) -> None:
-        self.resources = tuple(resources)
+    def __init__(self, resources: Iterable[DeviceResource], classes: ClassIndex | None = None) -> None:
+        """The first resource is `gpu`."""
+        self.written = tuple(resources)
+        self.resources = tuple(_narrowing(self.written[0], one) for one in self.written)
+        self.models = {one.name: one for one in self.resources if one.is_model}
+        self._classes = classes
         self.has_fractions = any(one.has_fractions for one in self.resources)
         self._by_name: dict[str, list[DeviceResource]] = {}
 
@@ -53,14 +64,36 @@ class DeviceMeasure:
             return of_class.copy()
         return of_class + [one for one in self._listing(resource_name) if one not in of_class]
 
+    def models_on(self, labels: Mapping[str, str]) -> frozenset[str]:
+        """Return the models whose `nodeSelector` a node meets."""
+        return frozenset([name for name, one in self.models.items() if has_labels(one, labels)])
+
+    def models_listing(self, class_name: str = "", resource_name: str = "") -> list[DeviceResource]:
+        """Return the models that count such a request, if it gets one of their devices."""
+        names = implicit_name(class_name), resource_name
+        return [one for one in self.models.values() if any(counts_for(one, name) for name in names)]
+
+    def _models_of(self, device: Device | None, driver: str, named: tuple[str, str]) -> list[DeviceResource]:
+        """Return the models of a device, whatever its node. One that is not published may be of any."""
+        listing = self.models_listing(*named)
+        if device is None:
+            return listing
+        view = device_view(driver, device)
+        found = (one for one in self.models.values() if one in listing or self._is_of_classes(one, view))
+        return [one for one in found if selects(one.selectors, view)]
+
+    def _is_of_classes(self, model: DeviceResource, device: DeviceView) -> bool:
+        classes = () if self._classes is None else classes_of(model, self._classes)
+        return any(selects(expressions_of(one.spec.selectors), device) for one in classes)
+
     def _listing(self, name: str) -> list[DeviceResource]:
         found = self._by_name.get(name)
         if found is None:
-            found = [one for one in self.resources if counts_for(one, name)]
+            found = [one for one in self.resources if counts_for(one, name) and not one.is_model]
             keep_bounded(self._by_name, name, found, MOST_NAMES)
         return found
 
-    def of_requests(self, requests: Iterable[tuple[str, int]]) -> dict[str, int]:
+    def of_requests(self, requests: Iterable[tuple[str, int]], models: Container[str] = ()) -> dict[str, int]:
         """Return the amounts for a pod's requests or a node's allocatable, which are given in base units."""
         amounts: dict[str, int] = {}
         for name, amount in requests:
@@ -69,9 +102,15 @@ class DeviceMeasure:
                 continue
             for resource in self._listing(name):
                 add_count(amounts, resource.name, amount * ONE_DEVICE)
+            # A device plugin publishes nothing that selectors could read.
+            for model in self.models_listing("", name) if models and "/" in name else ():
+                if model.name in models and not model.selectors:
+                    add_count(amounts, model.name, amount * ONE_DEVICE)
         return amounts
 
-    def of_results(self, claim: ClaimResults, device_of: DeviceLookup, counters_of: CounterLookup) -> dict[str, int]:
+    def of_results(
+        self, claim: ClaimResults, device_of: DeviceLookup, counters_of: CounterLookup, models: Container[str] = ()
+    ) -> dict[str, int]:
         """Return the amounts for an allocation. Admin access is free, and a device that is not published counts 1."""
         amounts: dict[str, int] = {}
         request = None
@@ -82,7 +121,11 @@ class DeviceMeasure:
             if result.request != request:
                 request = result.request
                 resources = self.counting(*_named_by(claim, request))
-            for resource in resources:
+            counted = resources
+            if models:
+                found = self._models_of(device_of(result.device_id), result.driver, _named_by(claim, request))
+                counted = resources + [one for one in found if one.name in models]
+            for resource in counted:
                 amount = ONE_DEVICE
                 is_part = resource.counter or (resource.capacity and result.consumed_capacity)
                 if is_part and (device := device_of(result.device_id)) is not None:
@@ -91,6 +134,19 @@ class DeviceMeasure:
                     amount = fraction_of(resource, device, driver, consumed, counters)
                 add_count(amounts, resource.name, amount)
         return amounts
+
+
+def _narrowing(gpu: DeviceResource, resource: DeviceResource) -> DeviceResource:
+    if resource.device_classes or not resource.is_model:
+        return resource
+    return replace(gpu, name=resource.name, node_selector=resource.node_selector, selectors=resource.selectors)
+
+
+def classes_of(resource: DeviceResource, classes: ClassIndex) -> Iterable[DeviceClass]:
+    """Return the classes that the resource lists, and those that serve its extended resources."""
+    offered = (one.spec.extended_resource_name for one in classes.classes.values()) if resource.resource_names else ()
+    names = extended_names_of(resource).union(filter(resource.lists, offered))
+    return {one.metadata.name: one for one in map(classes.serving, names) if one is not None}.values()
 
 
 def _named_by(claim: ClaimResults, request: str) -> tuple[str, str]:

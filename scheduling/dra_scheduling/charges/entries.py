@@ -5,16 +5,18 @@ terminates on a node that is not Ready is not, since it may stay until the node 
 queue can be above its limit until the pod has ended. A pending pod requests in full even if no node could hold it.
 """
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import lru_cache
 from operator import attrgetter
 from types import MappingProxyType
 
 from dra_deprecated.old_members import OldTuple
 from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.requirements import pinned_node
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.charges.demand import ChargeRange, Estimator
 from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure, drawn_from_cards
+from dra_scheduling.charges.model_match import ModelScope, scope_of
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Payer, Stage
 from dra_scheduling.charges.restricted_nodes import ANYWHERE, OPEN, barrier_of, has_capacity, is_down
 from dra_scheduling.devices import PoolIndex
@@ -33,6 +35,7 @@ from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey, shared_key
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_names
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.queue_tree import QueueTree
+from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitment, Commitments
 from dra_scheduling.state.hold_book import HoldBook
@@ -128,9 +131,12 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         barrier = OPEN if state is None else barrier_of(state.node)
         tolerations = effective_tolerations(pod, self.sources.pools.features) if commitment is None else ()
         payer = Payer(queue, stage, job.is_preemptible, barrier, tolerations, manager)
+        if models := self.measure.models:
+            scope = scope_of(pod, models.values()) if commitment is None else self.models_on(commitment.node)
+            payer = payer.with_models(scope)
         claims = _claims_of(pod, self.sources.jobs.kubernetes.named_by(pod), payer) if pod.spec.resource_claims else {}
         if commitment is None:
-            return PodEntry(ChargeEntry(payer, self.estimator.of_requests(pod_requests(pod))), claims)
+            return PodEntry(ChargeEntry(payer, self.estimator.of_requests(pod_requests(pod), payer.models)), claims)
         special = _special_of(commitment)
         from_dra = (
             commitment.charge.from_dra if special is None else [one.resource_name for one in special.container_mappings]
@@ -156,12 +162,13 @@ class EntryReader(OldTuple, frozen=True, gc=True):
             return ClaimEntry(own or NOBODY, frozenset(inputs)) if own or inputs else None
         # Only its pod says which extended resources a special claim stands for.
         is_known = bool(users) or not (claim and special_owner(claim))
+        models = self._models_of(claim, users) if self.measure.models else ()
         for one in held.results:
-            if self.measure.has_fractions or one.consumed_capacity:
+            if models or self.measure.has_fractions or one.consumed_capacity:
                 inputs.add(one.device_id.pool_key)
                 is_known = is_known and self._is_published(one.device_id)
         if is_known or last is None:
-            amounts, is_guess = self._amounts(held), not is_known and self._has_unknown_parts(held)
+            amounts, is_guess = self.amounts(held, models), not is_known and self._has_unknown_parts(held)
         else:
             amounts, is_guess = last.amounts, last.is_guess
         return (GuessedEntry if is_guess else ClaimEntry)(
@@ -169,6 +176,35 @@ class EntryReader(OldTuple, frozen=True, gc=True):
             frozenset(inputs),
             None if uid is None else LastCharge(key, uid, payer.queue, dict(amounts), is_guess),
         )
+
+    def of_place(self, place: Assignment, unpaid: set[ObjectKey]) -> Iterator[Amounts]:
+        """Yield what a pod would be charged there, with those of its claims that are `unpaid`. These are taken out."""
+        models, requests = self.models_on(place.node).certain, pod_requests(place.pod)
+        if (special := place.extended) is not None:
+            mappings = special.container_mappings
+            requests = requests.without([one.resource_name for one in mappings])
+            yield self.amounts(
+                ClaimResults(special.device_requests, special.allocation.devices.results, mappings), models
+            )
+        yield self.measure.of_requests(requests.items(), models)
+        for key, one in zip(place.claim_keys, place.claims, strict=True):
+            if key in unpaid:
+                unpaid.remove(key)
+                asked = self.requests_of(key, self.sources.claims.get(key), ())
+                yield self.amounts(ClaimResults(asked, one.allocation.devices.results), models)
+
+    def models_on(self, node: str) -> ModelScope:
+        """Return the models of a pod on this node."""
+        state = self.sources.nodes.get(node)
+        found = self.measure.models_on({} if state is None else state.node.metadata.labels)
+        return ModelScope(found, found)
+
+    def _models_of(self, claim: ResourceClaim | None, users: Collection[ClaimUser]) -> frozenset[str]:
+        """Return the models of the nodes on which an allocated claim is used."""
+        if placed := [one.payer.models.certain for one in users if one.payer.stage is not Stage.PENDING]:
+            return frozenset[str]().union(*placed)
+        allocation = None if claim is None else claim.status.allocation
+        return self.models_on(pinned_node((allocation.node_selector,) if allocation else ()) or "").certain
 
     def _of_hold(self, key: ObjectKey) -> PodEntry | None:
         """Return the entry of a held place. Like a promise, it takes over the charge of a pod that is leaving."""
@@ -205,12 +241,13 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         )
 
     def _has_unknown_parts(self, held: ClaimResults) -> bool:
-        has_partitions = any(resource.counter for resource in self.measure.resources)
-        parts = (one for one in held.results if has_partitions or one.consumed_capacity)
+        reads_devices = any(resource.counter or resource.selectors for resource in self.measure.resources)
+        parts = (one for one in held.results if reads_devices or one.consumed_capacity)
         return not all(self._is_published(one.device_id) for one in parts)
 
-    def _amounts(self, held: ClaimResults) -> Amounts:
-        return self.measure.of_results(held, self.sources.pools.device, self.sources.pools.counters)
+    def amounts(self, held: ClaimResults, models: Collection[str]) -> Amounts:
+        """Return what published devices count on a node of these models."""
+        return self.measure.of_results(held, self.sources.pools.device, self.sources.pools.counters, models)
 
     def _results(
         self, key: ObjectKey, claim: ResourceClaim | None, users: Collection[ClaimUser]
@@ -227,11 +264,12 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         allocation = self.sources.claims.held_allocation(key)
         if allocation is None:
             return None
-        return ClaimResults(self._requests(key, claim, users), allocation.devices.results, mappings)
+        return ClaimResults(self.requests_of(key, claim, users), allocation.devices.results, mappings)
 
-    def _requests(
+    def requests_of(
         self, key: ObjectKey, claim: ResourceClaim | None, users: Collection[ClaimUser]
     ) -> tuple[DeviceRequest, ...]:
+        """Return the requests of a claim, or of the template that it will be made from."""
         if claim is not None:
             return claim.spec.devices.requests
         name = max((one.template for one in users), default="")
@@ -286,8 +324,9 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         tolerations = max((one.tolerations for one in payers), key=repr) if payers[1:] else payers[0].tolerations
         payer = Payer(queue, Stage.PENDING, tolerations=tolerations)
         if held is None:
-            return ChargeEntry(payer, self.estimator.of_claim(self._requests(key, claim, users)))
-        return ChargeEntry(payer, ChargeRange.exactly(self._amounts(held)))
+            scope = _widest([one.models for one in payers]) if payers[1:] else payers[0].models
+            return ChargeEntry(payer, self.estimator.of_claim(self.requests_of(key, claim, users), scope))
+        return ChargeEntry(payer, ChargeRange.exactly(self.amounts(held, self._models_of(claim, users))))
 
 
 def labelled_queue(claim: ResourceClaim | None) -> str:
@@ -303,8 +342,13 @@ def _placed_entry(
     measure: DeviceMeasure, payer: Payer, requests: tuple[tuple[str, int], ...], from_dra: tuple[str, ...]
 ) -> PodEntry:
     """Return the entry of a placed pod without its claims, as one object for its replicas."""
-    own = measure.of_requests([one for one in requests if one[0] not in from_dra])
+    own = measure.of_requests([one for one in requests if one[0] not in from_dra], payer.models.certain)
     return PodEntry(ChargeEntry(payer, ChargeRange.exactly(own)), {})
+
+
+def _widest(scopes: Sequence[ModelScope]) -> ModelScope:
+    certain, possible = zip(*scopes, strict=True)
+    return ModelScope(frozenset.intersection(*certain), frozenset.union(*possible))
 
 
 def _groups_of(claim: ResourceClaim | None) -> list[JobKey]:

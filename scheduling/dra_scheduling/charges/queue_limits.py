@@ -24,13 +24,14 @@ from dra_scheduling.charges.demand import ChargeRange, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure, alternatives_of
 from dra_scheduling.charges.entries import PodEntry, labelled_queue
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Payer, QueueSums, Stage
+from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import Hold, ReservedCeiling
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import SIZE_ALTERNATIVE
 from dra_scheduling.model.pods import Pod, claim_keys
-from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, Amounts, figure
+from dra_scheduling.queues.amounts import GPU, INFINITE, NO_AMOUNTS, NODE_RESOURCES, Amounts, DeviceResource, figure
 from dra_scheduling.queues.queue_tree import INVALID_QUEUE
 
 OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE = "OverLimit", "NonPreemptibleOverQuota", "ClaimOfAnotherQueue"
@@ -82,6 +83,21 @@ class Ceiling(NamedTuple):
         return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA | ClusterEvent.SHARES, queue=self.queue)
 
 
+class ModelChoice(NamedTuple):
+    """The models that a pod may get, by what its queues have left of them.
+
+    The nodes of a `closed` one refuse it, whichever of their devices it would get.
+    """
+
+    closed: tuple[tuple[DeviceResource, Refusal], ...] = ()
+    within_quota: tuple[DeviceResource, ...] = ()
+    borrowed: tuple[DeviceResource, ...] = ()
+    classes: ClassIndex | None = None
+
+
+NO_CHOICE = ModelChoice()
+
+
 class Headroom(NamedTuple):
     """The ceilings that a pod may or may not exceed, depending on its devices.
 
@@ -92,6 +108,7 @@ class Headroom(NamedTuple):
     ceilings: tuple[Ceiling, ...]
     measure: DeviceMeasure
     paid: tuple[ObjectKey, ...] = ()
+    choice: ModelChoice = NO_CHOICE
 
     def refusal(self, amounts: Amounts) -> Refusal | None:
         """Return the refusal by the first ceiling that these amounts exceed."""
@@ -137,13 +154,42 @@ class QueueLimits:
 
     def headroom(self, pod: Pod) -> Headroom | None:
         """Return the `verdict` if it depends on the pod's devices. This is asked for every class of pods."""
-        if not (self._sources.tree and self.has_ceiling(pod)):
+        tree = self._sources.tree
+        if not (tree and (tree.models.with_quota or self.has_ceiling(pod))):
             return None
         found = self.verdict(pod)
+        if tree.models and not isinstance(found, Refusal):
+            found = self._with_choice(pod, found)
         if found is None and pod.spec.resource_claims and not self._charges.is_exact(pod):
             book = self._charges.book()
             return None if book is None else Headroom((), book.reader.measure)
         return found if isinstance(found, Headroom) else None
+
+    def _with_choice(self, pod: Pod, found: Headroom | None) -> Headroom | None:
+        book, tree = self._charges.book(), self._sources.tree
+        if book is None or (entry := book.pods.get(pod.key)) is None or entry.own.payer.queue == OTHER_SCHEDULERS:
+            return found
+        payer, measure = entry.own.payer, book.reader.measure
+        claims = (one.demand for _, one in self._claims_of(book, entry) if one.payer.stage is payer.stage)
+        demand = ChargeRange.of_all([entry.own.demand, *claims])
+        closed: dict[DeviceResource, Refusal] = {}
+        for one in found.ceilings if found else ():
+            least = {one.resource: demand.least.get(GPU, 0)}
+            if one.resource in tree.models.of_gpu and one.is_exceeded_by(least):
+                refusal = one.refusal(least)
+                wake = ClusterEvent.QUEUES if least[one.resource] > one.bound else refusal.wake
+                if not (model := measure.models[one.resource]).selectors:
+                    closed.setdefault(model, replace(refusal, wake=wake | ClusterEvent.NODE))
+        within, borrowed = list[DeviceResource](), list[DeviceResource]()
+        for name in (one for one in tree.models.with_quota if one in demand.most and one not in demand.least):
+            amount = demand.expected.get(GPU) or demand.most[name]
+            used = self._used(book, payer.queue, Figure.STAYING, name)
+            has_quota = used + amount <= tree.terms(payer.queue).allowance(name).quota
+            (within if has_quota else borrowed).append(measure.models[name])
+        if not (closed or within or borrowed):
+            return found
+        choice = ModelChoice(tuple(closed.items()), tuple(within), tuple(borrowed), self._sources.classes)
+        return (found or Headroom((), measure))._replace(choice=choice)
 
     def has_ceiling(self, pod: Pod) -> bool:
         """Whether a limit, or a quota for non-preemptible pods, may apply to the pod."""
@@ -211,8 +257,8 @@ class QueueLimits:
         finally:
             self._is_waived = before
 
-    def plan(self, pod: Pod, found: Mapping[ObjectKey, Amounts]) -> None:
-        """Count a pending pod until the open statement ends. Claims that are not in `found` count as expected."""
+    def plan(self, pod: Pod, found: Mapping[ObjectKey, Amounts], own: Amounts | None = None) -> None:
+        """Count a pending pod until the open statement ends. What is not `found` or given counts as expected."""
         book = self._charges.book()
         entry = None if book is None else book.pods.get(pod.key)
         if book is None or entry is None or entry.own.payer.stage is not Stage.PENDING or not self._journal.is_open:
@@ -220,7 +266,7 @@ class QueueLimits:
         if not self._planned:
             self._planned_sums.set_paths(self._sources.tree.attached)
         payer = replace(entry.own.payer, stage=Stage.PLACED)
-        self._set_planned((Pod, pod.key), ChargeEntry(payer, entry.own.demand))
+        self._set_planned((Pod, pod.key), ChargeEntry(payer, ChargeRange.exactly(own) if own else entry.own.demand))
         for key, claim in self._claims_of(book, entry):
             if key in found or claim.payer.stage is Stage.PENDING:
                 demand = ChargeRange.exactly(found[key]) if key in found else claim.demand
@@ -286,7 +332,7 @@ class QueueLimits:
             return None
         claims = dict(self._claims_of(book, pod))
         names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
-        undecided = []
+        undecided = [] if payer.stage is Stage.PENDING else list(self._of_other_models(book, payer, asking))
         ceilings = list(self._ceilings(book, payer, names))
         kept = [*ceilings, *self._quotas(book, payer.queue, names)] if payer.queue in self._kept_quotas else ceilings
         for ceiling in chain(ceilings, self._as_reserved(kept, asking) if payer.stage is Stage.PENDING else ()):
@@ -303,6 +349,13 @@ class QueueLimits:
                 undecided.append(ceiling._replace(used=ceiling.used + given.get(ceiling.resource, 0)))
         paid = tuple(key for key in claims if (ResourceClaim, key) in self._planned)
         return Headroom(tuple(undecided), book.reader.measure, paid) if undecided else None
+
+    def _of_other_models(self, book: ChargeBook, payer: Payer, pod: Pod) -> Iterator[Ceiling]:
+        """Yield the ceilings for a placed pod that moves to another model. All pods of the queue may move with it."""
+        held = self._charges.held_by((pod,)) if book.reader.measure.models else NO_AMOUNTS
+        for one in self._ceilings(book, payer, sorted(book.reader.measure.models.keys() - held)):
+            others = self._used(book, one.queue, Figure.CHARGED, GPU) - held.get(GPU, 0)
+            yield one._replace(used=max(one.used, others))
 
     def _as_reserved(self, ceilings: Sequence[Ceiling], pod: Pod) -> Iterator[Ceiling]:
         """Yield the ceilings as they will be when the jobs start whose reservations keep the pod out."""

@@ -8,6 +8,7 @@ from itertools import takewhile
 from dra_deprecated.old_members import OldTuple
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.demand import ChargeRange
+from dra_scheduling.charges.model_match import NO_MODELS, ModelScope
 from dra_scheduling.charges.restricted_nodes import OPEN, NodeBarrier, Tolerations
 from dra_scheduling.queues.amounts import NO_AMOUNTS, OWN_PODS, Amounts
 
@@ -38,9 +39,32 @@ class Payer(OldTuple, frozen=True):
     """That of the job, if this scheduler places it."""
 
     @property
+    def models(self) -> ModelScope:
+        """The models that the pod's node may have."""
+        return NO_MODELS
+
+    def with_models(self, scope: ModelScope) -> "Payer":
+        """Return the payer with these models."""
+        if not scope.possible:
+            return self
+        return _ModelPayer(
+            self.queue, self.stage, self.is_preemptible, self.barrier, self.tolerations, self.manager, scope
+        )
+
+    @property
     def shown(self) -> str:
         """The name in reports: the queue, or the manager of pods that are charged like those of other schedulers."""
         return f"~{self.manager}" if self.manager and self.queue == OTHER_SCHEDULERS else self.queue
+
+
+class _ModelPayer(Payer, frozen=True):
+    """It is a class and not a field, because programs unpack a `Payer`."""
+
+    scope: ModelScope = NO_MODELS
+
+    @property
+    def models(self) -> ModelScope:
+        return self.scope
 
 
 class ChargeEntry(OldTuple, frozen=True):

@@ -4,7 +4,7 @@ Free room behind a cordon or a taint counts only as far as pending pods that can
 there always counts, so that cordoning or losing a busy node changes no share.
 
 So GPU nodes with the usual taint count, and control plane nodes do not. Node selectors, affinity and the size of a pod
-are not considered.
+count in `usable_requests`.
 """
 
 from collections.abc import Mapping
@@ -82,7 +82,7 @@ class BarrierSums:
         usable = plus(total, self.held.get(DOWN, NO_AMOUNTS))
         for barrier, capacity in behind.items():
             taken = [self.held.get(barrier, NO_AMOUNTS), self.foreign.get(barrier, NO_AMOUNTS)]
-            taken += (amounts for tolerations, amounts in self.asked.items() if _passes(tolerations, barrier))
+            taken += (amounts for tolerations, amounts in self.asked.items() if passes(tolerations, barrier))
             for name, idle in capacity.items():
                 add_count(usable, name, -max(idle - sum(one.get(name, 0) for one in taken), 0))
         # Devices in use may be missing from the capacity: they are tainted, or their driver is restarting.
@@ -97,6 +97,7 @@ def add_under(sums: dict[Key, dict[str, int]], key: Key, amounts: Amounts, sign:
 
 
 @lru_cache(maxsize=4096)
-def _passes(tolerations: Tolerations, barrier: NodeBarrier) -> bool:
+def passes(tolerations: Tolerations, barrier: NodeBarrier) -> bool:
+    """Whether a pod tolerates all taints of the barrier."""
     taints = (Taint(key=key, value=value, effect=effect) for key, value, effect in barrier.taints)
     return all(any(one.tolerates(taint) for one in tolerations) for taint in taints)

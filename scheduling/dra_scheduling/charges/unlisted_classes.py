@@ -16,6 +16,8 @@ from dra_scheduling.queues.amounts import DeviceResource
 def unlisted_in(view: ResourceView, classes: ClassIndex) -> frozenset[str]:
     """Return the unlisted classes that select a device of the resource in this pool, or a partition of its card."""
     resource, pool = view
+    if resource.is_model:
+        return frozenset()
     counted, listed = set(_hardware(resource, pool, classes)), extended_names_of(resource)
     others = (DeviceResource(name, (name,)) for name in classes.classes if implicit_name(name) not in listed)
     return frozenset(one.name for one in others if not counted.isdisjoint(_hardware(one, pool, classes)))

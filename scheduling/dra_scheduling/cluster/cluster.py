@@ -186,7 +186,10 @@ class Cluster:
             self.journal,
             gpu,
         )
-        self.shares = FairShares(self.queues, self.charges, self.charges.usable, self.charges.smallest_parts)
+        self.charges.is_stuck = self.volumes.lacks_claim
+        self.shares = FairShares(
+            self.queues, self.charges, self.charges.usable, self.charges.smallest_parts, self.charges
+        )
         self.gpu_sharing = GpuSharing(self.pools, self.classes, self.inventory.instance_types, gpu)
         self.gang_nodes = GangNodes(self.jobs, self.changes, self.holds)
         self.reservations = ReservedNodes(self.holds, self.charges, self.shares, self.ledger)

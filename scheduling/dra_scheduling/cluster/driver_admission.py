@@ -183,7 +183,7 @@ class DriverAdmission:
             return None
         # Without Queues there are no charges to read. Nodes are added only until there is room enough.
         counted = {node: nodes[node] for node in (at.node_of(one.key) for one in idle)}
-        measure = DeviceMeasure((self._charges.gpu, *sources.tree.device_resources.values()))
+        measure = DeviceMeasure(one for one in self._charges.measure().resources if not one.is_model)
         capacity = Capacity(measure, counted, sources.pools, sources.classes)
         reader = EntryReader(sources, measure, Estimator(measure, sources.classes, capacity))
         capacity.refresh()

@@ -281,6 +281,9 @@ class ReservedNodes(OldReservedNodes):
             return False
         side = tree.terms(tree.diverging_ancestors(terms.queue, queue)[1])
         own = self._charges.demand((pod,)) or self._charges.held_by((pod,))
+        if self._charges.optional_models((pod,)):
+            return False
+        own = tree.models.judged(own)
         return any(own.get(one, 0) > side.allowance(one).quota for one in terms.demand if one not in NODE_RESOURCES)
 
     def fits_quota(self, queue: str, demand: Amounts, ending: Sequence[Pod]) -> bool:

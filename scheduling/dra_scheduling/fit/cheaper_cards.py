@@ -72,11 +72,14 @@ class CheaperCards:
         for step in range(max(map(len, steps), default=0)):
             texts = tuple(some[step] if step < len(some) else "" for some in steps)
             if (query, texts) not in self._queries:
-                new = {id(one): _selecting(one, text) for one, text in zip(requests, texts, strict=True) if text}
-                self._queries[query, texts] = ClaimQuery(
-                    [replace(one, requests=tuple(new.get(id(r), r) for r in one.requests)) for one in query.claims]
-                )
+                self._queries[query, texts] = selecting(query, requests, texts)
             yield replace(need, query=self._queries[query, texts])
+
+
+def selecting(query: ClaimQuery, requests: Sequence[ParsedRequest], texts: Sequence[str]) -> ClaimQuery:
+    """Return the query with one more selector in each of these requests, unless its text is empty."""
+    new = {id(one): _selecting(one, text) for one, text in zip(requests, texts, strict=True) if text}
+    return ClaimQuery([replace(one, requests=tuple(new.get(id(r), r) for r in one.requests)) for one in query.claims])
 
 
 def _selectors(cards: Sequence[Card]) -> list[str]:

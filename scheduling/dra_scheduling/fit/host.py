@@ -10,7 +10,7 @@ from typing import ClassVar, NamedTuple, Protocol
 
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import Resources
-from dra_scheduling.charges.device_measure import CounterLookup
+from dra_scheduling.charges.device_measure import CounterLookup, DeviceMeasure
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLookup
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -116,6 +116,10 @@ class ResourceHost(ABC):
     def published_pools(self) -> Sequence[PoolOnNode]:
         """Return the pools that the node reaches; none if it does not exist yet."""
         return ()
+
+    def models(self, measure: DeviceMeasure) -> frozenset[str]:
+        """Return the models whose labels one of its machines has."""
+        return measure.models_on(self.place.node.metadata.labels)
 
     def search_again(self, need: ExtendedNeed) -> Refusal | None:
         """Like `require_devices`, for another need and in place of the last search."""

@@ -37,7 +37,7 @@ from dra_scheduling.fit.plugins.node_unschedulable import NodeInitialized, NodeU
 from dra_scheduling.fit.plugins.node_volume_limits import NodeVolumeLimits
 from dra_scheduling.fit.plugins.other_schedulers import OtherSchedulers
 from dra_scheduling.fit.plugins.pod_topology_spread import PodTopologySpread
-from dra_scheduling.fit.plugins.queue_limits import QueueLimitsRule
+from dra_scheduling.fit.plugins.queue_limits import QueueLimitsRule, QueueModels
 from dra_scheduling.fit.plugins.rejecting_nodes import RejectingNodes
 from dra_scheduling.fit.plugins.reservation import Reservation
 from dra_scheduling.fit.plugins.taint_toleration import TaintToleration
@@ -67,6 +67,7 @@ NODE_RULES: tuple[Rule[Any], ...] = (
 """The rules that read nothing of a host but the node itself."""
 RULES: tuple[Rule[Any], ...] = (
     *NODE_RULES,
+    QueueModels(),
     HeldForGang(),
     UnreadyNodes(),
     RejectingNodes(),

@@ -1,6 +1,6 @@
 """The state of a gang search: the members that are assumed so far, and the furthest dead end."""
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
 from functools import cached_property
 
 from msgspec.structs import replace
@@ -10,19 +10,24 @@ from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ParsedClaim
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.charges.model_match import has_labels
 from dra_scheduling.charges.queue_limits import FREES_QUOTA, OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import nodes_meant_for
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
+from dra_scheduling.devices import PoolOnNode
+from dra_scheduling.fit.model_choice import devices_of
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.member_view import MemberView, SearchEffort
 from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
 from dra_scheduling.gangs.topology_domains import path_of
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.gang_refusals import Obstacle, TriedDomain
+from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.topology.node_sets import NodeMask
 
 
@@ -161,6 +166,7 @@ class PartialGang:
         return (
             state.signature,
             devices.content,
+            tuple(_of_model(one, state, pools) for one in cluster.queues.models.by_name.values()),
             tuple(pool if cluster.pools.is_shared(pool.key) else None for pool in pools),
             tuple(bool(nodes & bit) for nodes in fitting),
             tuple((one.domain_of(state.node), state.place.labels.get(one.key)) for one in self.step.domains),
@@ -189,3 +195,7 @@ class PartialGang:
     @cached_property
     def _levels(self) -> set[tuple[tuple[str, ...], int]]:
         return {(one.levels.labels, one.levels.required) for one in self.root.walk() if one.levels}
+
+
+def _of_model(model: DeviceResource, state: NodeState, pools: Iterable[PoolOnNode]) -> Hashable:
+    return has_labels(model, state.node.metadata.labels) and tuple(devices_of(model, pool) for pool in pools)

@@ -30,7 +30,7 @@ from dra_scheduling.model.claims import (
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.pod_requirements import Variant, preferred_terms, variants
+from dra_scheduling.provisioning.pod_requirements import Variant, preferred_models, preferred_terms, variants
 from dra_scheduling.state.kubelet_rejections import SUSPECT
 from dra_scheduling.template_devices import PodClaims, Replanning
 
@@ -72,7 +72,8 @@ class PendingPod:
         self.pod_class = pod_class
         self.resolved = resolved
         preferences = tuple(preferred_terms(pod_class)) if pod_class.local is not None else ()
-        self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks), preferences)
+        models = preferred_models(pod, pod_class)
+        self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks), (*preferences, *models))
         self.domains = tuple([one for check in pod_class.checks for one in check.domains])
         """The required terms of affinity and spread, which decide where a host may be."""
         self.preferred = tuple([one.preference for one in preferences])

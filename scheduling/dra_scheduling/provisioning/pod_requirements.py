@@ -11,8 +11,10 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.basics.requirements import Requirement, merged, on_new_nodes, term_matches
+from dra_scheduling.charges.model_match import term_for
 from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains, AntiAffinityDomains
 from dra_scheduling.fit.plugins.pod_topology_spread import SpreadDomains
+from dra_scheduling.fit.plugins.queue_limits import choice_of
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.node_selectors import NodeSelectorTerm, PreferredSchedulingTerm
 from dra_scheduling.model.pods import Pod
@@ -62,7 +64,9 @@ class Variant(msgspec.Struct, frozen=True, kw_only=True):
         return all(term_matches(term, name, labels) for term in self.terms)
 
 
-def variants(pod: Pod, demanded: Iterable[Terms], of_pods: Iterable[PreferredDomains] = ()) -> tuple[Variant, ...]:
+def variants(
+    pod: Pod, demanded: Iterable[Terms], of_pods: Iterable[PreferredDomains | PreferredSchedulingTerm] = ()
+) -> tuple[Variant, ...]:
     """Return the pod's variants in the order in which they are to be tried; all of them hold what rules demand.
 
     Of the terms that a rule demands one is enough, so every level of preferences is tried with each choice of them.
@@ -98,6 +102,12 @@ def _variant(held: Held) -> Variant:
             return Variant(requirements=None, terms=terms, preferred=preferred)
         found += demanded
     return Variant(requirements=merged(found), terms=terms, preferred=preferred)
+
+
+def preferred_models(pod: Pod, pod_class: PodClass) -> list[PreferredSchedulingTerm]:
+    """Return the lightest of preferences for the labels of each model of which the pod's queue has quota left."""
+    models = choice_of(pod, pod_class.view).within_quota if pod_class.has_preferences else ()
+    return [PreferredSchedulingTerm(1, term_for(one)) for one in models if one.node_selector]
 
 
 def preferred_terms(pod_class: PodClass) -> Iterator[PreferredDomains]:

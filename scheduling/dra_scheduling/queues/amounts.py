@@ -38,6 +38,13 @@ class DeviceResource(Value, frozen=True):
     counter: str = ""
     resource_names: tuple[str, ...] = ()
     """The extended resources that count for it, whether a device plugin or DRA serves them. One may end in `*`."""
+    node_selector: tuple[tuple[str, str], ...] = ()
+    selectors: tuple[str, ...] = ()
+
+    @property
+    def is_model(self) -> bool:
+        """Whether it counts only some nodes or devices. One without classes narrows `gpu`."""
+        return bool(self.node_selector or self.selectors)
 
     def lists(self, name: str) -> bool:
         """Whether one of `resource_names` is this name, or a pattern for it."""

@@ -9,6 +9,7 @@ from dra_scheduling.basics.mappings import plus
 from dra_scheduling.queues.amounts import INFINITE, Amounts, QueueCharges
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.resource_shares import ResourceShares
+from dra_scheduling.queues.share_claims import ShareClaims, UsableCharges
 from kube_cel.quantity import NANO_PER_UNIT
 
 NO_SHARE_PENALTY = 1e9
@@ -52,7 +53,7 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         `share` is the queue's `deserved`, `entitled` or `fair_share`. It holds what is staying, unless `held` is given.
         """
         held = self.charges.staying(queue) if held is None else held
-        for name, amount in demand.items():
+        for name, amount in self.tree.models.judged(demand).items():
             if amount and held.get(name, 0) + amount > share.get(name, 0):
                 return name
         return ""
@@ -94,8 +95,14 @@ class FairShares:
         charges: QueueCharges,
         usable: Callable[[], Amounts] | None = None,
         granules: Callable[[], Amounts] = dict,
+        limited: UsableCharges | None = None,
     ) -> None:
-        """`usable` returns what is to be divided, by default the total; `granules` the parts that devices come in."""
+        """`usable` returns what is to be divided, by default the total; `granules` the parts that devices come in.
+
+        With `limited`, requests count only as far as devices can serve them.
+        """
+        self._limited = limited
+        self._claims: ShareClaims | None = None
         self._granules = granules
         self._usable = usable or charges.total
         self._divided: Amounts = {}
@@ -120,14 +127,21 @@ class FairShares:
         if self._more:
             self._divided = plus(self._divided, self._more)
         granules = self._granules()
-        if self._table is None or self._terms != (tree.revision, tree.usage, granules):
-            self._terms, self._table = (tree.revision, tree.usage, granules), None
+        touched = [one for one in touched if one in tree.attached]
+        terms = tree.revision, tree.usage, granules, bool(self._more)
+        if self._terms != terms:
+            # Nobody knows which pods the assumed devices suit.
+            self._claims = ShareClaims(tree, self._limited, granules) if self._limited and not self._more else None
+        if self._claims is not None:
+            touched += self._claims.update(self._divided, touched)
+        if self._table is None or self._terms != terms:
+            self._terms, self._table = terms, None
             self._resources = {
                 name: ResourceShares(name, tree, charges, granules.get(name, 0)) for name in tree.resources
             }
             return self._updated(total, filter(charges.requested, tree.with_ancestors(map(tree.leaf, tree.attached))))
         if touched or total != self._table.total or before != self._divided:
-            return self._updated(total, tree.with_ancestors(tree.leaf(one) for one in touched if one in tree.attached))
+            return self._updated(total, tree.with_ancestors(map(tree.leaf, touched)))
         return self._table
 
     @contextmanager
@@ -141,7 +155,8 @@ class FairShares:
 
     def _updated(self, total: Amounts, bottom_up: Iterable[str]) -> ShareTable:
         tree, charges, table = self._tree, self._charges, self._table
-        requests = [(tree.terms(name), charges.requested(name)) for name in bottom_up]
+        claim_of = charges.requested if self._claims is None else self._claims.of
+        requests = [(tree.terms(name), claim_of(name)) for name in bottom_up]
         for name, one in self._resources.items():
             one.update(self._divided.get(name, 0), requests)
         shares = {name: one.shares for name, one in self._resources.items()}

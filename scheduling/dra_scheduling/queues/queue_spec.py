@@ -7,10 +7,12 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_scheduling.basics.label_syntax import is_label_key, is_label_value
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, NO_LIMIT, DeviceQuota, Queue, QueueResource
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, DeviceResource
+from kube_cel import admission_problem
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
 
 SPEC_UNITS = {CPU: NANO_PER_MILLI, MEMORY: 10**6 * NANO_PER_UNIT}
@@ -83,8 +85,8 @@ def terms_of(queue: Queue) -> QueueTerms:
             errors.append(_invalid(path, problem))
             continue
         written[one.name] = (path, one)
-        if one.device_classes:
-            defined.append(DeviceResource(one.name, tuple(sorted(set(one.device_classes))), one.capacity, one.counter))
+        if one.device_classes or one.node_selector or one.selectors:
+            defined.append(_defined_by(one))
     errors += (error for path, entry in written.values() for error in _number_errors(path, entry))
     allowances = {name: _allowance(name, entry) for name, (_, entry) in written.items()}
     return QueueTerms(
@@ -130,11 +132,28 @@ def _device_quotas(queue: Queue) -> tuple[list[tuple[str, DeviceQuota]], list[Qu
     return [(f"{path}[{index}]", one) for index, one in enumerate(entries)], []
 
 
+def _defined_by(entry: DeviceQuota) -> DeviceResource:
+    return DeviceResource(
+        entry.name,
+        tuple(sorted(set(entry.device_classes))),
+        entry.capacity,
+        entry.counter,
+        node_selector=tuple(sorted(entry.node_selector.items())),
+        selectors=tuple(one.cel.expression for one in entry.selectors if one.cel),
+    )
+
+
 def _definition_problem(entry: DeviceQuota) -> str:
     if not entry.name or entry.name in BUILT_IN_RESOURCES:
         return "expected a name other than cpu, memory and gpu, which belong in spec.resources"
     if (entry.capacity or entry.counter) and not entry.device_classes:
         return "capacity and counter need deviceClasses"
+    for key, value in entry.node_selector.items():
+        if not (is_label_key(key) and is_label_value(value)):
+            return f"nodeSelector: no node can have the label {key!r} with the value {value!r}"
+    for index, one in enumerate(entry.selectors):
+        if problem := admission_problem(one.cel.expression) if one.cel else "expected cel.expression":
+            return f"selectors[{index}]: {problem}"
     return ""
 
 

@@ -56,7 +56,7 @@ def figures_of(
     return QueueFigures(
         name=queue,
         children=tuple(sorted(tree.children(queue))),
-        deserved=shown(table.deserved(queue)),
+        deserved=shown({**table.deserved(queue), **dict.fromkeys(tree.models.only_limited, INFINITE)}),
         limit={name: terms.allowance(name).limit for name in resources},
         fair_share=shown(table.fair_share(queue)),
         allocated=shown(allocated),

@@ -9,6 +9,7 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueUsage
 from dra_scheduling.model.shards import OWN_USAGE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, OWN_PODS, DeviceResource
+from dra_scheduling.queues.models import Models
 from dra_scheduling.queues.queue_spec import BEST_EFFORT, QueueProblem, QueueTerms, terms_of
 from dra_scheduling.queues.tree_repair import DEEPEST, ROOT, RepairedTree
 
@@ -44,7 +45,10 @@ class _Links:
             self.paths.update({name: (name, *self.paths.get(terms[name].parent, ())) for name in level})
             level = [child for name in level for child in self.children.get(name, ())]
         self.leaves = {name: name + OWN_PODS for name in self.children if name != ROOT}
-        self.terms = dict(terms)
+        self.terms = terms = dict(terms)
+        self.models = Models(self.device_resources.values(), terms)
+        for name in reversed(self.paths) if self.models else ():
+            terms[name] = self.models.completed(terms[name], (terms[one] for one in self.children.get(name, ())))
         self.all_paths = dict(self.paths)
         for name, leaf in self.leaves.items():
             self.terms[leaf] = _left_by(terms[name], [terms[child] for child in self.children[name]])
@@ -123,6 +127,11 @@ class QueueTree:
     def device_resources(self) -> Mapping[str, DeviceResource]:
         """The device resources that queues define, by name. Of two definitions the older queue's holds."""
         return self._links.device_resources
+
+    @property
+    def models(self) -> Models:
+        """Those of the `device_resources` that select nodes or devices."""
+        return self._links.models
 
     @property
     def resources(self) -> tuple[str, ...]:

@@ -36,7 +36,9 @@ def unlisted_warnings(terms: QueueTerms, unlisted: Mapping[str, Collection[str]]
 
 def listing_advice(resource: str) -> str:
     """Return how to make a DeviceClass count for the resource."""
-    return "add it to " + ("DRA_GPU (--gpu)" if resource == GPU else "the resource's deviceClasses")
+    if resource == GPU:
+        return "add it to DRA_GPU (--gpu)"
+    return "for a GPU model, write nodeSelector or selectors instead; else add it to the resource's deviceClasses"
 
 
 def parent_warning(tree: QueueTree, queue: str) -> str:
@@ -67,7 +69,7 @@ def _about_limits(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
     for resource, path in terms.paths.items():
         quota, limit, _ = terms.allowance(resource)
         subject = f"the {resource} limit of {figure(resource, limit)}"
-        if limit < quota and (quota < INFINITE or not limit):
+        if limit < quota and (quota < INFINITE or not limit) and resource not in tree.models.only_limited:
             advice = "" if limit else "; an omitted limit is 0, write -1 for none"
             message = f"{subject} is below the quota ({figure(resource, quota)}){advice}"
             yield QueueProblem("LimitBelowQuota", f"{path}.limit", message)
@@ -97,7 +99,9 @@ def _about_children(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem
 def _about_devices(tree: QueueTree, terms: QueueTerms, classes: Collection[str]) -> Iterator[QueueProblem]:
     for resource, path in terms.paths.items():
         if resource not in BUILT_IN_RESOURCES and resource not in tree.device_resources:
-            message = f"no queue lists deviceClasses for {resource}, so nothing is charged to it"
+            message = (
+                f"no queue has deviceClasses, nodeSelector or selectors for {resource}, so nothing is charged to it"
+            )
             yield QueueProblem("DeviceResourceUndefined", path, message)
     for defined in terms.defined:
         path, valid = terms.paths[defined.name], tree.device_resources[defined.name]

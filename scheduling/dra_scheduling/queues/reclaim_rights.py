@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, figure, has_devices
+from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts, figure, has_devices
 from dra_scheduling.queues.fair_shares import ShareTable
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
@@ -34,6 +34,8 @@ class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
     is_preemptible: bool = True
     released: Amounts = {}
     returning: Mapping[str, Amounts] = {}
+    optional: Amounts = {}
+    """The models with quotas that it may get, while its place is unknown. Rights then hold if they do for any one."""
 
 
 class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
@@ -64,9 +66,12 @@ class ReclaimRights:
         """`victim_queues` are all queues whose jobs will be asked about."""
         self._table = table
         self._released, self._returning = reclaimer.released, reclaimer.returning
-        self._demand = {name: amount for name, amount in reclaimer.demand.items() if amount and name in table.shares}
-        self.refusal = self._own_refusal(reclaimer)
+        ways = [(one, self._own_refusal(reclaimer, one)) for one in _demands(table, reclaimer)]
+        self._ways = [one for one, refusal in ways if refusal is None]
+        self.refusal = None if self._ways else ways[0][1]
         """Why the job may not reclaim at all, or None."""
+        self._demand = {name: amount for one in self._ways for name, amount in one.items()}
+        self._asks_for_gpus = GPU in reclaimer.demand
         pairs = {queue: table.tree.diverging_ancestors(reclaimer.queue, queue) for queue in victim_queues}
         positions = {
             name: _Position(name, table.charges.staying(name), table.deserved(name), table.entitled(name))
@@ -78,6 +83,11 @@ class ReclaimRights:
         below = {one for queue, (_, payer) in pairs.items() if queue != payer for one in self._path(queue)}
         self._held_below = {name: table.charges.staying(name) for name in below}
         self._guaranteed: dict[str, frozenset[str]] = {}
+
+    @property
+    def demand(self) -> Amounts:
+        """What the job may reclaim for."""
+        return self._demand
 
     def tally(self) -> "VictimTally":
         """Return an empty set of victims."""
@@ -103,7 +113,7 @@ class ReclaimRights:
         over = [name for name, amount in left.items() if amount > other.deserved[name]]
         if not over:
             return _refusal("WithinQuota", f"queue {other.name} has nothing above its quota left to reclaim")
-        wanted = self._wanted(own)
+        wanted = self._wanted(own, over)
         if all(amount <= own.deserved[name] for name, amount in wanted.items()):
             return None
         after = {name: rests.get(name, 0) for name in over if left[name] > other.entitled[name]}
@@ -178,10 +188,16 @@ class ReclaimRights:
     def _path(self, queue: str) -> tuple[str, ...]:
         return self._table.tree.path(self._table.tree.leaf(queue))
 
-    def _wanted(self, own: _Position) -> Amounts:
+    def _wanted(self, own: _Position, at_stake: Iterable[str] = ()) -> Amounts:
         """Return what the reclaimer's side would hold with the job."""
         held, released = own.held, self._released
-        return {name: held.get(name, 0) - released.get(name, 0) + amount for name, amount in self._demand.items()}
+        ways = [
+            {name: held.get(name, 0) - released.get(name, 0) + one for name, one in way.items()} for way in self._ways
+        ]
+        if not ways[1:]:
+            return ways[0]
+        devices = set(at_stake) - _OF_NODES
+        return min(ways, key=lambda way: (devices.isdisjoint(way), self._table.dominant_share(way, own.deserved)))
 
     def _guaranteed_by(self, parent: str) -> frozenset[str]:
         """Return the resources in which the parent's quota covers those of all its children."""
@@ -213,28 +229,29 @@ class ReclaimRights:
         Where devices change hands, cpu and memory count only if the cluster is short of them. Otherwise a cpu quota of
         0 would void every device quota.
         """
-        common = [name for name in self._demand if victim.amounts.get(name)]
-        if _OF_NODES.issuperset(common):
+        held = self._table.tree.models.judged(victim.amounts)
+        common = [name for name in self._demand if held.get(name)]
+        if _OF_NODES.issuperset(common) and not (self._asks_for_gpus and GPU in victim.amounts):
             return common
         return [name for name in common if name not in NODE_RESOURCES or name in self._table.contended]
 
-    def _own_refusal(self, job: Reclaimer) -> Refusal | None:
+    def _own_refusal(self, job: Reclaimer, demand: Amounts) -> Refusal | None:
         table = self._table
         if (refusal := table.tree.refusal(job.queue)) is not None:
             return refusal
         for queue in () if job.is_preemptible else table.tree.path(job.queue):
-            if excess := self._excess(queue, table.charges.non_preemptible(queue), table.deserved(queue), "quota"):
+            if excess := self._excess(table.charges.non_preemptible(queue), table.deserved(queue), demand, "quota"):
                 return _refusal("NonPreemptibleOverQuota", f"the non-preemptible pods of queue {queue} {excess}")
         leaf = table.tree.leaf(job.queue)
         held = plus(self._held_again(leaf), job.released, -1)
-        if excess := self._excess(leaf, held, table.fair_share(leaf), "fair share"):
+        if excess := self._excess(held, table.fair_share(leaf), demand, "fair share"):
             return _refusal("OverFairShare", f"queue {leaf} {excess}")
         return None
 
-    def _excess(self, queue: str, held: Amounts, share: Amounts, noun: str) -> str:
-        if not (name := self._table.above_share(queue, dict(sorted(self._demand.items())), share, held)):
+    def _excess(self, held: Amounts, share: Amounts, demand: Amounts, noun: str) -> str:
+        if not (name := next((one for one in sorted(demand) if held.get(one, 0) + demand[one] > share[one]), "")):
             return ""
-        wanted = held.get(name, 0) + self._demand[name]
+        wanted = held.get(name, 0) + demand[name]
         return f"would hold {figure(name, wanted)} {name}, above its {noun} of {figure(name, share[name])}"
 
 
@@ -271,6 +288,14 @@ class VictimTally:
     def take_sparingly(self, victim: VictimCharge) -> Refusal | None:
         """Like `take`, but refuse a victim that causes `hardship`."""
         return self._rights.hardship(victim, self._taken) or self.take(victim)
+
+
+def _demands(table: ShareTable, job: Reclaimer) -> list[Amounts]:
+    """Return what the job is judged by with each of its optional models, and last with none."""
+    asked = table.tree.models.judged(job.demand)
+    asked = {name: amount for name, amount in asked.items() if amount and name in table.shares}
+    others = {name: amount for name, amount in asked.items() if name != GPU} if job.optional else {}
+    return [*({name: amount, **others} for name, amount in job.optional.items()), asked]
 
 
 def _last_part(victim: VictimCharge) -> Amounts:

@@ -175,7 +175,7 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
         yield f"{preemptor.job.key} is admitted by {manager}, and evicts nobody"
     if preemptor.job.is_guest and found.reason in {RECLAIM, CONSOLIDATE}:
         yield f"{preemptor.job.key} is a guest, and only preempts"
-    rights = _rights(eviction, victims)
+    rights = _rights(eviction, victims).at(found.assignments)
     yield from (f"{one.pod.key}: {why}" for one in victims if isinstance(why := rights.verdicts[one.attributes], str))
     units = _units(occupants, rights, found, victims)
     yield from (f"queue {queue} {GUESSED}" for queue in _guessed_full(cluster, eviction, rights, units))

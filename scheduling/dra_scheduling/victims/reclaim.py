@@ -18,6 +18,7 @@ from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
+from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import has_idle_devices
 from dra_scheduling.victims.eviction_units import FREE, Unit, occupants_of, units_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes, job_key_of
@@ -46,6 +47,7 @@ class Reclaim(Rights):
             is_preemptible=job.is_preemptible,
             released=released,
             returning=_being_moved(cluster),
+            optional=cluster.charges.optional_models(self._demanding),
         )
         self._protections: dict[Hashable, str] = {}
         """By what a unit is charged, which most have in common."""
@@ -71,6 +73,8 @@ class Reclaim(Rights):
     def may_apply(occupants: Occupants, job: Job, least: Amounts) -> bool:
         """Whether the job's queue stays within its fair share with `least`. Those of most waiting jobs do not."""
         table = occupants.cluster.shares.current()
+        if table.tree.models.with_quota:
+            return True
         shared = {name: amount for name, amount in least.items() if name in table.shares}
         leaf = table.tree.leaf(job.queue)
         return not table.above_share(leaf, shared, table.fair_share(leaf))
@@ -103,8 +107,19 @@ class Reclaim(Rights):
         """Return the rights for what these pods demand: a placement may choose other members than the cheapest."""
         if pods == self._demanding or (demand := self._cluster.charges.demand(pods)) == self._reclaimer.demand:
             return self
+        return self._exactly(pods, demand)
+
+    def at(self, placed: Sequence[Assignment]) -> "Reclaim":
+        """Return the rights for the models of these places."""
+        pods, cluster = [one.pod for one in placed], self._cluster
+        return (
+            self._exactly(pods, cluster.charges.demand_at(placed)) if cluster.queues.models else self.for_placed(pods)
+        )
+
+    def _exactly(self, pods: Sequence[Pod], demand: Amounts) -> "Reclaim":
         exact = copy(self)
         exact._demanding = list(pods)  # noqa: SLF001 - its own copy
+        exact._reclaimer = replace(self._reclaimer, optional={})  # noqa: SLF001 - its own copy
         exact._demand(demand)  # noqa: SLF001 - its own copy
         return exact
 
@@ -116,7 +131,7 @@ class Reclaim(Rights):
     def _rank_queues(self) -> None:
         table, demand = self._table, self._reclaimer.demand
         self._demand(demand)
-        self._ranks = {queue: self._queue_protection(queue, demand) for queue in self._ranks}
+        self._ranks = {queue: self._queue_protection(queue, self._rights.demand) for queue in self._ranks}
         payers = {queue: (queue,) for queue, protection in self._ranks.items() if not protection}
         if len(payers) == 1:
             self._ranks.update(dict.fromkeys(payers, 0))

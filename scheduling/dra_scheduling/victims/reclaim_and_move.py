@@ -8,7 +8,7 @@ from copy import copy
 
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.crds.bindrequests import RECLAIM
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import STUCK, Consolidate
 from dra_scheduling.victims.eviction_units import FREE, Cost, Unit
 from dra_scheduling.victims.occupants import Occupants, VictimAttributes
@@ -43,10 +43,10 @@ class ReclaimAndMove(Rights):
         settled.moved = uids
         return settled
 
-    def for_placed(self, pods: Sequence[Pod]) -> "ReclaimAndMove":
-        """Return the rights for what these pods demand."""
+    def at(self, placed: Sequence[Assignment]) -> "ReclaimAndMove":
+        """Return the rights for these places."""
         exact = copy(self)
-        exact.reclaim = self.reclaim.for_placed(pods)
+        exact.reclaim = self.reclaim.at(placed)
         return exact
 
     def must_move(self, unit: Unit) -> bool:

@@ -8,6 +8,7 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.jobs.job import GUESTS, Job
 from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
 from dra_scheduling.victims.occupants import Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
@@ -71,6 +72,10 @@ class Rights:
     def for_placed(self, pods: Sequence[Pod]) -> "Rights":  # noqa: ARG002 - by default the job's size does not count
         """Return the rights of the job if exactly these of its pods are placed."""
         return self
+
+    def at(self, placed: Sequence[Assignment]) -> "Rights":
+        """Return the rights of the job if it gets exactly these places."""
+        return self.for_placed([one.pod for one in placed])
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         """Return the place of such pods' queue among the victims, or why their queue or priority protects them."""

@@ -60,7 +60,7 @@
     r1: {runs: b, gpus: 1, queue: r, started: 60}
     r2: {runs: b, gpus: 1, queue: r}
     h: {gpus: 1, queue: q}
-    waits: {gpus: 5, queue: q, selector: {zone: none}}
+    waits: {gpus: 5, queue: q, spec: {preemptionPolicy: Never}}
   victims: [r1]
 - name: a pod is not moved if it loses more than the job gains
   nodes: &halves {a: {gpus: 2}, b: {gpus: 2}}

@@ -64,7 +64,7 @@
   victims: [l]
 - name: a job preempts on another node just enough to reclaim within its quota
   nodes: &zoned {a: {gpus: 4}, b: {gpus: 4, labels: {zone: z}}}
-  quotas: &lent {p: 5, q: 0}
+  quotas: &lent {p: {quota: 5, weight: 0}, q: 0}
   pods: &beside
     k: *p
     l: {<<: *p, started: 1}
@@ -73,6 +73,11 @@
   victims: [guest, l]
   says: (Reclaim)
   placed: {h: b}
+- name: with a weight it needs no quota against a pod that could use the idle GPUs
+  nodes: *zoned
+  quotas: {p: 5, q: 0}
+  pods: *beside
+  victims: [guest]
 - name: a small pod is put back if a larger one frees the quota
   nodes: *zoned
   quotas: *lent
@@ -92,7 +97,7 @@
   victims: [guest, k]
 - name: nobody goes if a budget lets too little of the quota be freed
   nodes: *zoned
-  quotas: {p: 4, q: 0}
+  quotas: {p: {quota: 4, weight: 0}, q: 0}
   budgets: {b: 1}
   pods: {<<: *beside, k: &guarded {<<: *p, budget: b}, l: *guarded}
 - name: no quota is freed for a job that would still not fit

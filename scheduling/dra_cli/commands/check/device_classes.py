@@ -38,7 +38,7 @@ def uncharged_remarks(
 ) -> Remarks:
     """Yield a warning where a class or its extended resource gets around a quota. `offered` is by device plugins."""
     name = device_class.spec.extended_resource_name
-    for one in (cluster.charges.gpu, *cluster.queues.device_resources.values()) if cluster.queues else ():
+    for one in (one for one in cluster.charges.measure().resources if cluster.queues and not one.is_model):
         has_class, has_name = device_class.metadata.name in one.device_classes, counts_for(one, name)
         listing = listing_advice(one.name)
         if has_name and not has_class:

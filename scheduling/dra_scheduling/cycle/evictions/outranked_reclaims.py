@@ -77,7 +77,9 @@ class OutrankedReclaims:
         """Return the waiting job of another queue that would reclaim the place which this one gets by preemption."""
         cluster, placed = self._cluster, [one.pod for one in found.assignments]
         table, charges = cluster.shares.current(), cluster.charges
-        change = plus(charges.demand(placed), charges.freed_by(one.pod for one in found.pods).get(job.queue, {}), -1)
+        change = plus(
+            charges.demand_at(found.assignments), charges.freed_by(one.pod for one in found.pods).get(job.queue, {}), -1
+        )
         growth = {name: amount for name, amount in change.items() if amount > 0}
         leaf = table.tree.leaf(job.queue)
         if not table.above_share(leaf, growth, table.entitled(leaf)):

@@ -1,4 +1,4 @@
-"""A queue's limit, for pods whose charge depends on the host: mode All, `firstAvailable`, partitions and shares.
+"""A queue's limit, for pods whose charge depends on the host: mode All, `firstAvailable`, partitions, shares, models.
 
 If one request matches partitions of several sizes, only the allocator's choice on each node is checked. Selecting the
 size, or using `firstAvailable`, makes the check exact.
@@ -6,25 +6,29 @@ size, or using `firstAvailable`, makes the check exact.
 
 from collections.abc import Iterator, Sequence
 from functools import partial
-from itertools import islice, product
+from itertools import chain, islice, product
 
 from dra_scheduling.allocation.claims.requests import Alternative, ParsedRequest
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.demand import bounds_of, sum_of
 from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure
-from dra_scheduling.charges.queue_limits import Headroom
+from dra_scheduling.charges.model_match import has_labels
+from dra_scheduling.charges.queue_limits import NO_CHOICE, Headroom, ModelChoice
 from dra_scheduling.fit.cheaper_cards import CheaperCards, cards_for, share_requests
-from dra_scheduling.fit.host import MachineDevices, ResourceHost
+from dra_scheduling.fit.host import Host, MachineDevices, ResourceHost
+from dra_scheduling.fit.model_choice import OtherModels, model_rank
 from dra_scheduling.fit.pod_needs import ExtendedNeed
-from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
+from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, Rule, RuleView, Wanted
 from dra_scheduling.fit.scoring.profiles import Normalization, RuleScore
 from dra_scheduling.fit.scoring.terms import FeasibleNode
+from dra_scheduling.model.node_selectors import NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import Amounts
+from dra_scheduling.queues.amounts import Amounts, DeviceResource
 
 MOST_COMBINATIONS = 4096
 """Of alternatives, that are held against the headroom: all there are for four lists of eight."""
 MOST_SEARCHES = 64
+MOST_TERMS = 16
 
 
 class LimitedClaims:
@@ -35,19 +39,42 @@ class LimitedClaims:
         self._claims = wanted.resolved.unallocated
         self._fallbacks: dict[object, list[ExtendedNeed]] = {}
         self.cheaper = CheaperCards(headroom.measure)
+        self._others = OtherModels()
+
+    def preferred(self, host: ResourceHost) -> Iterator[ExtendedNeed]:
+        """Yield the needs to try before the pod's own: without borrowed models, and on cheaper cards."""
+        need = host.need
+        yield from self._without(self._headroom.choice.borrowed, need, host)
+        yield from self.cheaper.needs(need, host.published_pools())
+
+    def of_other_models(self, host: ResourceHost) -> Iterator[ExtendedNeed]:
+        """Yield the need without the models that are short of room: all of them, then each alone."""
+        need, limited = host.need, {one.resource for one in self._headroom.ceilings}
+        models = [one for name, one in self._headroom.measure.models.items() if name in limited]
+        for some in dict.fromkeys((tuple(models), *zip(models))):
+            yield from self._without(some, need, host)
+
+    def _without(
+        self, models: Sequence[DeviceResource], need: ExtendedNeed, host: ResourceHost
+    ) -> Iterator[ExtendedNeed]:
+        here = [one for one in models if one.selectors and one.name in host.models(self._headroom.measure)]
+        if here and (found := self._others.without(here, need, host.published_pools())):
+            yield found
 
     def require(self, host: ResourceHost) -> Refusal | None:
-        """Keep the machines whose devices are within the headroom; return the reason if there are none."""
-        if not self._headroom.ceilings:
+        """Keep the machines whose devices are within the headroom, and if possible the quota; else say why."""
+        wanted = [] if host.is_one_machine else [one.name for one in self._headroom.choice.within_quota]
+        if not (self._headroom.ceilings or wanted):
             return None
-        own = self._headroom.measure.of_requests(host.need.node.items())
-        refusals = {
-            one.machine: self._headroom.refusal(sum_of((own, *self._charges(one, host.need))))
-            for one in host.all_devices()
-        }
+        measure = self._headroom.measure
+        models = host.models(measure) if measure.models else frozenset()
+        own = measure.of_requests(host.need.node.items(), models)
+        charges = {one.machine: sum_of((own, *self._charges(one, host.need, models))) for one in host.all_devices()}
+        refusals = {machine: self._headroom.refusal(one) for machine, one in charges.items()}
         if not refusals:
             return self._headroom.refusal(own)
         within = [machine for machine, refusal in refusals.items() if refusal is None]
+        within = [one for one in within if not charges[one].keys().isdisjoint(wanted)] or within
         return None if host.require_machines(within) else next(filter(None, refusals.values()))
 
     def fallbacks(self, need: ExtendedNeed) -> list[ExtendedNeed]:
@@ -56,7 +83,7 @@ class LimitedClaims:
             self._fallbacks[need.query] = list(islice(self._affordable(need), MOST_SEARCHES))
         return self._fallbacks[need.query]
 
-    def _charges(self, found: MachineDevices, need: ExtendedNeed) -> Iterator[Amounts]:
+    def _charges(self, found: MachineDevices, need: ExtendedNeed, models: frozenset[str]) -> Iterator[Amounts]:
         results = {} if isinstance(found.uses, Refusal) else {use.entry: use.results for use in found.uses}
         claims = [
             ClaimResults(item.claim.spec.devices.requests, results.get(item.name, ()))
@@ -65,7 +92,7 @@ class LimitedClaims:
         ]
         if need.special is not None:
             claims.append(ClaimResults(need.special.requests, results.get("", ()), need.special.mappings))
-        return (self._headroom.measure.of_results(one, found.device_of, found.counters_of) for one in claims)
+        return (self._headroom.measure.of_results(one, found.device_of, found.counters_of, models) for one in claims)
 
     def _affordable(self, need: ExtendedNeed) -> Iterator[ExtendedNeed]:
         parsed = need.query.claims if need.query else ()
@@ -104,14 +131,19 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
             return None
         # As text, since amounts in billionths may have more than 64 bits.
         ceilings = [(*one[:-1], one.reserved and one.refusal({}).message) for one in found.ceilings]
-        return repr((ceilings, found.paid, found.measure.resources))
+        choice = found.choice
+        models = [[one.name for one in some] for some in (dict(choice.closed), choice.within_quota, choice.borrowed)]
+        return repr((ceilings, found.paid, found.measure.resources, models))
 
     def prepare(self, wanted: Wanted, view: RuleView) -> LimitedClaims | None:
         """Return the claims with their headroom, None if the queue's answer does not depend on the host."""
         found = view.limits(wanted.pod) if wanted.has_devices else None
-        if isinstance(found, Headroom) and (found.ceilings or share_requests(wanted.needs.requested.query)):
-            return LimitedClaims(wanted, found)
-        return None
+        if not isinstance(found, Headroom):
+            return None
+        may_choose = any(
+            one.selectors for one in (*found.choice.within_quota, *found.choice.borrowed)
+        ) or share_requests(wanted.needs.requested.query)
+        return LimitedClaims(wanted, found) if found.ceilings or may_choose else None
 
     def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:
         """Prefer the nodes on whose cards the pod's shares are charged least. The pod's own alternatives come first."""
@@ -124,20 +156,61 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
     def fit(self, prepared: LimitedClaims, host: ResourceHost) -> Sequence[Refusal]:
         """Keep the machines with devices within the headroom; else return the refusal of the preferred ones."""
         asked = host.need
-        for need in prepared.cheaper.needs(asked, host.published_pools()):
+        for need in prepared.preferred(host):
             failure = host.search_again(need) or prepared.require(host)
             if failure is None or host.is_undecided:
                 return () if failure is None else (failure,)
         refusal = (None if host.need is asked else host.search_again(asked)) or prepared.require(host)
         if refusal is None:
             return ()
-        for need in prepared.fallbacks(host.need):
+        for need in chain(prepared.of_other_models(host), prepared.fallbacks(host.need)):
             failure = host.search_again(need) or prepared.require(host)
             if failure is None:
                 return ()
             if host.is_undecided:
                 return (failure,)
         return (refusal,)
+
+
+def choice_of(pod: Pod, view: RuleView) -> ModelChoice:
+    """Return what the pod's queues say to each model."""
+    found = view.limits(pod)
+    return found.choice if isinstance(found, Headroom) else NO_CHOICE
+
+
+class QueueModels(OnlyRequests, Rule[ModelChoice]):
+    """Keeps pods off the nodes of models for which their queue has no room. QueueLimits signs for it."""
+
+    name = "QueueModels"
+    part_of = "DynamicResources"
+
+    def prepare(self, wanted: Wanted, view: RuleView) -> ModelChoice | None:
+        """Return the choice if it rules out any nodes."""
+        choice = choice_of(wanted.pod, view) if wanted.has_devices else NO_CHOICE
+        return choice if choice.closed else None
+
+    def filter(self, prepared: ModelChoice, host: Host) -> Refusal | None:
+        """Return the refusal of the first closed model that the node is of."""
+        return next((why for model, why in prepared.closed if has_labels(model, host.node.metadata.labels)), None)
+
+    def narrow(self, prepared: ModelChoice) -> tuple[NodeSelectorTerm, ...]:
+        """Return the ways to lack one label of each closed model."""
+        ways = islice(product(*(model.node_selector for model, _ in prepared.closed)), MOST_TERMS)
+        lacking = partial(NodeSelectorRequirement, operator="NotIn")
+        return tuple(
+            NodeSelectorTerm(match_expressions=tuple(lacking(key=key, values=(value,)) for key, value in way))
+            for way in ways
+        )
+
+    def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:
+        """Prefer a model within quota, then devices of no model with quotas. The pod's own preferences come first."""
+        choice = choice_of(wanted.pod, view) if wanted.has_devices else NO_CHOICE
+        if not (choice.within_quota or choice.borrowed):
+            return None
+        need = wanted.needs.on(frozenset(), choice.classes) if choice.classes else None
+        query = wanted.needs.requested.query if need is None or isinstance(need, Refusal) else need.query
+        count = partial(model_rank, choice, query)
+        return RuleScore(count=count, weight=10, normalization=Normalization(is_reversed=True), is_charge=True)
 
 
 def _charged(measure: DeviceMeasure, requests: Sequence[ParsedRequest], node: FeasibleNode) -> int:

@@ -2,6 +2,7 @@
 
 from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.slices import DeviceSelector
 from kube_cel.quantity import Quantity
 
 DEVICE_QUOTAS_ANNOTATION = "dra-scheduler.dev/device-quotas"
@@ -28,7 +29,7 @@ class QueueResources(Value, frozen=True):
 
 
 class DeviceQuota(Value, frozen=True):
-    """A queue's terms for a device resource, in devices. An entry with `device_classes` also defines the resource."""
+    """A queue's terms for a device resource, in devices. One with classes or selectors also defines it."""
 
     name: str
     device_classes: tuple[str, ...] = ()
@@ -37,6 +38,8 @@ class DeviceQuota(Value, frozen=True):
     quota: float = 0.0
     limit: float = NO_LIMIT
     over_quota_weight: float = 1.0
+    node_selector: dict[str, str] = {}
+    selectors: tuple[DeviceSelector, ...] = ()
 
 
 class QueueSpec(Value, frozen=True):

@@ -31,7 +31,7 @@ from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.provisioning.pod_requirements import Variant
-from dra_scheduling.provisioning.queue_limits import planned_charges
+from dra_scheduling.provisioning.queue_limits import charge_plan, planned_own_charge
 from dra_scheduling.provisioning.reserved_limits import TO_BE_EMPTIED, ReservedLimits
 from dra_scheduling.provisioning.topology.plan_topology import PlanTopology
 from dra_scheduling.state.node_state import NodeState, migrating_resources
@@ -141,7 +141,7 @@ class Hosts:
         self.context.journal.note_private(lambda: keys.__delitem__(slice(former, None)))
         keys += asked.claim_keys(placement.need)
         if self._cluster.queues:
-            self._cluster.limits.plan(asked.pod, planned_charges(self._cluster, host, asked, placement, self.context))
+            charge_plan(self._cluster, host, asked, placement, self.context)
 
     def open(self, host: PlannedNode) -> None:
         """Add a host that nobody has asked before."""
@@ -196,7 +196,7 @@ class Hosts:
         if isinstance(need, Refusal):
             return None
         host.add_pod(asked, need, self.context)
-        self._cluster.limits.plan(asked.pod, {})
+        self._cluster.limits.plan(asked.pod, {}, planned_own_charge(self._cluster, host, asked, need))
         return need
 
     def _is_to_come(self, pod: Pod, *, is_replacing: bool) -> bool:

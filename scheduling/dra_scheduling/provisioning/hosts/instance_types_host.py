@@ -13,10 +13,12 @@ from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed, in_short
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import Resources
+from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.fit.host import Host, MachineDevices, ResourceHost
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.rules import refusals
+from dra_scheduling.provisioning.hosts.labels import HostLabels
 from dra_scheduling.provisioning.hosts.refusals import (
     ANY_CHANGE_OR_ROOM,
     OUTSIDE_AFFINITY,
@@ -75,6 +77,10 @@ class InstanceTypesHost(ResourceHost):
         """Return the drivers that have published slices for the node."""
         node = self._node.spec.node
         return frozenset() if node is None else self._context.pools.drivers_on(node)
+
+    def models(self, measure: DeviceMeasure) -> frozenset[str]:
+        """Return the models whose labels one of the remaining types has."""
+        return HostLabels(self._node.spec, self.requirements, self.types).models(measure)
 
     def label_refusals(self, variant: Variant) -> list[Refusal]:
         """Narrow the requirements by the variant; return the refusals that do not depend on the instance type."""

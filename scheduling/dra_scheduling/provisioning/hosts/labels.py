@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from dra_scheduling.basics.requirements import FORMER_NAMES, HOSTNAME_LABEL, ZONE_LABEL, Requirement, Requirements
+from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.inventory.daemonset_overhead import MADE_NODE
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.pods import Node, NodeSpec
@@ -40,6 +41,13 @@ class HostLabels(NamedTuple):
     def values(self, key: str) -> list[str]:
         """Return the values that the label can get, sorted."""
         return sorted(filter(None, self.spec.table.values_of(present_name(key), self.types, self.requirements)))
+
+    def models(self, measure: DeviceMeasure) -> frozenset[str]:
+        """Return the models whose labels it has, or can still get."""
+        if self.spec.node is not None and self.spec.origin is Origin.THERE:
+            return measure.models_on(self.spec.node.labels)
+        models = measure.models.values()
+        return frozenset(one.name for one in models if all(text in self.values(key) for key, text in one.node_selector))
 
     def within(self, more: Iterable[Requirement]) -> "HostLabels | None":
         """Return the host under further requirements, None if no offering meets them."""

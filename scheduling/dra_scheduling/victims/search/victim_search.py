@@ -383,7 +383,7 @@ class VictimSearch:
         return self._offenders_under(self._rights_for(placed), units)
 
     def _rights_for(self, placed: Sequence[Assignment]) -> Rights:
-        return self._rights.for_placed([one.pod for one in placed]) if placed else self._rights
+        return self._rights.at(placed) if placed else self._rights
 
     def _offenders_under(self, rights: Rights, units: Sequence[Unit]) -> dict[Unit, str]:
         found = dict.fromkeys(beyond_surplus(self._occupants, units), OF_MINIMUM)

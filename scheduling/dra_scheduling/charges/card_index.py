@@ -1,0 +1,316 @@
+"""The cards of the ready nodes as bits, so that the cards which a pod could use are a mask.
+
+A card is one unit of a device resource. A mask may have too many cards, never too few: it ignores other pods, and
+selectors that are dear to evaluate. Nodes are grouped by each property that pods ask about, from the first question on.
+"""
+
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property, reduce
+from operator import or_
+from typing import Any, NamedTuple
+
+from dra_scheduling.basics.mappings import exchange, keep_bounded
+from dra_scheduling.basics.requirements import Requirement
+from dra_scheduling.charges.capacity import criteria_of
+from dra_scheduling.charges.device_measure import DeviceMeasure, counts_for, drawn_from_cards
+from dra_scheduling.charges.entries import ChargeSources
+from dra_scheduling.charges.model_match import expressions_of, has_labels, selects
+from dra_scheduling.charges.restricted_nodes import CORDON, NodeBarrier, Tolerations, barrier_of, has_capacity, passes
+from dra_scheduling.devices import PoolOnNode
+from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.cel_views import DRIVER_ONLY, device_view, marks
+from dra_scheduling.devices.device_criteria import DeviceCriteria
+from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm
+from dra_scheduling.model.slices import Device
+from dra_scheduling.queues.amounts import INFINITE, DeviceResource
+from kube_cel import CompileError, DeviceView, compile_selector
+from kube_cel.reads import Read
+
+Cards = int
+ALL_CARDS: Cards = -1
+MOST_PLUGIN_CARDS = 256
+MOST_DEVICE_KINDS = 64
+MOST_SELECTOR_COST = 10_000
+KEPT_GROUPINGS, KEPT_ANSWERS = 128, 4096
+
+
+class Wish(NamedTuple):
+    """What a pod says of its node and devices. Each of the `requests` is a class with selectors, or None for any."""
+
+    node_selector: tuple[tuple[str, str], ...] = ()
+    affinity: NodeSelector | None = None
+    tolerations: Tolerations = ()
+    resources: tuple[tuple[str, int], ...] = ()
+    requests: tuple[tuple[str, tuple[str, ...]] | None, ...] = ()
+
+
+class _Offer(NamedTuple):
+    labels: Mapping[str, str]
+    barrier: NodeBarrier
+    allocatable: Mapping[str, int]
+    pools: tuple[PoolOnNode, ...]
+
+
+class _NodeCards:
+    """The cards of one node, numbered from 0. They begin at the bit `offset` of the index."""
+
+    def __init__(self, offer: _Offer) -> None:
+        self.offer = offer
+        self.offset = self.width = 0
+        self.of_resource: dict[str, Cards] = {}
+        self.of_plugin: dict[str, Cards] = {}
+        self.of_device: dict[tuple[PoolOnNode, int], Cards] = {}
+        self.of_network: Cards = 0
+        self.uncounted: Cards = 0
+        """Those that stand for any number of units: of pools that nodes share, or cut into parts that count as 1."""
+        self._by_key: dict[Hashable, Cards] = {}
+
+    @property
+    def all(self) -> Cards:
+        return (1 << self.width) - 1
+
+    def add(self, resource: str, key: Hashable, count: int | None) -> Cards:
+        if (cards := self._by_key.get(key)) is None:
+            cards = self._by_key[key] = ((1 << (count or 1)) - 1) << self.width
+            self.width += count or 1
+        self.uncounted |= 0 if count else cards
+        self.of_resource[resource] = self.of_resource.get(resource, 0) | cards
+        return cards
+
+
+_Reader = Callable[[_NodeCards], Iterable[tuple[Any, Cards]]]
+
+
+class CardIndex:
+    """The cards under one measure and the present DeviceClasses. Masks are valid while `revision` stays."""
+
+    def __init__(self, sources: ChargeSources, measure: DeviceMeasure) -> None:
+        self._sources, self._measure = sources, measure
+        self.revision = 0
+        self._offers: dict[str, _Offer] = {}
+        self._changed: set[str] = set()
+        self._nodes: dict[str, _NodeCards] = {}
+        self._vacant: dict[int, list[int]] = {}
+        self._end = 0
+        self._groupings: dict[Hashable, tuple[_Reader, dict[Any, Cards]]] = {}
+        self._answers: dict[Hashable, Cards] = {}
+
+    def follow(self, name: str) -> bool:
+        """Take over a node; return whether it has changed. Its cards are listed at the next question."""
+        state, now = self._sources.nodes.get(name), None
+        if state is not None and has_capacity(node := state.node):
+            pools = self._sources.pools.on_node(state.place)
+            now = (
+                _Offer(node.metadata.labels, barrier_of(node), state.allocatable, pools)
+                if pools or state.offers_devices
+                else None
+            )
+        if is_changed := exchange(self._offers, name, now) != now:
+            self.revision += 1
+            self._answers.clear()
+            (self._changed.add if now or name in self._nodes else self._changed.discard)(name)
+        return is_changed
+
+    def of(self, resource: str) -> Cards:
+        """Return the cards of a resource."""
+        return self._grouped("resource", lambda node: node.of_resource.items()).get(resource, 0)
+
+    def uncordoned(self) -> Cards:
+        """Return the cards of the nodes that are not cordoned."""
+        return self._kept("uncordoned", lambda: self._behind(lambda one: CORDON not in one.taints))
+
+    def on(self, node: str) -> Cards:
+        """Return the cards of a node."""
+        self._update()
+        found = self._nodes.get(node)
+        return 0 if found is None else found.all << found.offset
+
+    def count(self, cards: Cards) -> int:
+        """Return how many units the cards are, `INFINITE` if that is not known."""
+        uncounted = self._grouped("uncounted", lambda node: ((0, node.uncounted),)).get(0, 0)
+        return INFINITE if cards & uncounted else cards.bit_count()
+
+    def usable(self, wish: Wish, resource: str, count: int) -> Cards:
+        """Return the cards of a resource that a pod could use on empty nodes, if it needs so many on one."""
+
+        def sizes(node: _NodeCards) -> Iterator[tuple[int, Cards]]:
+            cards = node.of_resource.get(resource, 0)
+            yield INFINITE if cards & node.uncounted else cards.bit_count(), cards
+
+        def found() -> Cards:
+            large = _union(self._grouped(("size", resource), sizes), lambda size: size >= count)
+            return large & self._on_nodes_for(wish) & self._asked_by(wish)
+
+        return self._kept((wish, resource, count), found)
+
+    def _on_nodes_for(self, wish: Wish) -> Cards:
+        cards = self._behind(lambda barrier: passes(wish.tolerations, barrier))
+        for key, value in wish.node_selector:
+            cards &= self._by_label(key).get(value, 0)
+        if wish.affinity is not None:
+            cards &= reduce(or_, map(self._meeting, wish.affinity.node_selector_terms), 0)
+        for name, amount in wish.resources:
+            if self._sources.classes.serving(name) is None:
+                cards &= self._offering(name, amount)
+        return cards
+
+    def _offering(self, name: str, amount: int) -> Cards:
+        by_amount = self._grouped(("offer", name), lambda node: ((node.offer.allocatable.get(name, 0), node.all),))
+        if amount <= self._kept(("least", name), lambda: min(by_amount, default=0)):
+            return ALL_CARDS
+        return _union(by_amount, lambda offered: offered >= amount)
+
+    def _behind(self, is_open: Callable[[NodeBarrier], bool]) -> Cards:
+        return _union(self._grouped("barrier", lambda node: ((node.offer.barrier, node.all),)), is_open)
+
+    def _by_label(self, key: str) -> Mapping[str | None, Cards]:
+        return self._grouped(("label", key), lambda node: ((node.offer.labels.get(key), node.all),))
+
+    def _meeting(self, term: NodeSelectorTerm) -> Cards:
+        cards = ALL_CARDS
+        for one in map(Requirement.of, term.match_expressions):
+            by_value = self._by_label(one.key)
+            listed = reduce(or_, (by_value.get(value, 0) for value in one.values), 0)
+            cards &= _union(by_value, one.has) if one.excludes or one.may_be_absent else listed
+        for named_in in term.match_fields:
+            named = reduce(or_, map(self.on, named_in.values), 0)
+            cards &= named if named_in.operator == "In" else ~named
+        return cards
+
+    def _asked_by(self, wish: Wish) -> Cards:
+        cards, of_plugins = 0, self._grouped("plugin", lambda node: node.of_plugin.items())
+        for name, _ in wish.resources:
+            serving = self._sources.classes.serving(name)
+            cards |= of_plugins.get(name, 0) | (self._of_request(serving.metadata.name, ()) if serving else 0)
+        return reduce(or_, (ALL_CARDS if one is None else self._of_request(*one) for one in wish.requests), cards)
+
+    def _of_request(self, class_name: str, selectors: tuple[str, ...]) -> Cards:
+        if (device_class := self._sources.classes.classes.get(class_name)) is None:
+            return 0
+        cards = reduce(or_, self._by_driver().values(), 0)
+        for expression in (*expressions_of(device_class.spec.selectors), *selectors):
+            cards &= self._selected(expression)
+        return cards | self._grouped("network", lambda node: ((0, node.of_network),)).get(0, 0)
+
+    def _by_driver(self) -> Mapping[str, Cards]:
+        return self._grouped(
+            "driver", lambda node: ((pool.key.driver, one) for (pool, _), one in node.of_device.items())
+        )
+
+    def _selected(self, expression: str) -> Cards:
+        try:
+            program = compile_selector(expression)
+        except CompileError:
+            return 0
+        if (reads := program.reads) is None or program.cost > MOST_SELECTOR_COST:
+            return ALL_CARDS
+        if reads <= DRIVER_ONLY:
+            return _union(self._by_driver(), program.may_match)
+        # Attributes that no two devices share would cost a mask for each device.
+        if self._kept(("kinds", reads), lambda: self._has_many_kinds(reads)):
+            return ALL_CARDS
+        kinds = self._grouped(reads, lambda node: _kinds_on(node, reads))
+        return _union(kinds, lambda kind: selects((expression,), kind.view))
+
+    def _has_many_kinds(self, reads: frozenset[Read]) -> bool:
+        if reads in self._groupings:
+            return len(self._groupings[reads][1]) > MOST_DEVICE_KINDS
+        seen: set[_DeviceKind] = set()
+        for node in self._nodes.values():
+            seen.update(kind for kind, _ in _kinds_on(node, reads))
+            if len(seen) > MOST_DEVICE_KINDS:
+                return True
+        return False
+
+    def _kept(self, question: Hashable, answer: Callable[[], int]) -> int:
+        found = self._answers.get(question)
+        return keep_bounded(self._answers, question, answer(), KEPT_ANSWERS) if found is None else found
+
+    def _grouped(self, name: Hashable, read: _Reader) -> Mapping[Any, Cards]:
+        self._update()
+        if (found := self._groupings.get(name)) is None:
+            found = keep_bounded(self._groupings, name, (read, {}), KEPT_GROUPINGS)
+            for node in self._nodes.values():
+                _toggle(node, *found)
+        return found[1]
+
+    def _update(self) -> None:
+        while self._changed:
+            name = self._changed.pop()
+            now = self._listed(self._offers[name]) if name in self._offers else None
+            if (before := exchange(self._nodes, name, now)) is not None:
+                self._vacant.setdefault(before.width, []).append(before.offset)
+            if now is not None:
+                vacant = self._vacant.get(now.width)
+                now.offset = vacant.pop() if vacant else self._end
+                self._end = max(self._end, now.offset + now.width)
+            for node in filter(None, (before, now)):
+                for grouping in self._groupings.values():
+                    _toggle(node, *grouping)
+
+    def _listed(self, offer: _Offer) -> _NodeCards:
+        node = _NodeCards(offer)
+        for resource, criteria in self._criteria:
+            if not has_labels(resource, offer.labels):
+                continue
+            for plugin, count in offer.allocatable.items():
+                if "/" in plugin and count > 0 and not resource.selectors and counts_for(resource, plugin):
+                    node.of_plugin[plugin] = node.add(
+                        resource.name, plugin, count if count <= MOST_PLUGIN_CARDS else None
+                    )
+            for pool in offer.pools:
+                if usable := reduce(or_, (pool.verdict(one).matching for one in criteria), 0):
+                    self._add_devices(node, resource, pool, usable)
+        return node
+
+    def _add_devices(self, node: _NodeCards, resource: DeviceResource, pool: PoolOnNode, devices: int) -> None:
+        if self._sources.pools.is_shared(pool.key):
+            node.of_network |= node.add(resource.name, (pool.key, resource.name), None)
+            return
+        for number in members(devices):
+            device = pool.device(number)
+            drawn = [key[0] for key, _ in drawn_from_cards(resource, device)]
+            has_parts = (device.consumes_counters and not drawn) or (
+                device.allow_multiple_allocations and not resource.capacity
+            )
+            cards = node.of_device.get((pool, number), 0)
+            for card in drawn or (number,):
+                cards |= node.add(resource.name, (pool.key, card), None if has_parts else 1)
+            node.of_device[pool, number] = cards
+
+    @cached_property
+    def _criteria(self) -> list[tuple[DeviceResource, list[DeviceCriteria]]]:
+        return [(one, list(criteria_of(one, self._sources.classes))) for one in self._measure.resources]
+
+
+@dataclass(frozen=True)
+class _DeviceKind:
+    """Devices that are the same in all that a selector reads, with one of them."""
+
+    driver: str
+    mark: Hashable
+    device: Device = field(compare=False)
+
+    @property
+    def view(self) -> DeviceView:
+        return device_view(self.driver, self.device)
+
+
+def _kinds_on(node: _NodeCards, reads: frozenset[Read]) -> Iterator[tuple[_DeviceKind, Cards]]:
+    for (pool, number), cards in node.of_device.items():
+        driver, device = pool.key.driver, pool.device(number)
+        yield _DeviceKind(driver, marks(driver, reads)(device), device), cards
+
+
+def _toggle(node: _NodeCards, read: _Reader, groups: dict[Any, Cards]) -> None:
+    """Enter the node's cards into their groups, or take them out again."""
+    own: dict[Hashable, Cards] = {}
+    for value, cards in read(node):
+        own[value] = own.get(value, 0) | cards
+    for value, cards in own.items():
+        exchange(groups, value, (groups.get(value, 0) ^ cards << node.offset) or None)
+
+
+def _union(groups: Mapping[Any, Cards], is_wanted: Callable[[Any], bool]) -> Cards:
+    return reduce(or_, (cards for value, cards in groups.items() if is_wanted(value)), 0)

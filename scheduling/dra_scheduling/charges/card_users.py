@@ -1,0 +1,108 @@
+"""Each pod's devices, with what it says of them: the input from which usable requests are summed up."""
+
+from typing import NamedTuple
+
+from dra_scheduling.basics.identity_cache import IdentityCache
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.tolerations import effective_tolerations
+from dra_scheduling.charges.card_index import CardIndex, Cards, Wish
+from dra_scheduling.charges.charge_book import ChargeBook
+from dra_scheduling.charges.demand import ChargeRange
+from dra_scheduling.charges.device_measure import ONE_DEVICE, alternatives_of
+from dra_scheduling.charges.entries import PodEntry
+from dra_scheduling.charges.model_match import expressions_of
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS
+from dra_scheduling.charges.restricted_nodes import ANYWHERE
+from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES
+from dra_scheduling.queues.queue_tree import QueueTree
+
+_ANY_CARD = Wish(tolerations=ANYWHERE, requests=(None,))
+
+
+class DeviceNeed(NamedTuple):
+    """A pod's `amount` of a resource, and the `least` that it can be. An optional model is one that it may get."""
+
+    resource: str
+    amount: int
+    least: int
+    is_optional: bool = False
+
+
+class CardUser(NamedTuple):
+    """A pod as far as shares depend on it. Replicas are equal."""
+
+    queue: str
+    is_preemptible: bool
+    wish: Wish
+    needs: tuple[DeviceNeed, ...]
+
+    def bound(self, tree: QueueTree, resource: str) -> int:
+        """Return the most that its queues ever let such pods have."""
+        terms = [tree.terms(one).allowance(resource) for one in tree.path(self.queue)]
+        return min(min(one.limit, INFINITE if self.is_preemptible else one.quota) for one in terms)
+
+    def cards(self, need: DeviceNeed, index: CardIndex, tree: QueueTree) -> Cards:
+        """Return the cards that it could use, without those of models that its queues never have room for."""
+        cards = index.usable(self.wish, need.resource, -(-need.least // ONE_DEVICE))
+        for model in tree.models.of_gpu if need.resource == GPU else ():
+            if need.least > self.bound(tree, model):
+                cards &= ~index.of(model)
+        return cards
+
+
+class UserReader:
+    """Derives users from the entries of a book. A claim that pods share counts for one of them."""
+
+    def __init__(self, book: ChargeBook) -> None:
+        self._book, self._sources = book, book.reader.sources
+        self._wishes = IdentityCache[Wish]()
+
+    def of(self, key: ObjectKey, entry: PodEntry) -> CardUser:
+        """Return the user for a pod or a held place."""
+        book, payer = self._book, entry.own.payer
+        parts = [entry.own.demand]
+        for name in entry.claims:
+            claim = book.claims.get(name)
+            is_own = claim and (claim.own.payer.stage, claim.own.payer.queue) == (payer.stage, payer.queue)
+            if claim and is_own and book.first_users.get(name) == key:
+                parts.append(claim.own.demand)
+        needs = self._needs(ChargeRange.of_all(parts))
+        pod = self._sources.placements.pods.get(key)
+        wish = self._wish_of(pod, entry) if pod and needs else _ANY_CARD
+        if payer.queue == OTHER_SCHEDULERS:
+            wish = wish._replace(node_selector=(), affinity=None, tolerations=ANYWHERE)
+        return CardUser(payer.queue, payer.is_preemptible or bool(pod and is_system_pod(pod)), wish, needs)
+
+    def _needs(self, demand: ChargeRange) -> tuple[DeviceNeed, ...]:
+        found = []
+        for name, most in demand.most.items():
+            if name in NODE_RESOURCES:
+                continue
+            if name in demand.expected:
+                found.append(DeviceNeed(name, demand.expected[name], demand.least.get(name, 0)))
+            elif name in self._book.reader.measure.models:
+                is_gpu = GPU in demand.expected and name in self._sources.tree.models.of_gpu
+                amount = demand.expected[GPU] if is_gpu else most if most < INFINITE else ONE_DEVICE
+                is_whole = is_gpu and not self._book.reader.measure.models[name].selectors
+                found.append(DeviceNeed(name, amount, demand.least.get(GPU, 0) if is_whole else 1, is_optional=True))
+        return tuple(found)
+
+    def _wish_of(self, pod: Pod, entry: PodEntry) -> Wish:
+        spec, sources = pod.spec, self._sources
+        if (wish := self._wishes.get(spec)) is None:
+            required = spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution
+            tolerations = effective_tolerations(pod, sources.pools.features)
+            wish = Wish(tuple(spec.node_selector.items()), required, tolerations, tuple(pod_requests(pod).items()))
+            self._wishes.keep(spec, wish)
+        if not spec.resource_claims:
+            return wish
+        requests = [
+            (way.device_class_name, expressions_of(way.selectors))
+            for name, user in entry.claims.items()
+            for request in self._book.reader.requests_of(name, sources.claims.get(name), (user,))
+            for _, way in alternatives_of(request)
+        ]
+        return Wish(*wish[:-1], tuple(requests))

@@ -1,0 +1,135 @@
+"""The requests of queues as far as devices can serve them, and the sets of cards that too many pods want.
+
+Placed pods are read only once a pending pod can use just some of the cards, so a uniform cluster does not pay for them.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from heapq import nlargest
+
+from dra_scheduling.basics.mappings import add_amounts, add_count, exchange, keep_bounded
+from dra_scheduling.charges.card_index import CardIndex, Cards
+from dra_scheduling.charges.card_users import CardUser, UserReader
+from dra_scheduling.charges.charge_book import ChargeBook
+from dra_scheduling.charges.device_measure import ONE_DEVICE
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Stage
+from dra_scheduling.charges.waiting_requests import Place, WaitingRequests
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import GPU, INFINITE
+from dra_scheduling.queues.bottlenecks import Bottleneck
+
+MOST_BOTTLENECKS = 16
+"""So many sets of cards are looked at, those with the largest pending requests."""
+_Held = dict[tuple[str, Cards, bool], int]
+"""Amounts by queue, by the cards that their pods could use, and by whether these can be evicted."""
+
+
+class UsableRequests:
+    """Follows one book and one index of cards."""
+
+    def __init__(self, book: ChargeBook, index: CardIndex, is_stuck: Callable[[Pod], bool]) -> None:
+        self._book, self.index, self._tree = book, index, book.reader.sources.tree
+        self._reader = UserReader(book)
+        self._waiting = WaitingRequests(book, index, self._reader, is_stuck)
+        book.changed_pods = set(book.pods)
+        self._unread: set[ObjectKey] = set()
+        self._placed: dict[ObjectKey, tuple[CardUser, str]] = {}
+        self._nodes_of: dict[CardUser, dict[str, int]] = {}
+        self._held: dict[Place, _Held] = {}
+        self._revisions: object = None
+        self._bottlenecks: list[Bottleneck] | None = None
+        self.are_volumes_changed = False
+
+    def waiting(self) -> WaitingRequests:
+        """Return the sums of the pending pods, as the book is now."""
+        book, revisions = self._book, (self.index.revision, self._tree.revision)
+        if self.are_volumes_changed:
+            book.changed_pods |= self._waiting.with_storage
+            self.are_volumes_changed = False
+        if book.changed_pods or revisions != self._revisions:
+            if revisions != self._revisions:
+                self._revisions, self._held = revisions, {}
+            changed, book.changed_pods, self._bottlenecks = book.changed_pods, set(), None
+            self._waiting.refresh(changed)
+            for key in changed:
+                (self._unread.add if key in book.pods or key in self._placed else self._unread.discard)(key)
+        return self._waiting
+
+    def models_of(self, pods: Iterable[Pod]) -> Iterator[tuple[str, int, bool]]:
+        """Yield each optional model of these pending pods with its amount, and whether the pod can use nothing else."""
+        index, users = self.index, self.waiting().users
+        for user in filter(None, (users.get(pod.key) for pod in pods)):
+            cards = {need: index.usable(user.wish, need.resource, 1) for need in user.needs}
+            gpus = next((user.cards(need, index, self._tree) for need in cards if need.resource == GPU), 0)
+            gpus = gpus or index.usable(user.wish, GPU, 1)
+            for need, some in cards.items():
+                if need.is_optional and some and (some & gpus or need.resource not in self._tree.models.of_gpu):
+                    yield need.resource, need.amount, bool(gpus) and not gpus & ~some
+
+    def bottlenecks(self) -> list[Bottleneck]:
+        """Return the sets of cards that pending pods are confined to, and that cannot hold them."""
+        confined = self.waiting().confined
+        if self._bottlenecks is None:
+            self._bottlenecks = []
+            if confined:
+                self._read_placed()
+                asked = ((sum(some.values()), sorted(some.items()), place) for place, some in confined.items())
+                self._bottlenecks += filter(
+                    None, (self._bottleneck(*one[-1]) for one in nlargest(MOST_BOTTLENECKS, asked))
+                )
+        return self._bottlenecks
+
+    def _bottleneck(self, resource: str, cards: Cards) -> Bottleneck | None:
+        size, others = self.index.count(cards) * ONE_DEVICE, ~cards
+        confined: dict[tuple[str, Cards], int] = {}
+        visitors: dict[tuple[str, Cards], int] = {}
+        for (name, some), by_queue in self._waiting.confined.items():
+            if name == resource and not some & others:
+                confined.update({(queue, some): one for queue, one in by_queue.items() if queue in self._tree.attached})
+        for (queue, some, may_go), amount in self._held_on((resource, cards)).items():
+            if queue in self._tree.attached and (may_go or not some & others):
+                add_count(visitors if some & others else confined, (queue, some), amount)
+            elif not may_go:
+                size -= amount
+        if sum(confined.values()) + sum(visitors.values()) <= size:
+            return None
+        idle = {some: self._idle(resource, some & others) for some in {some for _, some in visitors}}
+        movable: dict[str, int] = {}
+        for (queue, some), amount in visitors.items():
+            add_count(movable, queue, min(amount, idle[some]))
+        visiting = add_amounts({}, ((queue, amount) for (queue, _), amount in visitors.items()))
+        return Bottleneck(resource, cards, max(size, 0), confined, visiting, movable)
+
+    def _idle(self, resource: str, cards: Cards) -> int:
+        count = self.index.count(cards)
+        return max(count * ONE_DEVICE - sum(self._held_on((resource, cards)).values()), 0) if count < INFINITE else 0
+
+    def _held_on(self, place: Place) -> _Held:
+        if (found := self._held.get(place)) is None:
+            found = keep_bounded(self._held, place, {}, 16 * MOST_BOTTLENECKS)
+            for user, nodes in self._nodes_of.items():
+                self._count(user, nodes, {place: found})
+        return found
+
+    def _read_placed(self) -> None:
+        sources = self._book.reader.sources
+        while self._unread:
+            key, now = self._unread.pop(), None
+            if (entry := self._book.pods.get(key)) is not None and entry.own.payer.stage <= Stage.PROMISED:
+                place = sources.placements.commitment_of(key) or (sources.holds.get(key) if sources.holds else None)
+                now = (user, place.node) if place and (user := self._reader.of(key, entry)).needs else None
+            if (before := exchange(self._placed, key, now)) != now:
+                for (user, node), step in ((one, step) for one, step in ((before, -1), (now, 1)) if one):
+                    if not add_count(self._nodes_of.setdefault(user, {}), node, step) and not self._nodes_of[user]:
+                        del self._nodes_of[user]
+                    self._count(user, {node: step}, self._held)
+
+    def _count(self, user: CardUser, nodes: Mapping[str, int], sums: Mapping[Place, _Held]) -> None:
+        """Add pods to the sums of the cards that they are on. One that could not start there again is in no sum."""
+        may_go = user.is_preemptible and user.queue != OTHER_SCHEDULERS
+        for need in user.needs if sums else ():
+            usable = user.cards(need, self.index, self._tree)
+            for (resource, cards), held in sums.items():
+                if resource == need.resource and (inside := usable & cards):
+                    count = sum(count for node, count in nodes.items() if self.index.on(node) & inside)
+                    add_count(held, (user.queue, usable, may_go), count * need.amount)

@@ -1,0 +1,203 @@
+"""What pending pods can claim: nothing if they can never start, and otherwise only the cards that they could use.
+
+A pod can never start if no node would hold it, its queues never have room for it, or a PersistentVolumeClaim is
+missing. A gang cannot if that is so of its minimum.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import add_count, exchange, keep_bounded, move_member, plus
+from dra_scheduling.charges.card_index import ALL_CARDS, KEPT_ANSWERS, CardIndex, Cards, Wish
+from dra_scheduling.charges.card_users import CardUser, DeviceNeed, UserReader
+from dra_scheduling.charges.charge_book import ChargeBook
+from dra_scheduling.charges.demand import ChargeRange
+from dra_scheduling.charges.device_measure import ONE_DEVICE
+from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, Payer, QueueSums, Stage
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import GPU, INFINITE, OWN_PODS, Amounts
+
+NO_CARD = Wish()
+Place = tuple[str, Cards]
+"""A resource, and some of its cards."""
+_Unit = tuple[str, JobKey | CardUser]
+"""A queue with a gang, or with equal pods that start alone."""
+
+
+class _Line(NamedTuple):
+    """Requests of one queue that can use the same cards."""
+
+    resource: str
+    cards: Cards
+    is_preemptible: bool
+    is_optional: bool
+
+
+class WaitingRequests:
+    """The sums of the pending pods. Work grows with the pods that change, and with the kinds of pods if nodes do."""
+
+    def __init__(self, book: ChargeBook, index: CardIndex, reader: UserReader, is_stuck: Callable[[Pod], bool]) -> None:
+        self._book, self._index, self._reader, self._is_stuck = book, index, reader, is_stuck
+        self._sources, self._tree = book.reader.sources, book.reader.sources.tree
+        self.users: dict[ObjectKey, CardUser] = {}
+        self.with_storage: set[ObjectKey] = set()
+        self.confined: dict[Place, dict[str, int]] = {}
+        """By queue, the claims of pods that can use only some cards of a resource."""
+        self.optional, self.ruled_out = QueueSums(), QueueSums()
+        """What pods request of the models that they may get, and the requests that claim no share."""
+        self._units: dict[ObjectKey, _Unit] = {}
+        self._members: dict[_Unit, dict[CardUser, int]] = {}
+        self._of_unit: dict[_Unit, dict[_Line, int]] = {}
+        self._of_queue: dict[str, dict[_Line, int]] = {}
+        self._confined_of: dict[str, dict[Place, int]] = {}
+        self._doubtful: dict[str, set[_Unit]] = {}
+        """By queue, the gangs that can start only without some of their pending members."""
+        self._lines: dict[CardUser, list[tuple[_Line, DeviceNeed]]] = {}
+        self._revisions: object = None
+        self._mark = 0
+
+    def refresh(self, pods: Iterable[ObjectKey]) -> None:
+        """Follow these pods, the cards and the tree. Queues whose sums change count as touched in the book."""
+        units = {unit for key in pods for unit in self._follow(key)}
+        if self._revisions != (revisions := (self._index.revision, self._tree.revision)):
+            self._revisions, self._lines = revisions, {}
+            units.update(self._members)
+            for sums in (self.optional, self.ruled_out):
+                sums.set_paths(self._tree.attached)
+        self._mark, touched = self._book.touched_queues.since(self._mark)
+        for queue in touched if self._doubtful else ():
+            units.update(self._doubtful.get(queue, ()))
+        for unit in units:
+            now = self._claims_of(unit) if unit in self._members else {}
+            if (before := exchange(self._of_unit, unit, now or None) or {}) != now:
+                exchange(self._of_queue, unit[0], plus(plus(self._of_queue.get(unit[0], {}), before, -1), now) or None)
+        for queue in {*touched, *(queue for queue, _ in units)}:
+            self._sum_up(queue)
+
+    def _follow(self, key: ObjectKey) -> Iterator[_Unit]:
+        if (before := self.users.pop(key, None)) is not None:
+            yield (unit := self._units.pop(key))
+            self.with_storage.discard(key)
+            if not add_count(self._members[unit], before, -1) and not self._members[unit]:
+                del self._members[unit]
+                self._note_doubt(unit, is_doubtful=False)
+        entry, pod = self._book.pods.get(key), self._sources.placements.pods.get(key)
+        if entry is None or pod is None or entry.own.payer.stage is not Stage.PENDING:
+            return
+        user, job = self._reader.of(key, entry), self._sources.jobs.job_of(pod)
+        if not (user.needs or job.is_gang):
+            return
+        if pod.has_storage:
+            self.with_storage.add(key)
+            user = user._replace(wish=NO_CARD) if self._is_stuck(pod) else user
+        self.users[key] = user
+        self._units[key] = unit = user.queue, job.key if job.is_gang else user
+        add_count(self._members.setdefault(unit, {}), user, 1)
+        yield unit
+
+    def _note_doubt(self, unit: _Unit, *, is_doubtful: bool) -> None:
+        queue = unit[0]
+        was = unit in self._doubtful.get(queue, ())
+        move_member(self._doubtful, unit, queue if was else None, queue if is_doubtful else None)
+
+    def _lines_of(self, user: CardUser) -> list[tuple[_Line, DeviceNeed]]:
+        if (found := self._lines.get(user)) is None:
+            cards = {need: self._cards_for(user, need) for need in user.needs}
+            can_start = all(some for need, some in cards.items() if need.least and not need.is_optional)
+            found = [
+                (_Line(need.resource, some if can_start else 0, user.is_preemptible, need.is_optional), need)
+                for need, some in cards.items()
+            ]
+            keep_bounded(self._lines, user, found, KEPT_ANSWERS)
+        return found
+
+    def _cards_for(self, user: CardUser, need: DeviceNeed) -> Cards:
+        index = self._index
+        if need.least > user.bound(self._tree, need.resource):
+            return 0
+        if not index.of(need.resource):
+            # There is nothing to divide, and new nodes may suit the pod.
+            return 0 if need.resource in self._tree.models.by_name else ALL_CARDS
+        cards = user.cards(need, index, self._tree)
+        return ALL_CARDS if cards and not index.of(need.resource) & index.uncordoned() & ~cards else cards
+
+    def _claims_of(self, unit: _Unit) -> dict[_Line, int]:
+        members, can_start = self._members[unit], True
+        if isinstance(gang := unit[1], JobKey):
+            is_doubtful = not self._can_start(members, 0)
+            self._note_doubt(unit, is_doubtful=is_doubtful)
+            if is_doubtful and (job := self._sources.jobs.get(gang)) is not None:
+                surplus = sum(members.values()) - job.root.lacking(self._sources.jobs.counts(job))
+                can_start = self._can_start(members, max(surplus, 0))
+        found: dict[_Line, int] = {}
+        for user, count in members.items():
+            for line, need in self._lines_of(user):
+                add_count(found, line if can_start else line._replace(cards=0), count * need.amount)
+        return found
+
+    def _can_start(self, members: Mapping[CardUser, int], surplus: int) -> bool:
+        """Whether the cards and the queues could hold a gang without so many of its members."""
+        sizes: dict[str, list[tuple[int, int]]] = {}
+        cards: dict[str, Cards] = {}
+        for user, count in members.items():
+            for line, need in self._lines_of(user):
+                if need.least and not need.is_optional:
+                    sizes.setdefault(need.resource, []).append((need.least if line.cards else INFINITE, count))
+                    cards[need.resource] = cards.get(need.resource, 0) | line.cards
+        for resource, some in sizes.items():
+            least, left_out = 0, surplus
+            for size, count in sorted(some, reverse=True):
+                least += size * max(count - left_out, 0)
+                left_out = max(left_out - count, 0)
+            room = self._index.count(cards[resource] & self._index.of(resource)) * ONE_DEVICE or INFINITE
+            if least >= INFINITE or least > min(room, next(iter(members)).bound(self._tree, resource)):
+                return False
+        return True
+
+    def _sum_up(self, queue: str) -> None:
+        lines = self._of_queue.get(queue, {})
+        claims = {line: amount for line, amount in lines.items() if line.cards}
+        optional, ruled_out, confined = dict[str, int](), dict[str, int](), dict[Place, int]()
+        for room, bounded in self._ceilings(queue, claims):
+            _cut_to(room, claims, bounded)
+        for line, amount in lines.items():
+            if line.is_optional and line.cards:
+                add_count(optional, line.resource, amount)
+            if line.cards or not line.is_optional:
+                add_count(ruled_out, line.resource, amount - claims.get(line, 0))
+            if line.cards > 0:
+                add_count(confined, line[:2], claims[line])
+        self._set(self.optional, queue, optional)
+        self._set(self.ruled_out, queue, ruled_out)
+        for place, step in plus(confined, exchange(self._confined_of, queue, confined or None) or {}, -1).items():
+            if not add_count(self.confined.setdefault(place, {}), queue, step) and not self.confined[place]:
+                del self.confined[place]
+
+    def _ceilings(self, queue: str, lines: Mapping[_Line, int]) -> Iterator[tuple[int, list[_Line]]]:
+        """Yield the room below each ceiling that the division knows nothing of, with the lines that it applies to."""
+        tree, sums = self._tree, self._book.sums
+        for resource in sorted({one.resource for one in lines if not one.is_preemptible}.union(tree.models.of_gpu)):
+            terms = [tree.terms(one).allowance(resource) for one in tree.path(queue)]
+            quota = min(one.quota for one in terms) - sums.get(queue, Figure.NON_PREEMPTIBLE).get(resource, 0)
+            yield quota, [one for one in lines if one.resource == resource and not one.is_preemptible]
+            if resource in tree.models.of_gpu and (own := self._index.of(resource)):
+                others = self._index.of(GPU) & ~own
+                tied = [one for one in lines if one.resource == GPU and not one.cards & others]
+                yield quota, [one for one in tied if not one.is_preemptible]
+                yield min(one.limit for one in terms) - sums.get(queue, Figure.STAYING).get(resource, 0), tied
+
+    def _set(self, sums: QueueSums, queue: str, amounts: Amounts) -> None:
+        if (before := sums.get(queue + OWN_PODS, Figure.REQUESTED)) != amounts:
+            payer = Payer(queue, Stage.PENDING)
+            sums.replace(*(ChargeEntry(payer, ChargeRange.exactly(one)) for one in (before, amounts)))
+            if queue in self._tree.attached:
+                self._book.touched_queues.add(queue)
+
+
+def _cut_to(room: int, claims: dict[_Line, int], lines: list[_Line]) -> None:
+    """Let these lines claim no more than the room, those with most cards first."""
+    for line in sorted(lines, key=lambda one: (one.cards > 0, -one.cards.bit_count(), one.is_preemptible, claims[one])):
+        claims[line] = min(claims[line], max(room, 0))
+        room -= claims[line]
