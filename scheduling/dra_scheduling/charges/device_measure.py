@@ -5,7 +5,7 @@ are immutable, so no later change of a DeviceClass alters a charge, with or with
 device that was taken instead, however it was asked for. Those who name no models get none counted.
 """
 
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 
 from msgspec.structs import replace
 
@@ -26,7 +26,7 @@ from dra_scheduling.model.claims import (
     ExactDeviceRequest,
 )
 from dra_scheduling.model.ids import PoolKey
-from dra_scheduling.model.pods import ContainerExtendedResourceRequest
+from dra_scheduling.model.pods import CollectionExtendedResourceRequest
 from dra_scheduling.model.slices import Device, DeviceClass
 from dra_scheduling.queues.amounts import ANY_CAPACITY, NODE_RESOURCES, DeviceResource, granule
 from kube_cel import DeviceView
@@ -42,7 +42,7 @@ class ClaimResults(OldTuple, frozen=True):
 
     requests: tuple[DeviceRequest, ...]
     results: tuple[DeviceRequestAllocationResult, ...]
-    mappings: tuple[ContainerExtendedResourceRequest, ...] = ()
+    mappings: tuple[CollectionExtendedResourceRequest, ...] = ()
 
 
 class DeviceMeasure:
@@ -93,7 +93,7 @@ class DeviceMeasure:
             keep_bounded(self._by_name, name, found, MOST_NAMES)
         return found
 
-    def of_requests(self, requests: Iterable[tuple[str, int]], models: Container[str] = ()) -> dict[str, int]:
+    def of_requests(self, requests: Iterable[tuple[str, int]], models: Collection[str] = ()) -> dict[str, int]:
         """Return the amounts for a pod's requests or a node's allocatable, which are given in base units."""
         amounts: dict[str, int] = {}
         for name, amount in requests:
@@ -109,7 +109,7 @@ class DeviceMeasure:
         return amounts
 
     def of_results(
-        self, claim: ClaimResults, device_of: DeviceLookup, counters_of: CounterLookup, models: Container[str] = ()
+        self, claim: ClaimResults, device_of: DeviceLookup, counters_of: CounterLookup, models: Collection[str] = ()
     ) -> dict[str, int]:
         """Return the amounts for an allocation. Admin access is free, and a device that is not published counts 1."""
         amounts: dict[str, int] = {}

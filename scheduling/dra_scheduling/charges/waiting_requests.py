@@ -171,7 +171,8 @@ class WaitingRequests:
                 add_count(confined, line[:2], claims[line])
         self._set(self.optional, queue, optional)
         self._set(self.ruled_out, queue, ruled_out)
-        for place, step in plus(confined, exchange(self._confined_of, queue, confined or None) or {}, -1).items():
+        before = exchange(self._confined_of, queue, confined or None)
+        for place, step in plus(confined, before or {}, -1).items():
             if not add_count(self.confined.setdefault(place, {}), queue, step) and not self.confined[place]:
                 del self.confined[place]
 
