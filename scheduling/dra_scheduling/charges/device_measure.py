@@ -26,7 +26,7 @@ from dra_scheduling.model.claims import (
     ExactDeviceRequest,
 )
 from dra_scheduling.model.ids import PoolKey
-from dra_scheduling.model.pods import CollectionExtendedResourceRequest
+from dra_scheduling.model.pods import ContainerExtendedResourceRequest
 from dra_scheduling.model.slices import Device, DeviceClass
 from dra_scheduling.queues.amounts import ANY_CAPACITY, NODE_RESOURCES, DeviceResource, granule
 from kube_cel import DeviceView
@@ -42,7 +42,7 @@ class ClaimResults(OldTuple, frozen=True):
 
     requests: tuple[DeviceRequest, ...]
     results: tuple[DeviceRequestAllocationResult, ...]
-    mappings: tuple[CollectionExtendedResourceRequest, ...] = ()
+    mappings: tuple[ContainerExtendedResourceRequest, ...] = ()
 
 
 class DeviceMeasure:
