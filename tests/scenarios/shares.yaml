@@ -90,3 +90,16 @@ S32d an empty cordoned node is not shared:
       binds: 2 b-*
       shares: {a: 2, b: 2}
       waits: {b-03: fair share}
+
+S41 a deleted parent keeps its limit and takes replacements after a restart:
+  world:
+    nodes: {n1: {gpus: 4}}
+    quotas: {lab: {quota: 2, limit: 2}, a: {quota: 1, parent: lab}}
+    pods: {old: {queue: a, runs: n1}}
+  steps:
+    runs: {charged: {a: 1}}
+    deleted: {removes: [Queue/lab]}
+    borrows: {pods: {second: {queue: a}}, binds: second@n1, charged: {a: 2}}
+    restarted: {restarts: true, pods: {third: {queue: a}}, waits: {third: lab would exceed}}
+    one ends: {finishes: {old: Failed}, binds: third@n1}
+    applied again: {adds: {quotas: {lab: {quota: 2, limit: 2}}}, charged: {lab: 2}}

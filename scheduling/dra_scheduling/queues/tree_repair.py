@@ -62,7 +62,9 @@ class RepairedTree:
 def _uncovered(terms: _Terms, queue: str) -> Iterator[str]:
     """Yield the resources of the queue's quota in which its parent has less than all its children."""
     if (parent := terms.get(terms[queue].parent)) is not None:
-        for resource in parent.paths or (GPU,):
+        models = {one.name for each in terms.values() for one in each.defined if one.is_model}
+        # Without a quota of a model, a parent has that of its children.
+        for resource in [one for one in parent.paths if one not in models or parent.allowance(one).quota] or [GPU]:
             quotas = (one.allowance(resource).quota for one in terms.values() if one.parent == parent.name)
             promised = sum(quota for quota in quotas if quota < INFINITE)
             if terms[queue].allowance(resource).quota and promised > min(parent.allowance(resource)[:2]):

@@ -129,3 +129,25 @@ def test_the_pods_of_a_parent_take_back_what_its_child_has_borrowed(play) -> Non
         asks("team", 2, evicts="interns-*", binds="team-*"),
         running=2,
     )
+
+
+def with_model(expression: str = "true", parent: str = "lab", **terms):
+    entry = {"name": "big", "selectors": [{"cel": {"expression": expression}}], **terms}
+    return {"parent": parent, "spec": {"resources": None, "deviceResources": [entry]}}
+
+
+@pytest.mark.parametrize("mistake", [{"expression": "device."}, {"parent": "lba"}])
+def test_the_quota_and_the_limit_of_a_model_outlast_a_mistake(play, mistake) -> None:
+    play(
+        edit(team=with_model(quota=4, limit=5, **mistake)),
+        asks("team", 2, binds="team-*"),
+        asks("rival", 6, evicts="team-*", binds="4 rival-*"),
+        team=with_model(quota=4, limit=5),
+        rival=with_model(parent="", quota=4),
+    )
+
+
+def test_a_move_below_a_parent_that_only_limits_a_model_is_not_delayed(play) -> None:
+    moved = edit(new=with_model(parent="", limit=6), team=with_model(parent="new", quota=4))
+
+    play(moved, Step(charged={"new": 4}), team=with_model(quota=4))
