@@ -4,11 +4,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from math import inf
 
+from dra_cli.simulation.job_replay.kueue_terms import FlavorQuota
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.device_measure import counts_for
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.queues import NO_LIMIT, Queue, QueueResource, QueueResources, QueueSpec
+from dra_scheduling.model.crds.queues import NO_LIMIT, DeviceQuota, Queue, QueueResource, QueueResources, QueueSpec
 from dra_scheduling.queues.amounts import GPU, DeviceResource
 from dra_scheduling.queues.queue_spec import SPEC_UNITS
 from kube_cel.quantity import NANO_PER_UNIT
@@ -30,11 +31,18 @@ class QueueDraft:
     quota: dict[str, float] = field(default_factory=dict)
     limit: dict[str, float] = field(default_factory=dict)
     annotations: dict[str, str] = field(default_factory=dict)
+    flavors: tuple[FlavorQuota, ...] = ()
+    models: list[DeviceQuota] = field(default_factory=list)
 
     def queue(self) -> Queue:
         """Return the Queue."""
         terms = {name: self._terms(name) for name in (GPU, *self.quota, *self.limit)}
-        spec = QueueSpec(parent_queue=self.parent, priority=self.priority, resources=QueueResources(**terms))
+        spec = QueueSpec(
+            parent_queue=self.parent,
+            priority=self.priority,
+            resources=QueueResources(**terms),
+            device_resources=tuple(self.models),
+        )
         return Queue(ObjectMeta(name=self.name, annotations=self.annotations), spec)
 
     def _terms(self, resource: str) -> QueueResource:

@@ -5,7 +5,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 
 from dra_cli.commands.import_queues.drafts import ImportLosses, QueueDraft, with_ancestors
+from dra_cli.commands.import_queues.kueue_flavors import add_models
 from dra_cli.simulation.job_replay.kueue_terms import FlavorQuota, KueueTerms
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.model.base import ClusterScopedObject, ObjectMeta, Value
 from dra_scheduling.queues.amounts import GPU
 from kube_cel.quantity import NANO_PER_UNIT, Quantity
@@ -102,7 +104,26 @@ def kueue_drafts(objects: Sequence[KueueObject], losses: ImportLosses) -> list[Q
                 drafts[name].quota[GPU] = drafts[name].limit[GPU] = 0
     elif drafts:
         losses.add("all ClusterQueues", "no quota is one of GPUs, so each queue may use any number of them")
-    return _summed(drafts)
+    summed = _summed(drafts)
+    has_models = add_models(drafts, flavors, losses)
+    for name, draft in drafts.items():
+        _note_sums(sources[name], draft.subject, losses, has_models=has_models)
+    return summed
+
+
+def _note_sums(source: KueueObject, subject: str, losses: ImportLosses, *, has_models: bool) -> None:
+    """Note the quotas that are added up."""
+    flavors = (one for group in source.spec.resource_groups for one in group.flavors)
+    parts = [
+        (losses.resource(subject, one.name), flavor.name, one.name) for flavor in flavors for one in flavor.resources
+    ]
+    sums = grouped_by(parts, lambda one: (one[0], one[1] if has_models and one[0] == GPU else ""))
+    for (resource, model), summed in sums.items():
+        if resource and summed[1:]:
+            names = " and ".join(f"{name} of {flavor}" for _, flavor, name in summed)
+            losses.add(subject, f"the quotas for {names} become one of {model or f'{resource}, for any node'}")
+    if sum(bool(model) for _, model in sums) > 1:
+        losses.add(subject, "flavors have no order: each pod takes one with room, and within quota before it borrows")
 
 
 def _draft(
@@ -111,25 +132,21 @@ def _draft(
     """Return a queue with its own quota, and with what it may borrow in place of its limit."""
     subject, weight = f"{source.kind} {source.name}", source.spec.fair_sharing.weight.nano / NANO_PER_UNIT
     draft = QueueDraft(name=name, subject=subject, parent=parent, weight=weight)
-    parts: defaultdict[str, list[str]] = defaultdict(list)
     by_flavor: defaultdict[tuple[str, str], list[_Quota]] = defaultdict(list)
     for flavor in (one for group in source.spec.resource_groups for one in group.flavors):
         if flavor.name not in flavors:
-            losses.add(f"ResourceFlavor {flavor.name}", "it is not in the input, so in a replay it has all nodes")
+            losses.add(f"ResourceFlavor {flavor.name}", "it is not in the input, so it has all nodes")
         for quota in flavor.resources:
             if resource := losses.resource(subject, quota.name):
                 more = inf if quota.borrowing_limit is None else quota.borrowing_limit.nano
                 draft.quota[resource] = draft.quota.get(resource, 0) + quota.nominal_quota.nano
                 draft.limit[resource] = draft.limit.get(resource, 0) + more
-                parts[resource].append(f"{quota.name} of {flavor.name}")
                 by_flavor[flavor.name, resource].append(quota)
             if quota.lending_limit is not None:
-                losses.add(subject, "lendingLimit: idle quota is always lent, and reclaimed when it is needed")
-    for resource, summed in parts.items():
-        if summed[1:]:
-            losses.add(subject, f"the quotas for {' and '.join(summed)} become one of {resource}, for any node")
+                losses.add(subject, "lendingLimit: the others together may borrow more, until it is reclaimed")
+    draft.flavors = tuple(_flavor_quota(*key, quotas) for key, quotas in by_flavor.items())
     draft.annotations = KueueTerms(
-        quotas=tuple(_flavor_quota(*key, quotas) for key, quotas in by_flavor.items()),
+        quotas=draft.flavors,
         node_labels={flavor: flavors[flavor] for flavor, _ in by_flavor if flavors.get(flavor)},
         is_strict=source.spec.queueing_strategy == _STRICT,
     ).annotations()
@@ -153,6 +170,10 @@ def _summed(drafts: dict[str, QueueDraft]) -> list[QueueDraft]:
         for parent in above[:1]:
             for resource, amount in draft.quota.items():
                 parent.quota[resource] = parent.quota.get(resource, 0) + amount
+        for cohort in above:
+            # It may borrow any amount of a flavor that it does not list.
+            listed = {(one.flavor, one.resource) for one in cohort.flavors}
+            cohort.limit |= {one.resource: inf for one in draft.flavors if (one.flavor, one.resource) not in listed}
     for draft, above in tree:
         for resource, amount in draft.quota.items():
             limit = amount + (draft.limit.get(resource, inf) if above else 0)
@@ -167,7 +188,7 @@ def _losses(source: KueueObject) -> Iterator[str]:
         "any namespace may name any Queue, by the label kai.scheduler/queue with the name of the ClusterQueue": (
             spec.cluster_queue or spec.namespace_selector
         ),
-        "a Queue does not choose nodes: put the labels and tolerations into the pods": (
+        "pods do not get its labels and tolerations, and may also run on nodes of no flavor": (
             spec.node_labels or spec.node_taints or spec.tolerations
         ),
         "topologyName: jobs name a Topology themselves": spec.topology_name,

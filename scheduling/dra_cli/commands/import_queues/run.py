@@ -17,7 +17,7 @@ from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBILITY_LABEL, PREEMPTIBLE
-from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.crds.queues import DeviceQuota, Queue, QueueResource
 from dra_scheduling.queues.queue_spec import terms_of
 from dra_scheduling.wire import InvalidObjectError, read_as, write, write_value
 
@@ -111,12 +111,14 @@ def _manifest(queue: Queue) -> dict[str, object]:
     """Return the Queue with all three numbers of each resource, since an omitted limit is easily read as none."""
     resources = queue.spec.resources
     named = {"gpu": resources.gpu, "cpu": resources.cpu, "memory": resources.memory} if resources else {}
-    terms = {
-        name: {
-            key: int(number) if number == int(number) else number
-            for key, number in (("quota", one.quota), ("limit", one.limit), ("overQuotaWeight", one.over_quota_weight))
-        }
-        for name, one in named.items()
-        if one is not None
-    }
-    return write(queue) | {"spec": write_value(queue.spec) | {"resources": terms}}
+    spec = write_value(queue.spec) | {"resources": {name: _numbers(one) for name, one in named.items() if one}}
+    if models := queue.spec.device_resources:
+        spec["deviceResources"] = [
+            {"name": one.name, "nodeSelector": dict(one.node_selector), **_numbers(one)} for one in models
+        ]
+    return write(queue) | {"spec": spec}
+
+
+def _numbers(terms: QueueResource | DeviceQuota) -> dict[str, float]:
+    named = {"quota": terms.quota, "limit": terms.limit, "overQuotaWeight": terms.over_quota_weight}
+    return {key: int(number) if number == int(number) else number for key, number in named.items()}

@@ -18,6 +18,7 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.device_measure import DeviceMeasure
+from dra_scheduling.charges.model_match import has_labels
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.gpu_fractions import SharedGpus
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
@@ -112,6 +113,12 @@ class JobShapes:
         """Return the GPUs of a job's class that are of its type."""
         name = self.class_of(row) if row.gpu_type else ""
         return self._typed(self._types(row.gpu_type), name) if name else TypedGpus()
+
+    def charged_models(self, row: JobRow) -> list[str]:
+        """Return the models of Queues that have all nodes with a job's type of GPU."""
+        places, name = self.gpus_of(row).places, self.class_of(row)
+        models = (one for one in self._measure.models_listing(name, name) if places and not one.selectors)
+        return [one.name for one in models if all(has_labels(one, place.labels) for place in places)]
 
     def choices(self, row: JobRow) -> Choices:
         """Return the flavors that a job may run in, without those whose nodes lack its type of GPU."""

@@ -72,7 +72,8 @@ class QuotaAdmission:
         """Let a job wait for quota."""
         shapes, pods = self._shapes, self._shapes.pods_of(row)
         gpus = sum(exact(one.gpus) for one in pods)
-        amounts = dict.fromkeys(shapes.resources_of(shapes.class_of(row)), gpus) | {
+        models = [] if shapes.queues[row.queue] in self._imported else shapes.charged_models(row)
+        amounts = dict.fromkeys([*shapes.resources_of(shapes.class_of(row)), *models], gpus) | {
             CPU: sum(one.cpu for one in pods) * NANO_PER_MILLI,
             MEMORY: sum(one.memory for one in pods) * NANO_PER_UNIT,
         }

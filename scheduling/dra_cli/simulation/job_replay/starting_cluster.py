@@ -126,18 +126,40 @@ def model_notes(before: Objects, after: Objects, change: AmountChange) -> Iterat
 
 
 def with_terms(objects: Objects, field: str, change: AmountChange) -> list[KubernetesObject]:
-    """Return the objects with another `quota` or `limit` of GPUs for a queue."""
+    """Return the objects with another `quota` or `limit` of GPUs for a queue, or for `QUEUE/MODEL`."""
+    name, _, model = change.name.partition("/")
     queues = {one.name: one for one in objects if isinstance(one, Queue)}
-    if (queue := queues.get(name_among(change.name, queues) or "")) is None:
+    if (queue := queues.get(name_among(name, queues) or "")) is None:
         known = in_short(sorted(queues), SHOWN) or "there is none"
         raise _refusal(f"--{field}", f"expected a Queue of the files ({known}), got {change.name!r}")
     spec, resources = queue.spec, queue.spec.resources or QueueResources()
-    if resources.gpu is None and len(spec.device_resources) == 1:
-        spec = replace(spec, device_resources=(_changed(spec.device_resources[0], field, change),))
-    else:
+    entry = _entry_for(queue, model, field)
+    if entry is not None:
+        new = _changed(entry, field, change)
+        spec = replace(spec, device_resources=tuple(new if one is entry else one for one in spec.device_resources))
+        # The quota of gpu includes those of its models.
+        if model and field == "quota" and NO_LIMIT not in {new.quota, entry.quota}:
+            change, model = AmountChange(name, new.quota - entry.quota, is_relative=True), ""
+    if entry is None or (resources.gpu is not None and not model):
         terms = resources.gpu or QueueResource(limit=NO_LIMIT, over_quota_weight=1.0)
         spec = replace(spec, resources=replace(resources, gpu=_changed(terms, field, change)))
     return [replace(queue, spec=spec) if one is queue else one for one in objects]
+
+
+def _entry_for(queue: Queue, model: str, field: str) -> DeviceQuota | None:
+    """Return the entry of `deviceResources` that a change means: the named one, or that of all the queue's GPUs."""
+    entries, resources = {one.name: one for one in queue.spec.device_resources}, queue.spec.resources
+    if not model and len(entries) == 1 and (resources is None or resources.gpu is None):
+        return queue.spec.device_resources[0]
+    models = [one for one in entries.values() if (one.node_selector or one.selectors) and one.limit]
+    if not model and not (any(one.quota for one in models) and (field == "quota" or len(models) == 1)):
+        return None
+    if not model and len(models) == 1:
+        return models[0]
+    if (found := name_among(model, entries)) is None:
+        known = in_short([f"{queue.name}/{one}" for one in entries], SHOWN) or "it has none"
+        raise _refusal(f"--{field}", f"expected a model of queue {queue.name} ({known})")
+    return entries[found]
 
 
 def _changed(terms: Terms, field: str, change: AmountChange) -> Terms:

@@ -78,7 +78,7 @@ def add_run_flags(group: argparse._ActionsContainer) -> None:
 
     meaning = "have N nodes with GPUs, or N more or fewer; LIKE: a node, instance type or GPU model"
     repeated("--nodes", "[+-]N[:LIKE]", _nodes, meaning)
-    repeated("--quota", "QUEUE=[+-]GPUS", _of_queue, "change the quota of a queue")
+    repeated("--quota", "QUEUE=[+-]GPUS", _of_queue, "change the quota of a queue, or of QUEUE/MODEL")
     repeated("--limit", "QUEUE=[+-]GPUS", _of_queue, "change the limit of a queue; none takes it away")
     repeated(
         "--device-class",

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from dra_cases.command import as_list, dra
-from dra_cases.replays import GPU, gpu_class, gpu_node, machine, node_pool, runs, table
+from dra_cases.replays import GPU, gpu_class, gpu_node, machine, node_pool, runs, table, team
 from dra_cli.simulation.job_replay.gpu_models import is_model
 
 pytestmark = pytest.mark.slow
@@ -58,6 +58,15 @@ def test_the_baseline_honours_the_types_of_slurm(write, way):
     baseline = json.loads(dra("simulate", "-", "--jobs", week, text=as_list(fleet(way))).out)["baseline"]
 
     assert [job["start"] for job in baseline["kubeLike"]["jobs"]] == [0, 0, 60]
+
+
+def test_the_limit_of_a_model_holds_with_the_scheduler_and_with_an_admission(jobs):
+    queue, labels = team("default-queue", 8), {"nvidia.com/gpu.product": "NVIDIA-H100"}
+    queue["spec"]["deviceResources"] = [{"name": "big", "nodeSelector": labels, "limit": 2}]
+
+    found = runs(jobs("h100", "h100", "l4"), [*fleet("plugin"), queue], "--compare=admit-by-quota")
+
+    assert [starts(run) for run in found] == [[0, 60, 0]] * 2
 
 
 def test_the_models_of_one_node_are_told_apart(jobs):

@@ -133,3 +133,18 @@ def test_a_wrong_selector_or_annotation_is_refused(write):
 
     assert "line 2: column 9 (node_selector)" in simulate(write, [], ["j,0,100,1,a,0,0,,a b"]).err
     assert "Queue a: $.metadata.annotations" in simulate(write, [edited], ["j,0,100,1,a,0"]).err
+
+
+@pytest.mark.parametrize(("h100", "change"), [(0, "quota=a=+4"), (0, "limit=a=8"), (2, "quota=a/a100=8")])
+def test_a_comparison_changes_the_model_with_the_queue(write, h100, change):
+    rows = ["j,0,100,4,a,,0,a100", "k,0,100,4,a,,0,a100"]
+
+    found = json.loads(simulate(write, imported(queue("a", 4, h100=h100)), rows, "--compare", change).out)
+
+    assert [starts(run) for run in found["runs"]] == [[0, 100], [0, 0]]
+
+
+def test_a_change_of_quota_has_to_name_one_of_several_models(write):
+    ended = simulate(write, imported(queue("a", 4, h100=2)), ["j,0,100,4,a"], "--quota", "a=8")
+
+    assert (ended.code, "expected a model of queue a (a/a100, a/h100)" in ended.err) == (2, True)
