@@ -132,8 +132,13 @@ def test_the_pods_of_a_parent_take_back_what_its_child_has_borrowed(play) -> Non
 
 
 def with_model(expression: str = "true", parent: str = "lab", **terms):
-    entry = {"name": "big", "selectors": [{"cel": {"expression": expression}}], **terms}
-    return {"parent": parent, "spec": {"resources": None, "deviceResources": [entry]}}
+    entry = {
+        "name": "big",
+        "deviceClasses": ["gpu.nvidia.com"],
+        "selectors": [{"cel": {"expression": expression}}],
+        **terms,
+    }
+    return {"parent": parent, "quota": 4, "spec": {"deviceResources": [entry]}}
 
 
 @pytest.mark.parametrize("mistake", [{"expression": "device."}, {"parent": "lba"}])
