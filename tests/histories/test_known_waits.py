@@ -212,17 +212,40 @@ def test_a_waiting_surplus_pod_does_not_make_a_gang_stale_while_its_job_backs_of
     assert (faults, [one for _, one in history if isinstance(one, ev.Evicted)]) == ([], [])
 
 
-def test_a_quota_is_rightly_kept_beside_a_service_that_the_job_outranks():
+def starts_of(wishes, steps=(), **terms):
+    """Submit each workload at its time to nodes of 4 and 2 GPUs; return when the pods start, if no rule is broken."""
+    case = plan(*wishes.values(), nodes=(NODES[0], ev.NodeSet("n1", 2)), **terms)
+    submits = (Step(time, "submit", one.name) for time, one in wishes.items())
+    history, faults = judged(case._replace(steps=(*submits, *steps)))
+    assert faults == []
+    return {one.pod: time for time, one in history if isinstance(one, ev.Bound)}
+
+
+@pytest.mark.parametrize("restarts", [(), (Step(450, "restart"),)], ids=["one leader", "restart"])
+@pytest.mark.parametrize("executors", [1, 3])
+def test_a_new_application_runs_on_an_idle_node_and_does_not_delay_a_reserving_job(executors, restarts):
     wishes = {
-        0: Wish("filler", "Pod", "c", gpus=2, run_time=200),
-        10: Wish("first", "Pod", "a", "high", run_time=850),
-        30: Wish("big", "Pod", "a", "high", gpus=4, run_time=100),
-        80: Wish("web", "Deployment", "a", "low"),
-        100: Wish("passer", "Pod", "b", run_time=850),
-        300: Wish("late", "Pod", "a", "high"),
+        0: Wish("filler", "Pod", gpus=2, run_time=400),
+        10: Wish("first", "Pod", run_time=850),
+        20: Wish("big", "Pod", gpus=4, run_time=100),
+        25: Wish("early", "Spark", size=executors, run_time=850),
+        500: Wish("late", "Spark", run_time=300),
     }
-    queues = (ev.QueueSet("a", 4), ev.QueueSet("b", 1), ev.QueueSet("c", 0, reclaim_after=600))
-    case = plan(*wishes.values(), nodes=(NODES[0], ev.NodeSet("n1", 2)), queues=queues)
-    history, faults = judged(case._replace(steps=tuple(Step(time, "submit", one.name) for time, one in wishes.items())))
-    starts = {one.pod: time for time, one in history if isinstance(one, ev.Bound)}
-    assert (faults, starts["big"] < 960, starts["late"] > 900) == ([], True, True)
+    starts = starts_of(wishes, restarts)
+    assert (starts["late-exec-0"] < 510, starts["big"] < 880) == (True, True)
+
+
+@pytest.mark.parametrize("services", [{}, {80: Wish("web", "Deployment", "a", "low")}], ids=["alone", "with a service"])
+def test_a_job_that_took_the_kept_quota_on_an_idle_node_would_delay_the_reserving_one(services):
+    wishes = services | {
+        0: Wish("filler", "Pod", "c", gpus=2, run_time=200),
+        10: Wish("first", "Pod", "a", run_time=850),
+        30: Wish("big", "Pod", "a", gpus=4, run_time=100),
+        100: Wish("passer", "Pod", "b", run_time=850),
+        900: Wish("next", "Pod", "b", run_time=850),
+    }
+    queues = (ev.QueueSet("a", 4), ev.QueueSet("b", 2), ev.QueueSet("c", 0, reclaim_after=600))
+    late = Wish("late", "Pod", "a", gpus=2, run_time=3000)
+    kept, taken = (starts_of(wishes | {300: one}, queues=queues) for one in (late, late._replace(priority="high")))
+    assert (kept["late"] > 900, kept["big"] < 960) == (True, True), (kept, taken)
+    assert (taken["late"] < 310, taken["big"] > 1700) == (True, True), (kept, taken)

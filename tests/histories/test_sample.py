@@ -85,7 +85,7 @@ ONCE_FAILED = {
     "a waiting member takes the place of one that is moved": 10671,
     "it does not take and give up nodes in turn beside borrowers": 4143,
     "it keeps its nodes while borrowers fill its limit": 1004268,
-    "a new driver waits while workers of a later job are on reserved nodes": 1003961,
+    "a new driver comes while workers of a later job are on reserved nodes": 1003961,
     "a gang keeps its quota in order to reclaim beside a new node": 1000809,
     "a job that a kept quota holds back reserves no nodes": 1001264,
     "a gang awaits small jobs beside a service that it may reclaim": 1002014,

@@ -24,6 +24,7 @@ from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.charges.queue_limits import QueueLimits
 from dra_scheduling.charges.restricted_nodes import is_tainted_as_down
+from dra_scheduling.cluster.awaited_pods import AwaitedPods
 from dra_scheduling.cluster.driver_admission import DriverAdmission
 from dra_scheduling.cluster.faulty_pods import FaultyPods
 from dra_scheduling.cluster.foreign_pods import ForeignPods
@@ -195,6 +196,7 @@ class Cluster:
         self.reservations = ReservedNodes(self.holds, self.charges, self.shares, self.ledger)
         reserved = self.reservations
         self.limits = QueueLimits(self.charges, self.journal, reserved.quotas_closed_to, reserved.kept_quotas)
+        self._awaited_pods = AwaitedPods(self.reservations, self.changes)
         self.driver_admission = DriverAdmission(self.charges, self.reservations, self.changes)
         self.waste = DeviceWaste(self.pools, self.ledger)
         view = RuleView(self.topology, self.volumes, self._images, self.limits.headroom, self.gang_nodes)

@@ -11,6 +11,7 @@ from itertools import chain
 from math import inf
 from typing import Protocol
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
@@ -19,19 +20,18 @@ from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.entries import EntryReader
-from dra_scheduling.cluster.awaited_pods import AwaitedPods
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.fit.backfill import ReservedNodes
 from dra_scheduling.fit.rules import NODE_RULES, BareNode, BarePod, first_refusal, prepare
 from dra_scheduling.jobs.families.family import Lifetime
-from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.run_times import start_of
 from dra_scheduling.model.crds.holds import ReservationTerms
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.change_log import ChangeLog
 
-TOO_MANY_DRIVERS, BEHIND_RESERVATION = "TooManyDrivers", "DriverBehindReservation"
+TOO_MANY_DRIVERS = "TooManyDrivers"
 PATIENCE_SECONDS = 12 * 3_600.0
 """The age from which an idle driver no longer holds back the first one of another queue or a higher priority."""
 _MAY_START = ClusterEvent.MEMBERS | ClusterEvent.ROOM | ClusterEvent.NODE | ClusterEvent.QUEUES
@@ -55,7 +55,6 @@ class DriverAdmission:
         self._sources, self._jobs = charges.sources, charges.sources.jobs
         self._known: dict[Hashable, Refusal | None] = {}
         self._known_at: Hashable = None
-        self._awaited = AwaitedPods(reserved, changes)
         self.to_come: NodesToCome | None = None
 
     def refusal(self, pod: Pod) -> Refusal | None:
@@ -68,7 +67,7 @@ class DriverAdmission:
         known = placements.pods.get(pod.key)
         if job.root.lacking({}) > 1 or known is None or known.spec.node_name:
             return None
-        return self._behind_reservation(pod) or self._crowded(pod, job)
+        return self._crowded(pod, job)
 
     def _is_idle(self, driver: Pod) -> bool:
         """Whether it has no executor, and is to get one. A cluster that serves users may well stay without."""
@@ -76,26 +75,6 @@ class DriverAdmission:
         if jobs.lifetime(driver) is not Lifetime.JOB or len(jobs.job_of(driver).root.children) == 1:
             return False
         return not any(map(self._sources.placements.is_committed, jobs.drivers.executors_of(driver)))
-
-    def _behind_reservation(self, pod: Pod) -> Refusal | None:
-        """Executors pass reservations, so a stream of new drivers could starve the reserving job."""
-        reserved = self._reserved
-        closed = reserved.closed_to(pod) if reserved.terms else ()
-        for key in sorted(JobKey(*key) for key, terms in reserved.terms.items() if terms.number in closed):
-            if any(self._is_later_executor(one, since) for one, since in self._awaited.by(key)):
-                message = f"waiting until {key} has started, whose reserved room the executors of later jobs have taken"
-                return Refusal(reason=BEHIND_RESERVATION, message=message, wake=_MAY_START | ClusterEvent.SHARES)
-        return None
-
-    def _is_later_executor(self, pod: Pod, time: str) -> bool:
-        """Whether it is the executor of a job created after that time."""
-        driver = self._jobs.drivers.driver_of(pod)
-        return driver is not None and min(self._created(driver), self._created(pod)) > time
-
-    def _created(self, pod: Pod) -> str:
-        """A gang outlives its pods, which are replaced. Any other group may be shared by a stream of applications."""
-        job = self._jobs.job_of(pod)
-        return job.created if job.is_gang else pod.metadata.creation_timestamp
 
     def _crowded(self, pod: Pod, job: Job) -> Refusal | None:
         if self._changes.journal.is_open:
@@ -218,3 +197,6 @@ def _taken(reader: EntryReader, pods: Iterable[Pod]) -> Amounts:
     users = {key: user for one in entries for key, user in one.claims.items()}
     claims = [claim.own for key, user in users.items() if (claim := reader.of_claim(key, (user,), None))]
     return sum_of(one.demand.expected for one in (*(entry.own for entry in entries), *claims))
+
+
+keep_old_names(__name__)

@@ -134,7 +134,7 @@ class JobReservation(NamedTuple):
 
 
 class ReservedAccess(NamedTuple):
-    """The numbers of the reservations that are `closed` to a pod, and of those whose job would evict it again."""
+    """The numbers of the reservations that are `closed` to a pod, and of those that it uses only as a last resort."""
 
     closed: list[int]
     lent: list[int]
@@ -193,9 +193,11 @@ class ReservedNodes(OldReservedNodes):
     def access_of(self, pod: Pod) -> ReservedAccess:
         """Return the reservations that the pod does not simply pass."""
         closed, lent = set[int](), set[int]()
+        blocking = self.sources.jobs.blocking_jobs_if_needed(pod)
         for key in self.closed_among(pod, self.terms, lends_to_victims=False):
             terms = self.terms[key]
-            (lent if self.is_borrower(pod, terms) else closed).add(terms.number)
+            is_needed = blocking is not None and key not in blocking
+            (lent if is_needed or self.is_borrower(pod, terms) else closed).add(terms.number)
         return ReservedAccess(sorted(closed), sorted(lent))
 
     def closed_to(self, pod: Pod) -> list[int]:
@@ -203,7 +205,7 @@ class ReservedNodes(OldReservedNodes):
         return self.access_of(pod).closed
 
     def would_be_victim(self, pod: Pod, node: str) -> bool:
-        """Whether the pod passes the node's reservation only because the reserving job may evict it."""
+        """Whether the pod passes the node's reservation only because it is needed, or that job may evict it."""
         hold = self.on(node)
         return bool(hold and hold.reservation and hold.reservation.terms.number in self.access_of(pod).lent)
 
@@ -225,12 +227,12 @@ class ReservedNodes(OldReservedNodes):
     def closed_among(
         self, pod: Pod, reservations: Mapping[_Key, ReservationTerms], *, lends_to_victims: bool = True
     ) -> list[_Key]:
-        """Return the jobs whose reservations, on these terms, keep the pod out."""
+        """Return the jobs whose reservations, on these terms, keep the pod out. Needed pods pass like victims."""
         if self._is_waived:
             return []
         job, end = self.sources.jobs.job_of(pod), end_of(self.sources.jobs, pod, self.now)
         ends, is_ahead = end.time if end else inf, self._is_ahead
-        blocking = self.sources.jobs.blocking_jobs_if_needed(pod)
+        blocking = self.sources.jobs.blocking_jobs_if_needed(pod) if lends_to_victims else None
         return [
             key
             for key, terms in reservations.items()

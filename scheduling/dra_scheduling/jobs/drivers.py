@@ -1,8 +1,9 @@
 """Drivers and heads, and the pods that they ask for once they run. The two need not be in one job."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 
 from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.owners.owner_kinds import Application, application_of, is_vital
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.guest_pods import is_guest
@@ -17,6 +18,8 @@ class DriverIndex:
         self._roles: dict[ObjectKey, tuple[Application, bool]] = {}
         self.drivers: dict[Application, set[ObjectKey]] = {}
         self.executors: dict[Application, set[ObjectKey]] = {}
+        self.blocking_jobs: Callable[[Pod, Pod], tuple[JobKey, ...]] = lambda _pod, _driver: ()
+        """Returns the jobs whose reservations a pod has to respect although its driver runs."""
 
     def set_pod(self, key: ObjectKey, pod: Pod | None) -> Collection[ObjectKey]:
         """Take over a pod before the placements do, or with None forget it; return the executors of a new driver."""

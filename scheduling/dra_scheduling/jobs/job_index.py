@@ -335,7 +335,7 @@ class JobIndex:
         if is_guest(pod):
             return None
         if (driver := self.drivers.driver_of(pod)) is not None:
-            return None if self.lifetime(driver) is Lifetime.SERVICE else ()
+            return None if self.lifetime(driver) is Lifetime.SERVICE else self.drivers.blocking_jobs(pod, driver)
         return () if self.serves_running_job(pod) else self.relatives.older_reservations(pod)
 
     def serves_running_job(self, pod: Pod) -> bool:

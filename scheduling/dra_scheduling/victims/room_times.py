@@ -43,7 +43,7 @@ class PodEnd(NamedTuple):
 class RoomSlot(NamedTuple):
     """Room for one more pod on a node: at minus infinity if it is free now, at infinity if the time is unknown.
 
-    `awaited` are all pods that leave the node before. `weight` counts those without a known end, and their devices.
+    `awaited` are the pods that leave the node before. `weight` counts those without a known end, and their devices.
     """
 
     time: float
@@ -204,6 +204,8 @@ class RoomTimes:
                 there = [one for one in awaited if one.occupant.node in own]
                 kept = _tried(trials, there, own) if own and not own.issuperset(found.pods) else None
                 found = kept or _tried(trials, awaited, found.pods)
+            if found and (drivers := self._drivers_among(found.ends)):
+                found = _tried(trials, [one for one in found.ends if one not in drivers], found.pods) or found
         self.steps += trials.steps
         return found
 
@@ -239,11 +241,25 @@ class RoomTimes:
             for name in free:
                 free[name] += gain.get(name, 0)
             if (more := min(pods_within(counts.need, free), count) - len(slots)) > 0:
-                awaited = tuple(ends[:number])
+                awaited = self._without_spare_drivers(ends[:number], counts, free, len(slots) + more)
                 slots += [RoomSlot(end.time, _weight_of(awaited), awaited)] * more
         until = min((one.expected_until for one in every), default=inf)
         table[node] = _KeptSlots(slots, until, self._job if node in self._aged else job)
         return slots
+
+    def _without_spare_drivers(
+        self, ends: list[PodEnd], counts: NodeCounts, free: Mapping[str, int], pods: int
+    ) -> tuple[PodEnd, ...]:
+        """Leave out the drivers beside which so many pods fit. The executors of an awaited one would pass the job."""
+        for end in reversed(self._drivers_among(ends)):
+            left = {name: amount - end.occupant.gain.get(name, 0) for name, amount in free.items()}
+            if pods_within(counts.need, left) >= pods:
+                ends, free = [one for one in ends if one is not end], left
+        return tuple(ends)
+
+    def _drivers_among(self, ends: Iterable[PodEnd]) -> list[PodEnd]:
+        index = self._cluster.jobs.drivers
+        return [one for one in ends if index.is_driver(one.occupant.pod)] if index.drivers else []
 
     def _end_if_lent(self, one: Occupant) -> PodEnd:
         """Return when an occupant leaves. Room that the job has lent is taken back once the rest is free."""

@@ -59,7 +59,7 @@ class Reservation(Rule[_Prepared]):
         return _conflict(prepared, prepared.access.closed, host.node.name)
 
     def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:
-        """Return a score that puts those nodes last from which the reserving job would evict the pod."""
+        """Return a score that puts those nodes last on which the pod would delay the reserving job, or be evicted."""
         if (prepared := self.prepare(wanted, view)) is None or not (lent := prepared.access.lent):
             return None
         return RuleScore(

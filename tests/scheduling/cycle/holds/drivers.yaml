@@ -44,37 +44,83 @@ one driver starts whatever its size, and so does one of a higher priority:
     - {add: {pods: {d1: {<<: *d1, cpu: 5}, d2: *d2}}, started: {d1: a}}
     - {add: {pods: {d3: {<<: *d3, priority: 5}}}, started: {d3: a}}
 
-a stream of drivers does not starve a reserving job:
-  nodes: {a: {gpus: 2}, b: {cpu: 64}}
-  pods: {x: {gpus: 1, runs: a}, big: {gpus: 2}}
+a later application does not delay a reserving job, and runs where there is other room:
+  nodes: {a: {gpus: 2}, b: {cpu: 64, gpus: 1}}
+  pods: {x: {gpus: 1, runs: a}, y: {gpus: 1, runs: b}, big: {gpus: 2}}
   steps:
-    - {wait: 15, reserved: {a: big}}
-    - {add: {pods: {d1: {<<: *d1, selector: {kubernetes.io/hostname: b}}}}, started: {d1: b}}
-    - {add: {pods: {e1: {<<: *e1, cpu: 0, gpus: 1}}}, started: {e1: a}}
-    - {add: {pods: {d2: *d2}}, says: {d2: "waiting until Pod default/big has started"}}
-    - {end: [x], reserved: {a: big}}
-    - {end: [e1], wait: 1, started: {big: a, d2: "*"}}
+    - &reserves {wait: 15, reserved: {a: big}}
+    - {add: {pods: {d1: *d1}}, started: {d1: "*"}}
+    - {add: {pods: {e1: &gpu1 {<<: *e1, cpu: 0, gpus: 1}}}, says: {e1: reserved for Pod default/big}}
+    - {end: [y], started: {e1: b}}
+    - {end: [x], started: {big: a}}
 
-nor do drivers that name an older group:
+nor does one that names an older group:
   nodes: {a: {gpus: 2}, b: {cpu: 64}}
   groups: {shared: {min: 1}}
   pods: {x: {gpus: 1, runs: a}, big: {gpus: 2}}
   steps:
-    - {wait: 15, reserved: {a: big}}
-    - {add: {pods: {d1: {<<: *d1, group: shared, selector: {kubernetes.io/hostname: b}}}}, started: {d1: b}}
-    - {add: {pods: {e1: {<<: *e1, group: shared, cpu: 0, gpus: 1}}}, started: {e1: a}}
-    - {add: {pods: {d2: {<<: *d2, group: shared}}}, says: {d2: "waiting until Pod default/big has started"}}
+    - *reserves
+    - {add: {pods: {d1: {<<: *d1, group: shared}}}, started: {d1: "*"}}
+    - {add: {pods: {e1: {<<: *gpu1, group: shared}}}, says: {e1: reserved for Pod default/big}}
 
-executors pass the room that is kept in a queue, and then further drivers wait:
+nor one whose driver fits beside that job, and has started before an awaited pod:
+  nodes: {a: {gpus: 3, cpu: 64}}
+  pods: {d1: {<<: *d1, runs: a}, x: {gpus: 1, runs: a}, big: {gpus: 3}}
+  steps:
+    - *reserves
+    - {add: {pods: {d2: {<<: *d2, limit: 600}}}, wait: 1, started: {d2: a}}
+    - {add: {pods: {e1: *gpu1}}, wait: 1, started: {e1: a}}
+    - {add: {pods: {e2: &gpu2 {gpus: 1, labels: &of2 {spark-role: executor, spark-app-selector: app2}}}}, wait: 1}
+    - {end: [x, d1], wait: 1}
+    - {end: [e1], started: {big: a}}
+
+the same with shares, which counting cannot judge:
+  nodes: {a: {cpu: 64}}
+  slices: [{name: a, pool: a, node: a, devices: [{name: g, shared: true, has: {memory: "10"}}]}]
+  steps:
+    - {add: {pods: {x: {wants: &four [{name: r, takes: {memory: "4"}}]}}}, started: {x: a}}
+    - {add: {pods: {big: {wants: [{name: r, takes: {memory: "9"}}]}}}}
+    - *reserves
+    - {add: {pods: {d2: {<<: *d2, limit: 600}}}, wait: 1, started: {d2: a}}
+    - {add: {pods: {e2: {wants: *four, labels: *of2}}}, wait: 1}
+    - {end: [x], started: {big: a}}
+
+a later application passes as soon as its driver is awaited:
+  nodes: {a: {gpus: 2, cpu: 8}}
+  pods: {x: {gpus: 1, runs: a}, big: {gpus: 2, cpu: 5}}
+  steps:
+    - *reserves
+    - {add: {pods: {d1: *d1}}, started: {d1: a}}
+    - {add: {pods: {e1: *gpu1}}, wait: 1}
+    - {add: {pods: {web: {cpu: 2, runs: a, moves: true}}}, end: [x], started: {e1: a}}
+    - {end: [d1, e1], started: {big: a}}
+
+an executor takes reserved room only if it fits nowhere else:
+  nodes: {a: {gpus: 4, cpu: 64}, b: {gpus: 1}}
+  pods: {d1: {<<: *d1, runs: a}, x: {gpus: 3, runs: a}, big: {gpus: 4}}
+  steps:
+    - *reserves
+    - {add: {pods: {e1: *gpu1}}, started: {e1: b}}
+    - {add: {pods: {more: *gpu1}}, started: {more: a}}
+
+only the executors of an older application pass the room that is kept in a queue:
   nodes: {a: {gpus: 8, cpu: 64}}
   quotas: {q: {quota: 2, limit: 2}}
-  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 2, queue: q}}
+  pods: {d1: {<<: *d1, runs: a, queue: q}, x: {gpus: 1, runs: a, queue: q}, big: {gpus: 2, queue: q}}
   steps:
     - {wait: 15}
-    - {add: {pods: {d1: {<<: *d1, queue: q}, late: {gpus: 1, queue: q}}}, started: {d1: a}}
-    - {add: {pods: {e1: {<<: *e1, gpus: 1, queue: q}}}, started: {e1: a}}
-    - {wait: 16}  # The next review finds that it awaits the executor.
-    - {add: {pods: {d2: {<<: *d2, queue: q}}}, says: {d2: "waiting until Pod default/big has started"}}
+    - {add: {pods: {d2: {<<: *d2, queue: q}}}, started: {d2: a}}
+    - {add: {pods: {e2: {<<: *gpu2, queue: q}}}, says: {e2: reserved for Pod default/big}}
+    - {add: {pods: {e1: {<<: *gpu1, queue: q}}}, started: {e1: a}}
+
+they pass although they have waited beside equal ones of a later application:
+  nodes: {a: {gpus: 2}, b: {cpu: 64}}
+  pods: {d1: {<<: *d1, runs: b}, x: {gpus: 1, runs: a}, y: {gpus: 1, runs: a}, big: {gpus: 2}}
+  steps:
+    - {wait: 5}
+    - {add: {pods: {d2: {<<: *d2, runs: b}, e2: *gpu2}}, wait: 1}
+    - {add: {pods: {e1: *gpu1}}, wait: 10, reserved: {a: big}}
+    - {end: [x], started: {e1: a}}
 
 the first executor goes before the later jobs of its queue:
   nodes: {a: {cpu: 64, gpus: 1}}

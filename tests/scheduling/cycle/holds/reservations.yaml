@@ -526,6 +526,27 @@ a job that another queue has passed keeps its quota:
     - {add: {pods: {late: {gpus: 1, queue: q}}}, says: {late: "room in the gpu quota of queue q is reserved for Pod default/big"}}
     - {end: [x, guest], started: {big: a, late: b}}
 
+nothing is lent to a gang that is above its quota only as a whole:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4, r: 1}
+  groups: {g: {min: 3, queue: r}}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {m: {gpus: 1, group: g, count: 3}}}, says: {m-00: reserved for Pod default/big}}
+    - {end: [x], started: {big: a}}
+
+if such a gang runs, its last member is within the quota and delays the job:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4, r: 1}
+  groups: {g: {min: 3, queue: r}}
+  pods: {x: {gpus: 1, runs: a, queue: q}, m: {gpus: 1, group: g, runs: {a: 3}}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {end: [m-a-0, m-a-1]}
+    - {end: [x], wait: 60}
+    - {end: [m-a-2], started: {big: a}}
+
 a kept quota is lent until the nodes are free, and no other queue passes meanwhile:
   nodes: {a: {gpus: 4}, b: {gpus: 1}}
   quotas: {q: 4, r: 2}

@@ -36,17 +36,6 @@ class KeptRoom:
         has_quota = not any(takes_queue_room(books, ask, one, self._staying) for one in self._rightful.values())
         return has_quota and fits(books, ask, self._staying, {**kept, **closed})
 
-    def may_add_children(self) -> bool:
-        """Whether it is a new driver, and children of a later job delay a holder already. Nobody knows its own yet."""
-        if not self._ask.job.child_gpus or self._ask.gang.running:
-            return False
-        order, holders = list(self._books.workloads), self._rightful
-        return any(
-            order.index(one.made.workload) > order.index(holders[one.node].job.workload)
-            for one in self._staying
-            if one.node in holders and (one.made.parent or "head" in one.gang.needs.minimum.keys() - {one.made.part})
-        )
-
     def _could_delay(self, holder: Ask) -> bool:
         """Whether the holder goes first, can be expected to start, and might start later if the job ran."""
         books, job = self._books, self._ask.job

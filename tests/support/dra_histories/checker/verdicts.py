@@ -102,8 +102,6 @@ class Verdicts:
             )
         if not room.is_in_vain(closed):
             return Verdict(RIGHT, "it could delay a job that goes first")
-        if room.may_add_children():
-            return Verdict(UNJUDGED, "a new driver's children might delay a job")
         whom = ", ".join(sorted({one.gang.name for one in holders.values()})) or "nobody"
         return Verdict("waste", f"{name} waits beside room that is kept for {whom} in vain")
 
