@@ -86,10 +86,8 @@ def reached_minimums(jobs: JobIndex, job: Job, known: ReachedMinimums | None) ->
     met = {name: one.minimum for name, one in groups.items() if one.is_satisfied(counts)}
     # A stage whose pods are being created anew has no minimum for the moment.
     minimums |= {name: minimum for name, minimum in met.items() if name not in later or name not in minimums}
-    if not all(map(minimums.get, later)):
+    if _has_grown_before_start(jobs, job, minimums):
         # The later members wait for all of a raised minimum, so the gang cannot work by the earlier one.
-        minimums |= {name: groups[name].minimum for name in minimums.keys() & groups.keys() - later}
-    elif _has_grown_before_start(jobs, job, minimums):
         minimums = {name: group.minimum for name, group in groups.items()}
     if "" in minimums and (replicas := _replicas_of_owner(jobs, job, pods[0])) is not None:
         # The pods that a scale-down takes away are not lost.
@@ -103,10 +101,11 @@ def reached_minimums(jobs: JobIndex, job: Job, known: ReachedMinimums | None) ->
 
 
 def _has_grown_before_start(jobs: JobIndex, job: Job, minimums: Mapping[str, int]) -> bool:
-    """Whether a minimum was raised while later members that the gang needs exist, but have never had a place."""
+    """Whether a minimum was raised while later members that the gang needs, created or not, have had no place."""
     unplaced = {name for name in jobs.starting_leaves(job.key) if not (minimums.get(name) or jobs.counts(job)[name])}
+    root = jobs.whole(job).root
     others = {leaf.name: leaf.minimum for leaf in job.root.leaves() if leaf.name not in unplaced} if unplaced else {}
-    return any(0 < minimums.get(name, 0) < now for name, now in others.items()) and not job.root.is_satisfied(others)
+    return any(0 < minimums.get(name, 0) < now for name, now in others.items()) and not root.is_satisfied(others)
 
 
 def _replicas_of_owner(jobs: JobIndex, job: Job, pod: Pod) -> int | None:
