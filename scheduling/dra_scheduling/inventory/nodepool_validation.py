@@ -3,6 +3,8 @@
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.cron import parse_schedule
 from dra_scheduling.basics.requirements import Requirement, under_present_name, whole_number
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.instancetypes import MOST_CHARACTERS, InstanceTypeFault
@@ -17,9 +19,6 @@ NOT_CHOSEN = "is set for every node and cannot be chosen"
 LIST_OPERATORS = frozenset({"In", "NotIn"})
 PRESENCE_OPERATORS = frozenset({"Exists", "DoesNotExist"})
 NODES = re.compile(r"(100|[0-9]{1,2})%|[0-9]+")
-CRON_NAMES = frozenset({"@annually", "@yearly", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"})
-CRON_FIELDS = (("minute", 0, 59), ("hour", 0, 23), ("day of month", 1, 31), ("month", 1, 12), ("day of week", 0, 7))
-CRON_PART = re.compile(r"(\*|[0-9]+(-[0-9]+)?)(/[0-9]+)?|[A-Za-z]{3}(-[A-Za-z]{3})?")
 
 
 def pool_faults(pool: NodePool) -> tuple[InstanceTypeFault, ...]:
@@ -104,25 +103,16 @@ def _schedule_faults(budget: DisruptionBudget, path: str) -> Iterator[InstanceTy
         yield InstanceTypeFault(path, "schedule and duration go together")
     if budget.duration and not _is_duration(budget.duration):
         yield InstanceTypeFault(f"{path}.duration", f"{budget.duration!r} is no duration: expected one such as 8h")
-    problem = _cron_problem(budget.schedule) if budget.schedule else ""
-    if problem:
-        yield InstanceTypeFault(f"{path}.schedule", f"{budget.schedule!r} is no schedule: {problem}")
-
-
-def _cron_problem(text: str) -> str:
-    if text in CRON_NAMES:
-        return ""
-    fields = text.split()
-    if len(fields) != len(CRON_FIELDS):
-        return "expected five fields, or a name such as @daily"
-    for field, (name, least, most) in zip(fields, CRON_FIELDS, strict=True):
-        for part in field.split(","):
-            numbers = [int(one) for one in re.findall(r"[0-9]+", part.partition("/")[0])]
-            if not CRON_PART.fullmatch(part) or any(not least <= one <= most for one in numbers):
-                return f"{part!r} is no {name}"
-    return ""
+    if budget.schedule:
+        try:
+            parse_schedule(budget.schedule)
+        except ValueError as error:
+            yield InstanceTypeFault(f"{path}.schedule", f"{budget.schedule!r} is no schedule: {error}")
 
 
 def _is_duration(text: str) -> bool:
     seconds = duration_of(text)
     return seconds is not None and seconds >= 0
+
+
+keep_old_names(__name__)
