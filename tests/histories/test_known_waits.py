@@ -235,17 +235,15 @@ def test_a_new_application_runs_on_an_idle_node_and_does_not_delay_a_reserving_j
     assert (starts["late-exec-0"] < 510, starts["big"] < 880) == (True, True)
 
 
-@pytest.mark.parametrize("services", [{}, {80: Wish("web", "Deployment", "a", "low")}], ids=["alone", "with a service"])
-def test_a_job_that_took_the_kept_quota_on_an_idle_node_would_delay_the_reserving_one(services):
-    wishes = services | {
+def test_a_quota_is_rightly_kept_beside_a_service_that_the_job_outranks():
+    wishes = {
         0: Wish("filler", "Pod", "c", gpus=2, run_time=200),
-        10: Wish("first", "Pod", "a", run_time=850),
-        30: Wish("big", "Pod", "a", gpus=4, run_time=100),
+        10: Wish("first", "Pod", "a", "high", run_time=850),
+        30: Wish("big", "Pod", "a", "high", gpus=4, run_time=100),
+        80: Wish("web", "Deployment", "a", "low"),
         100: Wish("passer", "Pod", "b", run_time=850),
-        900: Wish("next", "Pod", "b", run_time=850),
+        300: Wish("late", "Pod", "a", "high"),
     }
-    queues = (ev.QueueSet("a", 4), ev.QueueSet("b", 2), ev.QueueSet("c", 0, reclaim_after=600))
-    late = Wish("late", "Pod", "a", gpus=2, run_time=3000)
-    kept, taken = (starts_of(wishes | {300: one}, queues=queues) for one in (late, late._replace(priority="high")))
-    assert (kept["late"] > 900, kept["big"] < 960) == (True, True), (kept, taken)
-    assert (taken["late"] < 310, taken["big"] > 1700) == (True, True), (kept, taken)
+    queues = (ev.QueueSet("a", 4), ev.QueueSet("b", 1), ev.QueueSet("c", 0, reclaim_after=600))
+    starts = starts_of(wishes, queues=queues)
+    assert (starts["big"] < 960, starts["late"] > 900) == (True, True)

@@ -526,6 +526,43 @@ a job that another queue has passed keeps its quota:
     - {add: {pods: {late: {gpus: 1, queue: q}}}, says: {late: "room in the gpu quota of queue q is reserved for Pod default/big"}}
     - {end: [x, guest], started: {big: a, late: b}}
 
+with its quota kept beside an idle node, a job is not passed again:
+  nodes: &idle {a: {gpus: 4}, b: {gpus: 1}}
+  quotas: {q: 4, r: 1}
+  pods: &passed {x: {gpus: 1, runs: a, queue: q, priority: 5}, big: {gpus: 4, queue: q, priority: 5}}
+  steps:
+    - &for-big {wait: 15, reserved: {a: big}}
+    - &passes {add: {pods: {first: &passer {gpus: 1, queue: r, selector: {kubernetes.io/hostname: a}}}}, started: {first: a}}
+    - &waits {add: {pods: {late: {gpus: 1, queue: q, priority: 5}}}, says: {late: quota of queue q is reserved}}
+    - {add: {pods: {next: *passer}}, end: [x, first], started: {big: a, late: b}}
+
+it is passed again if a later job has taken that quota on the idle node:
+  nodes: *idle
+  quotas: {q: 4, r: 1}
+  pods: *passed
+  steps:
+    - *for-big
+    - *passes
+    - &takes {add: {pods: {late: {gpus: 1, queue: q, priority: 5, runs: b}}}}
+    - &again {add: {pods: {next: *passer}}, end: [x, first], started: {next: a}}
+
+the quota is of the same use to a job that has to evict a service of its queue:
+  nodes: *idle
+  quotas: {q: 4, r: 1}
+  pods: &served {<<: *passed, web: {gpus: 1, runs: a, queue: q, moves: true, selector: {kubernetes.io/hostname: a}}}
+  steps:
+    - *for-big
+    - *passes
+    - *waits
+    - {add: {pods: {next: *passer}}, end: [x, first], evicts: [web], started: {late: b}}
+    - {end: [web], started: {big: a}}
+
+without the quota that job is passed again too:
+  nodes: *idle
+  quotas: {q: 4, r: 1}
+  pods: *served
+  steps: [*for-big, *passes, *takes, *again]
+
 nothing is lent to a gang that is above its quota only as a whole:
   nodes: {a: {gpus: 4}}
   quotas: {q: 4, r: 1}
