@@ -53,6 +53,14 @@ def add_count(counts: dict[Key, int], key: Key, step: int) -> int:
     return count
 
 
+def count_member(groups: dict[Key, dict[Member, int]], key: Key, member: Member, step: int) -> bool:
+    """Do `add_count` within a group; return whether the member has come or gone."""
+    count = add_count(groups.setdefault(key, {}), member, step)
+    if not groups[key]:
+        del groups[key]
+    return count == max(step, 0)
+
+
 def move_member(groups: dict[Key, set[Member]], member: Member, before: Key | None, now: Key | None) -> None:
     """Move a member from one group to another. None and empty keys stand for no group."""
     if before == now:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.pod_requests import (
     container_requests,
     is_pod_level,
@@ -55,12 +56,10 @@ def held_resources(pod: Pod, of_claims: Claims = ()) -> HeldResources:
     key = _encode(read)
     found = _known.get(key)
     if found is None:
-        if len(_known) >= KEPT_RESULTS:
-            _known.clear()
         total = _held(pod, of_claims, NO_AMOUNTS)
         scored = with_overhead(_held(pod, of_claims, _defaults_when_placed(pod, total)), pod)
         requests = with_overhead(total, pod)
-        found = _known[key] = HeldResources(requests, _surplus(scored, requests))
+        found = keep_bounded(_known, key, HeldResources(requests, _surplus(scored, requests)), KEPT_RESULTS)
     return found
 
 

@@ -45,10 +45,8 @@ def allowed(pool: NodePool, reason: str, tally: Tally, now: float) -> int:
 
 
 def _is_active(budget: DisruptionBudget, now: float) -> bool:
-    if not budget.schedule and not budget.duration:
-        return True
     schedule, duration = schedule_of(budget.schedule), duration_of(budget.duration)
-    # What nobody can read is taken for always.
+    # A budget whose window is missing or cannot be read always counts.
     return schedule is None or duration is None or is_open(schedule, duration, now)
 
 

@@ -358,12 +358,11 @@ class ReservedNodes(OldReservedNodes):
             job = hold.beneficiary
             if hold.quota:
                 exchange(self.quotas, job, hold if hold is now else None)
+                self.kept_quotas.clear()
+                quotas = filter(None, (one.quota for one in self.quotas.values()))
+                self.kept_quotas.update(one.queue for each in quotas for one in each.ceilings if one.is_quota)
             if hold is now and hold.reservation:
                 self.terms[job] = hold.reservation.terms
             elif not self._book.has_kind_for(job, RESERVATION):
                 kept = self.quotas.get(job)
                 exchange(self.terms, job, kept.quota.terms if kept and kept.quota else None)
-            if hold.quota:
-                self.kept_quotas.clear()
-                quotas = filter(None, (one.quota for one in self.quotas.values()))
-                self.kept_quotas.update(one.queue for each in quotas for one in each.ceilings if one.is_quota)

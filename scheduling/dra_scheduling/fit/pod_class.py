@@ -43,6 +43,7 @@ from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.identity_cache import IdentityCache
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds, Queries, claim_signature, display_name
@@ -353,9 +354,7 @@ class PodClassCache:
     def _signed_spec(self, pod: Pod, view: RuleView) -> bytes:
         # Replicas differ in the names of their volumes and claims.
         spec = _spec_encoder.encode(replace(pod.spec, volumes=(), resource_claims=()))
-        of_spec = self._signed_specs.get(spec)
-        if of_spec is None:
-            if len(self._signed_specs) >= KEPT_SPECS:
-                self._signed_specs.clear()
-            of_spec = self._signed_specs[spec] = _encoder.encode([sign(pod, view) for sign in self._spec_signers])
+        if (of_spec := self._signed_specs.get(spec)) is None:
+            of_spec = _encoder.encode([sign(pod, view) for sign in self._spec_signers])
+            keep_bounded(self._signed_specs, spec, of_spec, KEPT_SPECS)
         return of_spec

@@ -13,6 +13,7 @@ from dra_scheduling.allocation.claims.requests import ConstraintKind
 from dra_scheduling.allocation.outcomes import Impossible
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.solver.search_space import SearchSpace
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_counts import DEVICES, Alternatives, NodeCounter, pods_within
@@ -78,14 +79,13 @@ class NodeRoom:
         most = min(bound, MOST_COPIES)
         key = (query, content, most)
         if key not in self._copies:
-            if len(self._copies) >= KEPT_COPIES:
-                self._copies.clear()
             claims = [claim for index, claim in enumerate(query.claims) if index not in self._shared]
-            self._copies[key] = bisect_left(
+            fitting = bisect_left(
                 range(1, most + 1),
                 1,
                 key=lambda copies: isinstance(choose(ClaimQuery(claims * copies), board, COPIES_STEPS), Impossible),
             )
+            keep_bounded(self._copies, key, fitting, KEPT_COPIES)
         return bound if self._copies[key] == most else self._copies[key]
 
 

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute, old_arguments
-from dra_scheduling.basics.mappings import add_count, exchange
+from dra_scheduling.basics.mappings import count_member, exchange
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.jobs.families.built_in import JOB, progress_of
 from dra_scheduling.jobs.families.family import GroupedBy, MemberPlace, UngroupableError
@@ -60,7 +60,7 @@ class WorkloadLifecycles:
         self._written: dict[JobKey, _Written] = {}
         self._counts: dict[JobKey, MemberCounts] = {}
         self._seated: dict[ObjectKey, tuple[JobKey, _Link | None]] = {}
-        self._links: dict[ObjectKey, Counter[_Link]] = {}
+        self._links: dict[ObjectKey, dict[_Link, int]] = {}
         self._groups_of_job: dict[ObjectKey, list[JobKey]] = {}
 
     def members_of(self, key: JobKey) -> MemberCounts:
@@ -129,8 +129,9 @@ class WorkloadLifecycles:
             changed[after[0]] = self._set_seat(after[0], key, seat)
         exchange(self._seated, key, after)
         for one, step in ((before, -1), (after, 1)) if before != after else ():
-            for group, is_new in self._relink(one[1], step).items() if one and one[1] else ():
-                changed[group] = changed.get(group, False) or is_new
+            if one and (link := one[1]) and count_member(self._links, link.job, link, step):
+                for group, is_new in self._seat_job(link.job).items():
+                    changed[group] = changed.get(group, False) or is_new
         return changed
 
     def set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> Mapping[JobKey, bool]:
@@ -189,14 +190,6 @@ class WorkloadLifecycles:
         is_part = owner is not None and owner_kind(owner).grouped_by is GroupedBy.SPEC
         if owner is not None and is_part and (place := family_of(owner).place_of_job(meta)) is not None:
             yield group_key(key.namespace, owner), SeatedJob(place, progress)
-
-    def _relink(self, link: _Link, step: int) -> dict[JobKey, bool]:
-        job = link.job
-        links = self._links.setdefault(job, Counter())
-        count = add_count(links, link, step)
-        if not links:
-            del self._links[job]
-        return self._seat_job(job) if count == max(step, 0) else {}
 
 
 def _seat_of(pod: Pod, membership: Membership) -> tuple[Seat | None, _Link | None]:

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import add_count, keep_bounded
+from dra_scheduling.basics.mappings import count_member, keep_bounded
 from dra_scheduling.model.pods import ContainerImage, Node
 from dra_scheduling.state.change_log import ChangeLog
 
@@ -70,7 +70,7 @@ class NodeImages:
             sizes = _sizes(images)
             self.pulled[node.name] = tuple(sizes)
             for name, size in sizes.items():
-                add_count(self._nodes_by_size.setdefault(name, {}), size, 1)
+                count_member(self._nodes_by_size, name, size, 1)
             if before is not None:
                 self._changes.changed(node.name)
         self._images[node.name] = images
@@ -80,9 +80,7 @@ class NodeImages:
         self._signatures.clear()
         self.pulled.pop(node, None)
         for name, size in _sizes(self._images.pop(node, ())).items():
-            add_count(self._nodes_by_size[name], size, -1)
-            if not self._nodes_by_size[name]:
-                del self._nodes_by_size[name]
+            count_member(self._nodes_by_size, name, size, -1)
 
     def worth(self, images: tuple[str, ...]) -> ImageWorth:
         """Return what these images of a pod are worth. Where nodes disagree on a size, the largest counts."""

@@ -160,14 +160,14 @@ class RoomTimes:
             if room := self._first_slots(nodes):
                 found.append((room, nodes))
         # Of equal ones, the job keeps what it has.
-        found.sort(key=lambda one: (one[0].time, _weight(one[0]), self._own.isdisjoint(one[0].pods)))
+        found.sort(key=lambda one: (one[0].time, _weight(one[0].ends), self._own.isdisjoint(one[0].pods)))
         return found[:TRIED_DOMAINS]
 
     def soonest(self, counted: Iterable[tuple[FreeRoom, Collection[str]]], *, may_search: bool) -> FreeRoom | None:
         """Return the first `counted` room that the rules confirm, or what a search of its domain finds instead."""
         for room, nodes in counted:
             if found := self._confirmed(room) or (self._searched(nodes) if may_search else None):
-                is_same = found.pods == room.pods and found.time == room.time and _weight(found) == _weight(room)
+                is_same = (found.pods, found.time, _weight(found.ends)) == (room.pods, room.time, _weight(room.ends))
                 return found._replace(is_counted=is_same)
         return None
 
@@ -242,7 +242,7 @@ class RoomTimes:
                 free[name] += gain.get(name, 0)
             if (more := min(pods_within(counts.need, free), count) - len(slots)) > 0:
                 awaited = self._without_spare_drivers(ends[:number], counts, free, len(slots) + more)
-                slots += [RoomSlot(end.time, _weight_of(awaited), awaited)] * more
+                slots += [RoomSlot(end.time, _weight(awaited), awaited)] * more
         until = min((one.expected_until for one in every), default=inf)
         table[node] = _KeptSlots(slots, until, self._job if node in self._aged else job)
         return slots
@@ -323,9 +323,5 @@ def _tried(trials: Trials, leaving: Sequence[PodEnd], nodes: Collection[str]) ->
     return FreeRoom(dict(pods), awaited, assignments) if assignments else None
 
 
-def _weight(room: FreeRoom) -> int:
-    return sum(map(_weight_of, room.awaited.values()))
-
-
-def _weight_of(awaited: Iterable[PodEnd]) -> int:
+def _weight(awaited: Iterable[PodEnd]) -> int:
     return sum(1 + one.occupant.size for one in awaited if one.time == inf)

@@ -1,9 +1,8 @@
 """Keeps a workload in the group that KAI's grouper has put it in. Its new pods do not name that group."""
 
-from collections import Counter
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import add_count, exchange, move_member
+from dra_scheduling.basics.mappings import count_member, exchange, move_member
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.membership import GROUP_PREFIX, Membership
 from dra_scheduling.model.ids import ObjectKey
@@ -22,7 +21,7 @@ class Siblings:
     """An index of the groups that pods name, by the group that their owners would put them in."""
 
     def __init__(self) -> None:
-        self._named: dict[JobKey, Counter[_Named]] = {}
+        self._named: dict[JobKey, dict[_Named, int]] = {}
         self._naming: dict[ObjectKey, tuple[JobKey, _Named]] = {}
         self._joined: dict[ObjectKey, JobKey] = {}
         self.joined: dict[JobKey, set[ObjectKey]] = {}
@@ -36,12 +35,8 @@ class Siblings:
         before = exchange(self._naming, key, entry) if entry or self._naming else None
         changed = set()
         for one, step in ((before, -1), (entry, 1)) if before != entry else ():
-            if one is not None:
-                counts = self._named.setdefault(one[0], Counter())
-                if add_count(counts, one[1], step) == max(step, 0):
-                    changed.add(one[0])
-                if not counts:
-                    del self._named[one[0]]
+            if one is not None and count_member(self._named, *one, step):
+                changed.add(one[0])
         return changed
 
     def follow(self, key: ObjectKey, own: Membership | None) -> Membership | None:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.mappings import add_count, exchange, move_member
+from dra_scheduling.basics.mappings import count_member, exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.families.built_in import JOB, unreplaced_pods
@@ -70,8 +70,8 @@ class KueueWorkloads:
         """By alias, the pods that look for their Workload under it."""
         self._aliases: dict[ObjectKey, Sequence[ObjectKey]] = {}
         self._joined: dict[ObjectKey, tuple[JobKey, _Member]] = {}
-        self._members: dict[JobKey, Counter[_Member]] = {}
-        self._jobs_of: dict[ObjectKey, Counter[JobKey]] = {}
+        self._members: dict[JobKey, dict[_Member, int]] = {}
+        self._jobs_of: dict[ObjectKey, dict[JobKey, int]] = {}
         self._parallel: set[ObjectKey] = set()
         self._unreplaced: dict[ObjectKey, int] = {}
         """By Job. Before 0.18.5 and 0.19.1, Kueue goes on counting the indexes that have failed for good."""
@@ -319,16 +319,11 @@ class KueueWorkloads:
             if one is None:
                 continue
             job, member = one
-            name = ObjectKey(job.namespace, member.workload)
-            add_count(self._jobs_of.setdefault(name, Counter()), job, step)
-            if add_count(self._members.setdefault(job, Counter()), member, step) == max(step, 0):
+            count_member(self._jobs_of, ObjectKey(job.namespace, member.workload), job, step)
+            if count_member(self._members, job, member, step):
                 changed.add(job)
                 owner = ObjectKey(job.namespace, member.batch_job) if member.batch_job else None
                 move_member(self._of_batch_job, one, owner if step < 0 else None, owner if step > 0 else None)
-            if not self._members[job]:
-                del self._members[job]
-            if not self._jobs_of[name]:
-                del self._jobs_of[name]
         return changed
 
 
