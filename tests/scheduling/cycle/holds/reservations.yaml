@@ -532,9 +532,9 @@ with its quota kept beside an idle node, a job is not passed again:
   pods: &passed {x: {gpus: 1, runs: a, queue: q, priority: 5}, big: {gpus: 4, queue: q, priority: 5}}
   steps:
     - &for-big {wait: 15, reserved: {a: big}}
-    - &passes {add: {pods: {first: &passer {gpus: 1, queue: r, selector: {kubernetes.io/hostname: a}}}}, started: {first: a}}
+    - &passes {add: {pods: {first: {gpus: 1, queue: r, selector: {kubernetes.io/hostname: a}}}}, started: {first: a}}
     - &waits {add: {pods: {late: {gpus: 1, queue: q, priority: 5}}}, says: {late: quota of queue q is reserved}}
-    - {add: {pods: {next: *passer}}, end: [x, first], started: {big: a, late: b}}
+    - {add: {pods: {next: {gpus: 1, queue: r}}}, end: [x, first], started: {big: a, next: b}}
 
 it is passed again if a later job has taken that quota on the idle node:
   nodes: *idle
@@ -544,24 +544,25 @@ it is passed again if a later job has taken that quota on the idle node:
     - *for-big
     - *passes
     - &takes {add: {pods: {late: {gpus: 1, queue: q, priority: 5, runs: b}}}}
-    - &again {add: {pods: {next: *passer}}, end: [x, first], started: {next: a}}
+    - &again {add: {pods: {next: {gpus: 1, queue: r}}}, end: [x, first], started: {next: a}}
 
 the quota is of the same use to a job that has to evict a service of its queue:
   nodes: *idle
   quotas: {q: 4, r: 1}
-  pods: &served {<<: *passed, web: {gpus: 1, runs: a, queue: q, moves: true, selector: {kubernetes.io/hostname: a}}}
+  pods: *passed
   steps:
     - *for-big
+    - &serves {add: {pods: {web: {gpus: 1, queue: q, moves: true, selector: {kubernetes.io/hostname: a}}}}, started: {web: a}}
     - *passes
     - *waits
-    - {add: {pods: {next: *passer}}, end: [x, first], evicts: [web], started: {late: b}}
+    - {add: {pods: {next: {gpus: 1, queue: r}}}, end: [x, first], evicts: [web], started: {next: b}}
     - {end: [web], started: {big: a}}
 
 without the quota that job is passed again too:
   nodes: *idle
   quotas: {q: 4, r: 1}
-  pods: *served
-  steps: [*for-big, *passes, *takes, *again]
+  pods: *passed
+  steps: [*for-big, *serves, *passes, *takes, *again]
 
 nothing is lent to a gang that is above its quota only as a whole:
   nodes: {a: {gpus: 4}}
