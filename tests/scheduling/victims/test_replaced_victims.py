@@ -83,3 +83,12 @@ def test_a_borrower_stays_if_a_place_for_the_moved_pod_comes_free_during_the_sea
     world.finish()
 
     assert sorted(world.victims) == ["k", "x"]
+
+
+def test_the_binder_is_told_which_victim_is_only_moved():
+    world = RestartedWorld(CASES["a borrower goes, and the pod beside it moves to idle GPUs"], DEFAULT_SETTINGS)
+    world.run()
+
+    promise = world.requests["h"].spec.promise
+
+    assert {one.name: promise.reason_for(one) for one in promise.victims} == {"k": "Consolidate", "x": "Reclaim"}

@@ -15,6 +15,7 @@ from dra_scheduling.victims.eviction_units import Unit, occupants_of, units_of
 from dra_scheduling.victims.lost_work import loss_of
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.search.candidates import COUNT_STEPS
 from dra_scheduling.victims.search.domain_search import Solution
 from dra_scheduling.victims.search.trials import Trials
 
@@ -92,7 +93,10 @@ class MoveRoom:
     def _nodes_for(self, moved: Sequence[Occupant]) -> Iterator[str]:
         cluster = self._occupants.cluster
         pods = [replace(one.pod, spec=replace(one.pod.spec, node_name="")) for one in moved]
-        return (node for node in self._cheapest_first if any(is_usable(cluster, node, pod) for pod in pods))
+        for node in self._cheapest_first:
+            self._trials.steps += COUNT_STEPS
+            if any(is_usable(cluster, node, pod) for pod in pods):
+                yield node
 
     @cached_property
     def _cheapest_first(self) -> list[str]:

@@ -108,6 +108,7 @@ class VictimSearch:
         self._is_moving = isinstance(rights, Consolidate)
         self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not rights.has_moves
         self._move_room: MoveRoom | None = None
+        self._without_room: set[frozenset[Unit]] = set()
         self._lone_tier: Tier | None = None
         """That of a single pod that makes room, once a gang has called for the search of one."""
         self._without_lone = FREE
@@ -424,7 +425,7 @@ class VictimSearch:
 
     def _with_room_for(self, moved: Sequence[Unit], solution: Solution, rights: Rights) -> Solution | None:
         """Return the solution with more pods reclaimed, whose places the moved ones get."""
-        if not isinstance(rights, ReclaimAndMove):
+        if not isinstance(rights, ReclaimAndMove) or (tried := frozenset(solution.units)) in self._without_room:
             return None
 
         def reclaimable(units: list[Unit]) -> list[Unit]:
@@ -432,7 +433,9 @@ class VictimSearch:
 
         self._move_room = self._move_room or MoveRoom(self._occupants, rights.reclaim, self._trials, reclaimable)
         settled = rights.moving({one.uid for one in occupants_of(moved)})
-        return self._move_room.added_to(solution, moved, partial(self._offenders_under, settled))
+        if (found := self._move_room.added_to(solution, moved, partial(self._offenders_under, settled))) is None:
+            self._without_room.add(tried)
+        return found
 
     def _failure(self, searched: int) -> NoVictims:
         refused, trials = self._candidates.refused, self._trials
