@@ -1,8 +1,12 @@
 """Each pod's devices, with what it says of them: the input from which usable requests are summed up."""
 
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from dra_scheduling.basics.identity_cache import IdentityCache
+import msgspec
+
+from dra_scheduling.basics.identity_cache import KEPT_PARTS, IdentityCache
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.charges.card_index import CardIndex, Cards, Wish
@@ -11,9 +15,10 @@ from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.device_measure import ONE_DEVICE, alternatives_of
 from dra_scheduling.charges.entries import PodEntry
 from dra_scheduling.charges.model_match import expressions_of
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Payer
 from dra_scheduling.charges.restricted_nodes import ANYWHERE
 from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.model.claims import DeviceRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES
@@ -31,7 +36,7 @@ class DeviceNeed(NamedTuple):
     is_optional: bool = False
 
 
-class CardUser(NamedTuple):
+class CardUser(msgspec.Struct, frozen=True, cache_hash=True):
     """A pod as far as shares depend on it. Replicas are equal."""
 
     queue: str
@@ -58,20 +63,31 @@ class UserReader:
 
     def __init__(self, book: ChargeBook) -> None:
         self._book, self._sources = book, book.reader.sources
-        self._wishes = IdentityCache[Wish]()
+        self._replicas = IdentityCache[dict[str, tuple[object, CardUser]]]()
 
     def of(self, key: ObjectKey, entry: PodEntry) -> CardUser:
         """Return the user for a pod or a held place."""
         book, payer = self._book, entry.own.payer
-        parts = [entry.own.demand]
-        for name in entry.claims:
+        parts, requests = [entry.own.demand], list[DeviceRequest]()
+        for name, user in entry.claims.items():
+            requests += book.reader.requests_of(name, self._sources.claims.get(name), (user,))
             claim = book.claims.get(name)
             is_own = claim and (claim.own.payer.stage, claim.own.payer.queue) == (payer.stage, payer.queue)
-            if claim and is_own and book.first_users.get(name) == key:
+            if claim and is_own and book.first_users.get(name, key) == key:
                 parts.append(claim.own.demand)
+        if (pod := self._sources.placements.pods.get(key)) is None:
+            return self._new(None, payer, parts, ())
+        replicas = self._replicas.get(pod.spec) or self._replicas.keep(pod.spec, {})
+        inputs = payer, parts, requests, key.namespace
+        if (known := replicas.get(payer.queue)) is None or known[0] != inputs:
+            known = keep_bounded(replicas, payer.queue, (inputs, self._new(pod, payer, parts, requests)), KEPT_PARTS)
+        return known[1]
+
+    def _new(
+        self, pod: Pod | None, payer: Payer, parts: Sequence[ChargeRange], requests: Iterable[DeviceRequest]
+    ) -> CardUser:
         needs = self._needs(ChargeRange.of_all(parts))
-        pod = self._sources.placements.pods.get(key)
-        wish = self._wish_of(pod, entry) if pod and needs else _ANY_CARD
+        wish = self._wish_of(pod, requests) if pod and needs else _ANY_CARD
         if payer.queue == OTHER_SCHEDULERS:
             wish = wish._replace(node_selector=(), affinity=None, tolerations=ANYWHERE)
         return CardUser(payer.queue, payer.is_preemptible or bool(pod and is_system_pod(pod)), wish, needs)
@@ -90,19 +106,12 @@ class UserReader:
                 found.append(DeviceNeed(name, amount, demand.least.get(GPU, 0) if is_whole else 1, is_optional=True))
         return tuple(found)
 
-    def _wish_of(self, pod: Pod, entry: PodEntry) -> Wish:
-        spec, sources = pod.spec, self._sources
-        if (wish := self._wishes.get(spec)) is None:
-            required = spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution
-            tolerations = effective_tolerations(pod, sources.pools.features)
-            wish = Wish(tuple(spec.node_selector.items()), required, tolerations, tuple(pod_requests(pod).items()))
-            self._wishes.keep(spec, wish)
-        if not spec.resource_claims:
-            return wish
-        requests = [
-            (way.device_class_name, expressions_of(way.selectors))
-            for name, user in entry.claims.items()
-            for request in self._book.reader.requests_of(name, sources.claims.get(name), (user,))
-            for _, way in alternatives_of(request)
-        ]
-        return Wish(*wish[:-1], tuple(requests))
+    def _wish_of(self, pod: Pod, requests: Iterable[DeviceRequest]) -> Wish:
+        ways = (way for request in requests for _, way in alternatives_of(request))
+        return Wish(
+            tuple(pod.spec.node_selector.items()),
+            pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution,
+            effective_tolerations(pod, self._sources.pools.features),
+            tuple(pod_requests(pod).items()),
+            tuple((way.device_class_name, expressions_of(way.selectors)) for way in ways),
+        )

@@ -4,12 +4,12 @@ Nothing is ever booked here. Commitments and claims report what they touch, and 
 the next read. A rollback touches the same ones, so it needs no inverse, and a trial that reads no charge derives none.
 """
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.mappings import add_count, exchange, move_member, remove_member
+from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.charges.device_measure import ONE_DEVICE
 from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, GuessedEntry, LastCharge, PodEntry
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, QueueSums, Stage, TouchedQueues
@@ -36,11 +36,11 @@ class ChargeBook:
         self.users: dict[ObjectKey, dict[ClaimUser, int]] = {}
         """By claim. Equal users are a number, so that a claim of thousands of pods is as cheap as any."""
         self.first_users: dict[ObjectKey, ObjectKey] = {}
-        """By claim, one of the pods that are at its stage."""
+        """By shared claim, one of the pods that are at its stage."""
         self.changed_pods: set[ObjectKey] = set()
         """The pods whose entries or claims were derived again, until `UsableRequests` takes them."""
         self._has_queues = bool(reader.sources.tree)
-        self._pods_of: dict[ObjectKey, dict[ObjectKey, Stage]] = {}
+        self._pods_of: dict[ObjectKey, set[ObjectKey]] = {}
         self.last = {one.claim: one for one in last}
         self.guesses: dict[ObjectKey, ChargeEntry] = {}
         """The entries of claims that may be too high."""
@@ -93,6 +93,7 @@ class ChargeBook:
 
     def touch_pending(self) -> None:
         """Note that a class or template has changed, which any demand may depend on."""
+        self.reader.estimator.forget()
         for key, pod in self.pods.items():
             if pod.own.payer.stage is Stage.PENDING:
                 self.touched_pods.add(key)
@@ -129,7 +130,10 @@ class ChargeBook:
         now = self.reader.of_pod(key)
         before = exchange(self.pods, key, now)
         if self._has_queues:
-            self._note_change(key, before, now)
+            self.changed_pods.add(key)
+            old, new = (before.claims if before else {}), (now.claims if now else {})
+            for claim in old.keys() ^ new.keys() if old or new else ():
+                move_member(self._pods_of, key, *((claim, None) if claim in old else (None, claim)))
         for entry, step in ((now, 1), (before, -1)):
             for claim, user in entry.claims.items() if entry else ():
                 users = self.users.setdefault(claim, {})
@@ -138,25 +142,19 @@ class ChargeBook:
                 self.touched_claims.add(claim)
         self._replace(key, before.own if before else None, now.own if now else None, self._estimated_pods)
 
-    def _note_change(self, key: ObjectKey, before: PodEntry | None, now: PodEntry | None) -> None:
-        self.changed_pods.add(key)
-        for claim in before.claims if before else ():
-            remove_member(self._pods_of, claim, key)
-        if now is not None:
-            for claim in now.claims:
-                self._pods_of.setdefault(claim, {})[key] = now.own.payer.stage
-
-    def _choose_first_user(self, claim: ObjectKey) -> None:
-        pods, before = self._pods_of.get(claim, {}), self.first_users.get(claim)
+    def _choose_first_user(self, claim: ObjectKey, pods: Collection[ObjectKey]) -> None:
         stage = min([one.payer.stage for one in self.users.get(claim, ())], default=None)
-        is_kept = before in pods and pods[before] is stage
-        now = before if is_kept else min([key for key, own in pods.items() if own is stage], default=None)
+        now = before = self.first_users.get(claim)
+        if before is None or before not in pods or self.pods[before].own.payer.stage is not stage:
+            now = min([key for key in pods if self.pods[key].own.payer.stage is stage], default=None)
         exchange(self.first_users, claim, now)
-        self.changed_pods.update(filter(None, (before, now)))
+        self.changed_pods.update(pods if before is None else filter(None, (before, now)))
 
     def _refresh_claim(self, key: ObjectKey) -> None:
-        if self._has_queues:
-            self._choose_first_user(key)
+        if len(pods := self._pods_of.get(key, ())) > 1 or key in self.first_users:
+            self._choose_first_user(key, pods)
+        else:
+            self.changed_pods.update(pods)
         now = self.reader.of_claim(key, self.users.get(key, ()), self.last.get(key))
         if not self._journal.is_open:
             exchange(self.last, key, now.last if now else None)

@@ -12,6 +12,7 @@ from msgspec.structs import astuple
 
 from dra_deprecated.old_members import OldTuple
 from dra_scheduling.allocation.claims.requests import Alternative, parse_claim
+from dra_scheduling.basics.identity_cache import IdentityCache
 from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import Resources
@@ -150,10 +151,12 @@ class Estimator:
         self.shares = ShareEstimates(capacity, {} if instance_types is None else instance_types)
         self._measure, self._classes, self._capacity = measure, classes, capacity
         self._estimates: dict[object, int] = {}
+        self._of_replicas = IdentityCache[tuple[ModelScope, ChargeRange]]()
 
     def forget(self) -> None:
         """Drop the estimates."""
         self._estimates.clear()
+        self._of_replicas.clear()
 
     def of_requests(self, requests: Resources, models: ModelScope = NO_MODELS) -> ChargeRange:
         """Return the demand of a pod's containers, whether device plugins or DRA will serve them."""
@@ -170,6 +173,14 @@ class Estimator:
 
     def of_claim(self, requests: Iterable[DeviceRequest], models: ModelScope = NO_MODELS) -> ChargeRange:
         """Return the demand of a claim. Of `firstAvailable` the first alternative is expected."""
+        known = self._of_replicas.get(requests)
+        if known is None or known[0] != models:
+            known = models, self._of_claim(requests, models)
+            if isinstance(requests, tuple):
+                self._of_replicas.keep(requests, known)
+        return known[1]
+
+    def _of_claim(self, requests: Iterable[DeviceRequest], models: ModelScope) -> ChargeRange:
         parts = []
         for request in requests:
             ways = [self.of_alternative(one, "", models) for _, one in alternatives_of(request)]

@@ -7,6 +7,8 @@ missing. A gang cannot if that is so of its minimum.
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.mappings import add_count, exchange, keep_bounded, move_member, plus
 from dra_scheduling.charges.card_index import ALL_CARDS, KEPT_ANSWERS, CardIndex, Cards, Wish
 from dra_scheduling.charges.card_users import CardUser, DeviceNeed, UserReader
@@ -86,14 +88,15 @@ class WaitingRequests:
         entry, pod = self._book.pods.get(key), self._sources.placements.pods.get(key)
         if entry is None or pod is None or entry.own.payer.stage is not Stage.PENDING:
             return
-        user, job = self._reader.of(key, entry), self._sources.jobs.job_of(pod)
-        if not (user.needs or job.is_gang):
+        user, job = self._reader.of(key, entry), self._sources.jobs.group_of(pod)
+        gang = job.key if job is not None and job.is_gang else None
+        if not (user.needs or gang):
             return
         if pod.has_storage:
             self.with_storage.add(key)
-            user = user._replace(wish=NO_CARD) if self._is_stuck(pod) else user
+            user = replace(user, wish=NO_CARD) if self._is_stuck(pod) else user
         self.users[key] = user
-        self._units[key] = unit = user.queue, job.key if job.is_gang else user
+        self._units[key] = unit = user.queue, gang or user
         add_count(self._members.setdefault(unit, {}), user, 1)
         yield unit
 
