@@ -16,7 +16,10 @@ pytestmark = pytest.mark.slow
 
 SCENARIOS = scenarios("onServer")
 # Kubernetes' own controller evicts from tainted devices.
-ON_SERVER = {"S40": [pytest.mark.controlplane, pytest.mark.since("1.36", "DRADeviceTaints")]}
+ON_SERVER = {
+    "S42": [pytest.mark.controlplane],
+    "S40": [pytest.mark.controlplane, pytest.mark.since("1.36", "DRADeviceTaints")],
+}
 
 
 @pytest.fixture

@@ -98,6 +98,22 @@ def test_the_manifests_of_the_pages_about_devices_are_those_that_their_commands_
     assert text_of("docs/examples/fractions-cluster.yaml").endswith(fraction)
 
 
+def test_the_walk_with_two_models_shows_its_queues_and_the_wait_of_its_last_pod() -> None:
+    page = "docs/use/models.md"
+    (waiting,) = json.loads(dra("simulate", "docs/examples/models", "--evict").out)["pending"]
+
+    assert blocks(page, "yaml")[0] == text_of("docs/examples/models/queues.yaml")
+    assert re.findall(r"waits with\n`(.*)`", text_of(page))[0] in waiting["message"]
+
+
+@pytest.mark.parametrize("words", [("check", "-"), ("queues", "-f", "-")], ids=["check", "queues"])
+def test_a_typo_in_a_model_of_that_walk_is_pointed_out(words: tuple[str, ...]) -> None:
+    cluster, queues = (text_of(f"docs/examples/models/{name}.yaml") for name in ("cluster", "queues"))
+    right, wrong = (dra(*words, text=f"{cluster}---\n{queues.replace('-L4', name)}").out for name in ("-L4", "-l4"))
+
+    assert ["no ready node has a device of l4" in one for one in (right, wrong)] == [False, True]
+
+
 def test_the_patch_of_the_page_about_devices_ends_the_wait_that_it_names() -> None:
     page = "docs/use/devices.md"
     pod, *_ = blocks(page, "yaml")

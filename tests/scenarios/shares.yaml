@@ -103,3 +103,16 @@ S41 a deleted parent keeps its limit and takes replacements after a restart:
     restarted: {restarts: true, pods: {third: {queue: a}}, waits: {third: lab would exceed}}
     one ends: {finishes: {old: Failed}, binds: third@n1}
     applied again: {adds: {quotas: {lab: {quota: 2, limit: 2}}}, charged: {lab: 2}}
+
+S42 each team gets its quota of a model, and no more than its limit:
+  world:
+    nodes: {n1: {gpus: 2, labels: {model: big}}, n2: {gpus: 1, labels: {model: small}}}
+    quotas:
+      a: {spec: {deviceResources: [{name: big, nodeSelector: {model: big}, quota: 1, limit: 1}]}}
+      b: {spec: {deviceResources: [{name: big, quota: 1}]}}
+    pods: {b1: {queue: b, runs: n1}, b2: {queue: b, runs: n1, started: 100}}
+  steps:
+    free room comes first: {pods: {a1: {queue: a}}, binds: a1@n2, charged: {a: 1, b/big: 2}}
+    the quota is reclaimed: {pods: {a2: {queue: a}}, evicts: b2, reason: Reclaim, binds: a2@n1, charged: {a: 2, a/big: 1}}
+    a GPU comes free: {removes: [Pod/b1], restarts: true}
+    the limit holds: {pods: {a3: {queue: a}}, waits: {a3: big limit}}

@@ -130,8 +130,8 @@ def _unlisted_by_view(_: Snapshot) -> dict[ResourceView, frozenset[str]]:
 def _figures(cluster: Cluster, names: Collection[str], unlisted: Mapping[str, Collection[str]]) -> list[QueueFigures]:
     if not names:
         return []
-    table = cluster.shares.current()
-    return [figures_of(table, name, cluster.classes.classes, unlisted) for name in names]
+    table, absent = cluster.shares.current(), cluster.charges.absent_models()
+    return [figures_of(table, name, cluster.classes.classes, unlisted, absent) for name in names]
 
 
 def _branches(tree: QueueTree, parent: str, indent: str) -> Iterator[tuple[str, str]]:

@@ -24,7 +24,7 @@ from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts, DeviceResource
+from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, Amounts, DeviceResource
 from dra_scheduling.queues.bottlenecks import Bottleneck
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.state.assignments import Assignment
@@ -90,6 +90,10 @@ class ClusterCharges:
     def has_devices(self, resource: str) -> bool:
         """Whether a node has devices of the resource, even if it is down."""
         return bool(self.book() and self._capacity and self._capacity.has_devices(resource))
+
+    def absent_models(self) -> list[str]:
+        """Return the models without a device, in a cluster that has GPUs."""
+        return [one for one in self.sources.tree.models.by_name if not self.has_devices(one) and self.has_devices(GPU)]
 
     def device_views(self) -> list[ResourceView]:
         """Return the pools that the capacity comes from, each with its device resource."""

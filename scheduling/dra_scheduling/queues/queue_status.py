@@ -12,7 +12,7 @@ from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEM
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_spec import QueueProblem
 from dra_scheduling.queues.queue_tree import QueueTree
-from dra_scheduling.queues.queue_warnings import queue_warnings, unlisted_warnings
+from dra_scheduling.queues.queue_warnings import absent_warnings, queue_warnings, unlisted_warnings
 from dra_scheduling.queues.tree_repair import PARENT_PATH
 from kube_cel.quantity import NANO_PER_UNIT, Family, Quantity
 
@@ -39,9 +39,16 @@ class QueueFigures(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def figures_of(
-    table: ShareTable, queue: str, classes: Collection[str], unlisted: Mapping[str, Collection[str]]
+    table: ShareTable,
+    queue: str,
+    classes: Collection[str],
+    unlisted: Mapping[str, Collection[str]],
+    absent: Collection[str] = (),
 ) -> QueueFigures:
-    """Return the figures of a queue. `classes` are all DeviceClasses, `unlisted` those that are free, by resource."""
+    """Return the figures of a queue. `classes` are all DeviceClasses, `unlisted` those that are free, by resource.
+
+    `absent` are the models without devices.
+    """
     tree, charges = table.tree, table.charges
     terms, allocated, requested = tree.terms(queue), charges.charged(queue), charges.requested(queue)
     resources = [
@@ -63,7 +70,11 @@ def figures_of(
         non_preemptible=shown(charges.non_preemptible(queue)),
         requested=shown(requested),
         errors=tree.errors(queue) or _inherited_errors(tree, queue),
-        warnings=(*queue_warnings(tree, queue, classes), *unlisted_warnings(terms, unlisted)),
+        warnings=(
+            *queue_warnings(tree, queue, classes),
+            *unlisted_warnings(terms, unlisted),
+            *absent_warnings(terms, absent),
+        ),
     )
 
 

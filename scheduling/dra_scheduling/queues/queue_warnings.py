@@ -34,6 +34,16 @@ def unlisted_warnings(terms: QueueTerms, unlisted: Mapping[str, Collection[str]]
             yield QueueProblem("DeviceClassNotCharged", path, message)
 
 
+def absent_warnings(terms: QueueTerms, absent: Collection[str]) -> Iterator[QueueProblem]:
+    """Yield the models that the queue defines and no node has. After a typo, a limit would hold for nothing."""
+    for one in terms.defined:
+        if one.name in absent:
+            field = "selectors, which see only DRA devices" if one.selectors else "nodeSelector"
+            yield QueueProblem(
+                "ModelNotFound", terms.paths[one.name], f"no ready node has a device of {one.name}: check its {field}"
+            )
+
+
 def listing_advice(resource: str) -> str:
     """Return how to make a DeviceClass count for the resource."""
     if resource == GPU:

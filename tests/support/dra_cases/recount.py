@@ -8,12 +8,16 @@ from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from fractions import Fraction
 
+from msgspec.structs import replace
+
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.cel_views import device_view
 from dra_scheduling.devices.ledger import holder_of, special_holder
 from dra_scheduling.model.claims import DeviceRequest, DeviceRequestAllocationResult
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import DeviceResource
+from kube_cel import compile_selector
 
 NANO = 10**9
 IMPLICIT = "deviceclass.resource.kubernetes.io/"
@@ -74,7 +78,13 @@ def _assert_sums(cluster: Cluster) -> None:
 class _Recount:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._resources = (cluster.charges.gpu, *cluster.queues.device_resources.values())
+        gpu = cluster.charges.gpu
+        self._resources = [gpu] + [
+            one
+            if one.device_classes
+            else replace(gpu, name=one.name, node_selector=one.node_selector, selectors=one.selectors)
+            for one in cluster.queues.device_resources.values()
+        ]
         self._users: dict[str, list[Pod]] = defaultdict(list)
         self._claims = {holder_of(one): one for one in cluster.claims.values()}
         self._requests = {holder: one.spec.devices.requests for holder, one in self._claims.items()}
@@ -112,7 +122,20 @@ class _Recount:
             if name in {"cpu", "memory"}:
                 yield queue, name, Fraction(amount, 1000 if name == "cpu" else 1)
             elif name not in self._names[special].values():
-                yield from ((queue, one.name, Fraction(amount)) for one in self._resources if _lists(one, name))
+                here = (one for one in self._resources if not one.selectors and self._is_on(one, pod))
+                yield from ((queue, one.name, Fraction(amount)) for one in here if _lists(one, name))
+
+    def _is_on(self, resource: DeviceResource, pod: Pod) -> bool:
+        state = self._cluster.nodes.get(self._cluster.placements.commitment_of(pod.key).node)
+        return set(resource.node_selector) <= set(state.node.metadata.labels.items() if state else ())
+
+    def _is_of(self, resource: DeviceResource, holder: str, result: DeviceRequestAllocationResult) -> bool:
+        if resource.node_selector and not any(self._is_on(resource, pod) for pod in self._users[holder]):
+            return False
+        device = self._cluster.pools.device(result.device_id)
+        return all(
+            compile_selector(one).evaluate(device_view(result.driver, device)) for one in resource.selectors if device
+        )
 
     def _is_stuck(self, pod: Pod) -> bool:
         state = self._cluster.nodes.get(pod.spec.node_name)
@@ -126,7 +149,7 @@ class _Recount:
         for result in allocation.devices.results if allocation else ():
             names = (IMPLICIT + _class(self._requests.get(holder, ()), result), self._names[holder].get(result.request))
             for one in () if result.admin_access else self._resources:
-                if not queue or any(_lists(one, name) for name in names):
+                if not queue or (any(_lists(one, name) for name in names) and self._is_of(one, holder, result)):
                     yield queue, one.name, self._part(one, result)
 
     def _queue(self, holder: str) -> str:

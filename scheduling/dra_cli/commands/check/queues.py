@@ -13,7 +13,7 @@ from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.queues.queue_tree import NO_QUEUE, QueueTree
-from dra_scheduling.queues.queue_warnings import parent_warning, queue_warnings
+from dra_scheduling.queues.queue_warnings import absent_warnings, parent_warning, queue_warnings
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -21,8 +21,10 @@ class QueueChecks:
     """The queues of an input. A queue that is missing from it may exist in the cluster, so that is only a warning."""
 
     @old_arguments(world="manifests")
-    def __init__(self, manifests: LoadedManifests, classes: Collection[str]) -> None:
-        self._classes = classes
+    def __init__(
+        self, manifests: LoadedManifests, classes: Collection[str], absent_models: Collection[str] = ()
+    ) -> None:
+        self._classes, self._absent_models = classes, absent_models
         self._cluster = cluster_of_jobs(manifests, Queue) if manifests.of(Queue) else Cluster()
         self._manifests = manifests
         self._scopes: dict[str, ShardScope] = {}
@@ -34,6 +36,8 @@ class QueueChecks:
             for one in tree.errors(value.name):
                 yield (warning if one.reason == "ParentNotFound" else error)(one.path, one.message)
             yield from (warning(one.path, one.message) for one in queue_warnings(tree, value.name, self._classes))
+            absent = absent_warnings(tree.terms(value.name), self._absent_models)
+            yield from (warning(one.path, one.message) for one in absent)
         elif isinstance(value, PodGroup) and value.spec.queue:
             yield from _refused("$.spec.queue", tree, value.spec.queue)
 

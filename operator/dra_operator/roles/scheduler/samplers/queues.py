@@ -80,11 +80,11 @@ class QueueSampler:
         yield from self._read_pools()
         cluster, unlisted = self._cluster, by_resource(self._pools)
         # One table for the whole sample: the next one is compared with it.
-        table = cluster.shares.current()
-        for name in self._changed(table, (cluster.queues.revision, cluster.classes.revision, unlisted)):
+        table, absent = cluster.shares.current(), cluster.charges.absent_models()
+        for name in self._changed(table, (cluster.queues.revision, cluster.classes.revision, unlisted, absent)):
             figures = None
             if name in cluster.queues.objects:
-                figures = figures_of(table, name, cluster.classes.classes, unlisted)
+                figures = figures_of(table, name, cluster.classes.classes, unlisted, absent)
             _measure(name, exchange(self._queues, name, figures), figures)
             yield
 
