@@ -228,8 +228,8 @@ def _refusal(gang: PartialGang) -> Unschedulable:
         pod, refusal = gang.refused
         reason = as_reason(refusal)
         cause = GangRefusal(cause.job, Obstacle(ObstacleKind.MEMBER, reason.message, pod.metadata.name))
-        reason = replace(reason, message=cause.text())
-        wake = MAY_HELP if gang.misses else refusal.wake | ClusterEvent.CLAIMS
+        reason = replace(reason, message=cause.text(), nodes=gang.limited_nodes)
+        wake = MAY_HELP if gang.misses or gang.limited_nodes else refusal.wake | ClusterEvent.CLAIMS
         return Unschedulable(pod=pods[0], message=reason.message, reasons=(reason,), wake=wake, gang=cause)
     for kind in gang.step.kinds:
         # If one kind fits nowhere, the nodes say why.

@@ -51,6 +51,8 @@ class PartialGang:
         """How many members were placed when the search met the `obstacle`; negative if it has met none."""
         self.refused: tuple[Pod, Refusal] | None = None
         """The first member that was refused whatever the node, for example by the limit of its queue."""
+        self.limited_nodes = 0
+        """The number of nodes that gave that refusal, if nodes of another model might not."""
         # Reading a charge derives those of all pods that the trial has touched, such as thousands of victims.
         limited = filter(cluster.limits.has_ceiling, (kind.pods[0] for kind in step.kinds))
         self.has_varying_charges = not all(map(cluster.charges.is_exact, limited))
@@ -127,6 +129,7 @@ class PartialGang:
             if one.reason in {OVER_LIMIT, OVER_QUOTA}:
                 refusal = Refusal(reason=one.reason, message=one.message, wake=FREES_QUOTA, queue=one.queue)
                 self.refused = view.pod, refusal
+                self.limited_nodes = one.nodes if self.cluster.queues.models else 0
 
     def planned_nodes(self, pod: Pod) -> list[str]:
         """Return the nodes that were promised to the pod or are meant for it."""

@@ -10,7 +10,10 @@ from dra_builders.worlds import TYPE_LABEL
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of, cluster_with, objects, objects_of
 from dra_cases.model_worlds import WAYS, entries, is_model, model_world, settled
+from dra_cases.victim_worlds import VictimWorld
 from dra_loop.decide_pods import decide_pods
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.provisioning import provision
 from dra_scheduling.provisioning.pending_pod import ask
@@ -156,19 +159,24 @@ def test_no_plan_moves_a_running_pod_to_a_model_that_its_queue_may_not_use():
     assert [name for name in cluster.nodes if any(one.matches(name, {"model": name}) for one in variants)] == ["big"]
 
 
-def launched(models, by, told):
+def with_node_pool(case, models, by, told):
     def machine(name, price):
         devices = {"devices": [{"driver": "a", "count": 1, "is": {"model": name}}]}
         return {"price": price, "needs": {"model": [name]}, **({"has": {GPU_NAME: 1}} if by == "plugin" else devices)}
 
-    case = {"gpus": {}, "quotas": {"a": {"models": models}}, "pods": {"a": {"count": 3}}}
     more = {"pools": {"default": {}}, "types": {"big": machine("big", 1), "small": machine("small", 2)}}
-    cluster = cluster_of(model_world(case, by, told) | more)
+    return model_world(case | {"quotas": {"a": {"models": models}}}, by, told) | more
+
+
+def types_of(claims):
+    return sorted(min(one.values) for claim in claims for one in claim.spec.requirements if one.key == TYPE_LABEL)
+
+
+def launched(models, by, told):
+    cluster = cluster_of(with_node_pool({"gpus": {}, "pods": {"a": {"count": 3}}}, models, by, told))
     first, second = (provision(cluster, cluster.pending()) for _ in range(2))
     assert not second.created
-    return sorted(
-        min(one.values) for claim in first.created for one in claim.spec.requirements if one.key == TYPE_LABEL
-    )
+    return types_of(first.created)
 
 
 @pytest.mark.parametrize(("by", "told"), WAYS)
@@ -194,3 +202,17 @@ def test_a_bad_model_is_named_with_its_path(entry, problem):
     cluster = cluster_of({"quotas": {"a": {"spec": {"deviceResources": [{"name": "big", **entry}]}}}})
 
     assert str(*cluster.queues.errors("a")).startswith(f"spec.deviceResources[0]: {problem}")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("by", "told"), WAYS)
+@pytest.mark.parametrize("job", [{}, {"group": "g"}], ids=["pods", "gang"])
+def test_the_limit_of_one_model_keeps_no_job_from_new_nodes_of_another(job, by, told):
+    case = {"gpus": {"big": 4}, "groups": {"g": {"min": 3, "queue": "a"}}, "pods": {"a": {"count": 3, **job}}}
+    world = VictimWorld(
+        objects_of(with_node_pool(case, {"big": {"limit": 1}}, by, told)), SchedulerSettings(plan=PlanSettings())
+    )
+
+    orders = [one for made in (*world.run(), *world.run(2)) for one in made.node_claims]
+
+    assert types_of(one.claim for one in orders) == ["small", "small"], world.says
