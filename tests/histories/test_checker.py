@@ -493,6 +493,8 @@ CASES = {
         "quota",
         [A, B, *GANG, A._replace(parent="x"), *reclaimed("v0", "v1")],
     ),
+    "its next job waits": ("start", [A, *GANG, A._replace(parent="x"), *pending("p", queue="a"), ev.Stopped()]),
+    "it was idle at the edit": ("", [A, A._replace(parent="x"), *pending("p", queue="a"), 400, ev.Stopped()]),
     "a job within its quota waits for a pod without GPUs": ("strand", [*stranded(), 200, LATER]),
     "that pod is not preemptible": ("", [*stranded(priority=100), 400, ev.Stopped()]),
     "the job is above its quota": ("", [*stranded(gpus=3), 400, ev.Stopped()]),

@@ -13,6 +13,7 @@ from dra_histories.failures import judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
 from dra_histories.mixed_plans import FIRST_MIXED, mixed_plan, plan_of
+from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, random_plan
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.slow_plans import FIRST_SLOW
@@ -46,6 +47,18 @@ def test_they_hold_beside_a_scheduler_that_writes_late():
 
     assert {seed: found for seed, (_, found) in played.items() if found} == {}
     assert any(isinstance(one, ev.Assumed) for history, _ in played.values() for _, one in history)
+
+
+def test_they_hold_with_several_models_and_queues_without_gpus():
+    plans = {seed: plan_of(seed) for seed in range(FIRST_MODELS + 17, FIRST_MODELS + 17 + sample_size(45))}
+    entries = [one for plan in plans.values() for queue in plan.queues for one in queue.models]
+
+    assert {seed: found for seed, plan in plans.items() if (found := judged(plan)[1])} == {}
+    assert {one.defined_by for one in entries} == {"", ev.BY_LABEL, ev.BY_SELECTOR}
+    assert any(one.quota for one in entries)
+    assert any(one.is_split for plan in plans.values() for one in plan.nodes)
+    assert {one.name for plan in plans.values() for one in plan.wishes} >= {"stuck", "prep"}
+    assert {one.verb for plan in plans.values() for one in plan.steps} >= {"mistype", "branch"}
 
 
 def test_they_hold_beside_guests():

@@ -8,17 +8,28 @@ from multiprocessing import get_context
 
 from dra_histories.autoscaler import FIRST_AUTOSCALED
 from dra_histories.checker import events as ev
-from dra_histories.checker.invariants import EXPECTED, INVARIANTS
+from dra_histories.checker.invariants import INVARIANTS
 from dra_histories.checker.waits import account
 from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import CRASH, judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
 from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, plan_of
+from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.slow_plans import FIRST_SLOW
 
 PROGRESS_EVERY = 500
+OTHER_SORTS = {
+    0: FIRST_AGED,
+    1: FIRST_MODELS,
+    2: FIRST_SLOW,
+    3: FIRST_GUESTS,
+    4: FIRST_UNLUCKY,
+    5: FIRST_SHARED,
+    6: FIRST_AUTOSCALED,
+    7: FIRST_FOREIGN,
+}
 
 
 def summary(seed: int) -> tuple[list[ev.Violation], Counter, Counter]:
@@ -36,19 +47,8 @@ def with_mixed(seeds: range) -> Iterator[int]:
         yield seed
         if seed < FIRST_MIXED and seed % 4 == 1:
             yield FIRST_MIXED + seed // 4
-        if seed < FIRST_MIXED and seed % 8 == 3:
-            yield FIRST_GUESTS + seed // 8
-        if seed < FIRST_MIXED and seed % 8 == 5:
-            yield FIRST_SHARED + seed // 8
-        if seed < FIRST_MIXED and seed % 8 == 7:
-            yield FIRST_FOREIGN + seed // 8
-        if seed < FIRST_MIXED and seed % 8 == 2:
-            yield FIRST_SLOW + seed // 8
-        if seed < FIRST_MIXED and seed % 8 == 6:
-            yield FIRST_AUTOSCALED + seed // 8
-        if seed < FIRST_MIXED and seed % 8 == 4:
-            yield FIRST_UNLUCKY + seed // 8
-            yield FIRST_AGED + seed // 8
+        if seed < FIRST_MIXED:
+            yield OTHER_SORTS[seed % 8] + seed // 8
 
 
 def run(asked: range, workers: int | None) -> int:
@@ -66,9 +66,8 @@ def run(asked: range, workers: int | None) -> int:
             if (following := seed + 1) % PROGRESS_EVERY == 0 and following in asked:
                 print(f"still to play: FIRST={following} HISTORIES={asked.stop - following}", flush=True)
     for name, some in failed.items():
-        known = " (expected to fail)" * (name in EXPECTED)
-        print(f"{len(some):6} {name:8} {INVARIANTS.get(name, 'nothing raises an exception')}{known}")
+        print(f"{len(some):6} {name:8} {INVARIANTS.get(name, 'nothing raises an exception')}")
     print(account(all_waited))
-    bad = {seed for name in failed.keys() - EXPECTED for seed in failed[name]}
+    bad = {seed for some in failed.values() for seed in some}
     print(f"{len(bad)} of {len(seeds)} histories fail;", ", ".join(f"{n:.0f} {k}" for k, n in sorted(totals.items())))
     return int(bool(bad))

@@ -16,7 +16,6 @@ from math import inf
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.invariants import EXPECTED
 from dra_histories.checker.waits import account
 from dra_soak.checker.soak_checker import INVARIANTS
 from dra_soak.plans import soak_plan
@@ -72,7 +71,7 @@ def tell(seed: int, plant: str | None, trace: str | None) -> int:
 class Campaign:
     def __init__(self, limits: Limits, workers: int, plant: str | None) -> None:
         self._limits, self._workers, self._plant = limits, workers, plant
-        self._counts, self._failed = Counter(), {name: [] for name in INVARIANTS if name not in EXPECTED}
+        self._counts, self._failed = Counter(), {name: [] for name in INVARIANTS}
         self._waited = Counter()
         self._seeds, self._longest_to_rest = 0, 0.0
 

@@ -106,7 +106,7 @@ def is_allowed(books: Books, ask: Ask, staying: Collection[Member], beside: Ask 
             return False
         if not books.is_preemptible(ask.job) and gpus(books.below(queue, safe)) + amount > queue.quota:
             return False
-    return True
+    return not books.is_detached(ask.job)
 
 
 def is_in_quota(books: Books, ask: Ask, staying: Collection[Member]) -> bool:

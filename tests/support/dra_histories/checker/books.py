@@ -122,6 +122,7 @@ class Books:
     def __init__(self) -> None:
         self.now = 0.0
         self.queues: dict[str, ev.QueueSet] = {}
+        self._mistyped: set[str] = set()
         self.nodes: dict[str, ev.NodeSet] = {}
         self.workloads: dict[str, ev.Submitted] = {}
         self.gangs: dict[str, Gang] = {}
@@ -152,9 +153,7 @@ class Books:
     def add(self, event: ev.Event) -> None:  # noqa: C901, PLR0912, PLR0915  a line for each kind
         match event:
             case ev.QueueSet():
-                if event.quota < self.queues.get(event.name, event).quota:
-                    self.shrunk_at = self.now
-                self.queues[event.name] = event
+                self._set_queue(event)
             case ev.NodeSet():
                 self.nodes[event.name] = event
                 self.lost_at |= {} if event.gpus else {event.name: self.now}
@@ -205,6 +204,23 @@ class Books:
                 self.pool = event
         if isinstance(event, ev.Bound | ev.Needs):
             self._note_whole(self.pods[event.pod].gang if isinstance(event, ev.Bound) else self.gangs[event.gang])
+
+    def _set_queue(self, queue: ev.QueueSet) -> None:
+        old = self.queues.get(queue.name, queue)
+        if queue.quota < old.quota:
+            self.shrunk_at = self.now
+        if queue.parent in {"", *self.queues}:
+            self._mistyped.discard(queue.name)
+        else:
+            is_in_use = any(one.node or one.is_nominated for one in self.below(old, self.pods.values()))
+            if queue.name in self._mistyped or (is_in_use and self.now > self.down_until):
+                queue = queue._replace(parent=old.parent)
+            self._mistyped.add(queue.name)
+        self.queues[queue.name] = queue
+
+    def is_detached(self, job: ev.Submitted) -> bool:
+        """Whether its queue's parent was mistyped while it was idle or no scheduler ran. Else the old one holds."""
+        return any(one.parent and one.parent not in self.queues for one in self.path(job.queue))
 
     def _edit(self, gang: Gang, needs: ev.Needs) -> None:
         gang.edit, gang.needs = Edit(self.now, gang.needs, list(gang.members), gang.reached), needs

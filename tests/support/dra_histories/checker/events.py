@@ -213,6 +213,8 @@ class Acted(NamedTuple):
 
 
 IN_QUEUES = "queues of "
+QUEUE_SPEC = "queue-spec"
+"""The kind of hold that keeps no room, but what a Queue was before an edit."""
 
 
 class Stopped(NamedTuple):

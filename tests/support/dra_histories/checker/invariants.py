@@ -37,8 +37,6 @@ INVARIANTS = {
     "failure": "no move or repair uses up a workload's last retry while another way exists",
     "launch": "a gang outlasts the boot of its replacement node, and leaders do not block each other",
 }
-EXPECTED = frozenset({"phantom"})
-"""The invariants that the scheduler is known to break. Campaigns count them, and do not fail."""
 UNREST = "rest", "the cluster is still changing"
 PART_SECONDS = 300.0
 """So long a gang may run in part: for a pod to terminate, the grace period, and victims to make room."""

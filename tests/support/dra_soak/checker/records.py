@@ -10,7 +10,9 @@ RESERVATIONS = frozenset({"reservation", "quota"})
 
 
 def all_holds(stored: Stored) -> list[dict]:
-    return [hold for one in stored.of("HoldSet").values() for hold in one.get("spec", {}).get("holds", ())]
+    """Return the holds that keep room."""
+    holds = (hold for one in stored.of("HoldSet").values() for hold in one.get("spec", {}).get("holds", ()))
+    return [one for one in holds if one["kind"] != ev.QUEUE_SPEC]
 
 
 def held(stored: Stored, books: Books) -> ev.Held:

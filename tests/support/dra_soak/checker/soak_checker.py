@@ -47,7 +47,7 @@ SHOWN_SECONDS = 30.0
 
 class SoakChecker:
     def __init__(self, world, counts: Counter, settings: Mapping[str, str] | None = None) -> None:
-        self._world, self._counts = world, counts
+        self._world = world
         self.trouble = Trouble()
         world.books.oldest_view = self.trouble.oldest_view
         self.violation: ev.Violation | None = None
@@ -76,10 +76,7 @@ class SoakChecker:
         self._world.stored.listen("HoldSet", self._holds_changed)
 
     def broken(self, invariant: str, text: str) -> None:
-        if invariant in invariants.EXPECTED:
-            self._counts[f"expected: {invariant}"] = 1
-        else:
-            self.violation = self.violation or ev.Violation(invariant, self._world.now, text)
+        self.violation = self.violation or ev.Violation(invariant, self._world.now, text)
 
     def look(self) -> None:
         """Find the loose ends, and report one that has lasted too long."""
