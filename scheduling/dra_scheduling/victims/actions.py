@@ -12,7 +12,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
-from dra_scheduling.victims.consolidation import Consolidate, may_move
+from dra_scheduling.victims.consolidation import Consolidate, is_queue_full, may_move
 from dra_scheduling.victims.eviction_units import FREE, Cost
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants
@@ -167,7 +167,7 @@ class _Searches(msgspec.Struct):
             if rights.is_relevant:
                 reclaim = rights if type(rights) is Reclaim and rights.tiers and not rights.refusal else reclaim
                 yield rights
-        if reclaim is None or not self.settings.consolidation or self.preemptor.is_over_limit:
+        if reclaim is None or not self.settings.consolidation or is_queue_full(self.occupants.cluster, self.preemptor):
             return
         if reclaim.title in failures and not failures[reclaim.title].is_cut:
             both = ReclaimAndMove(self.occupants, self.preemptor, reclaim)

@@ -236,9 +236,17 @@ class Consolidate(Rights):
         return "nominated" if attributes.state is OccupantState.NOMINATED else 0
 
 
+def is_queue_full(cluster: Cluster, preemptor: Preemptor) -> bool:
+    """Whether its queues refuse the job wherever a move makes room. The limit of one model leaves it the others."""
+    if not (preemptor.is_over_limit and cluster.queues.models):
+        return preemptor.is_over_limit
+    pods = preemptor.minimum or preemptor.pods[: preemptor.count]
+    return cluster.limits.would_exceed(pods) or isinstance(cluster.limits.verdict(pods[0]), Refusal)
+
+
 def may_move(occupants: Occupants, preemptor: Preemptor) -> bool:
     """Whether the job may move pods at all, and what is free on all nodes together would be enough for it."""
-    if preemptor.is_over_limit:
+    if is_queue_full(occupants.cluster, preemptor):
         return False
     is_enough = sum(_sizes(occupants.cluster, preemptor)) <= SpareDevices(occupants).total
     return is_enough and DemandRooms(occupants, preemptor.demands[0]).has_spare()
