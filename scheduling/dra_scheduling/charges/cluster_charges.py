@@ -161,6 +161,21 @@ class ClusterCharges:
             add_amounts(found, ((name, one) for name, one, is_only in self._requests.models_of(pods) if is_only))
         return found
 
+    def preferred_demand(self, pods: Sequence[Pod]) -> Amounts:
+        """Return the `demand` of one job if each pod gets a model within quota, else other GPUs, else borrows."""
+        demand, tree = self.demand(pods), self.sources.tree
+        if not (tree.models.with_quota and pods) or self._requests is None:
+            return demand
+        queue = tree.leaf(self.sources.jobs.job_of(pods[0]).queue)
+        terms, held = tree.terms(queue), self.staying(queue)
+        for pod in pods:
+            ways = {name: one for name, one in self.optional_models((pod,)).items() if name in tree.models.of_gpu}
+            left = {name: terms.allowance(name).quota - held.get(name, 0) - demand.get(name, 0) for name in ways}
+            best = max(sorted(ways), key=left.__getitem__, default="")
+            if best and (ways[best] <= left[best] or self._requests.needs_one_of(pod, ways)):
+                demand = plus(demand, {best: ways[best]})
+        return demand
+
     def optional_models(self, pods: Iterable[Pod]) -> Amounts:
         """Return the models with quotas that these pending pods may get or not, each with the least that one takes."""
         models, found = self.sources.tree.models.with_quota, dict[str, int]()

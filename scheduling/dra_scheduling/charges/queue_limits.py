@@ -150,7 +150,19 @@ class QueueLimits:
         if (self._planned and (Pod, pod.key) in self._planned) or is_system_pod(pod):
             return None
         refusal = self._queue_refusal(book, entry) or self._foreign_claim(book, entry)
-        return refusal or (None if self._is_waived else self._against_ceilings(book, entry, pod))
+        return refusal or (
+            self._when_idle(book, entry) if self._is_waived else self._against_ceilings(book, entry, pod)
+        )
+
+    def _when_idle(self, book: ChargeBook, pod: PodEntry) -> Headroom | None:
+        """Return the ceilings of the models that the pod may get or not, and that no end of other pods would open."""
+        if not (models := book.reader.measure.models):
+            return None
+        demand = ChargeRange.of_all([pod.own.demand, *(one.demand for _, one in self._claims_of(book, pod))])
+        names = sorted((models.keys() & demand.most) - demand.least.keys())
+        idle = (one._replace(used=0) for one in self._ceilings(book, pod.own.payer, names))
+        found = tuple(one for one in idle if one.is_exceeded_by(demand.most))
+        return Headroom(found, book.reader.measure) if found else None
 
     def headroom(self, pod: Pod) -> Headroom | None:
         """Return the `verdict` if it depends on the pod's devices. This is asked for every class of pods."""
@@ -228,7 +240,13 @@ class QueueLimits:
         if book is None or (entry := book.pods.get(pod.key)) is None:
             return []
         payer, names = entry.own.payer, sorted(name for name, amount in amounts.items() if amount > 0)
-        return [*self._ceilings(book, payer, names), *(self._quotas(book, payer.queue, names) if with_quota else ())]
+        judged = sorted(self._sources.tree.models.judged(amounts).keys() & names) if with_quota else []
+        return [*self._ceilings(book, payer, names), *self._quotas(book, payer.queue, judged)]
+
+    def limits_models(self, pod: Pod) -> bool:
+        """Whether the pod's queues have room for some devices of a model, but not for any number."""
+        models = self._sources.tree.models.by_name
+        return bool(models) and any(one.bound for one in self.ceilings(pod, dict.fromkeys(models, 1)))
 
     def without(self, ceiling: Ceiling, pods: Iterable[Pod]) -> Ceiling:
         """Return the ceiling as it will be once these pods, and those that are leaving anyway, have ended."""
@@ -250,7 +268,7 @@ class QueueLimits:
 
     @contextmanager
     def waived(self) -> Iterator[None]:
-        """Let no ceiling refuse a pod within the block."""
+        """Let no ceiling refuse a pod within the block. It still gets no model that its queues never have room for."""
         before, self._is_waived = self._is_waived, True
         try:
             yield

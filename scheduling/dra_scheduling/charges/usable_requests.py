@@ -66,6 +66,14 @@ class UsableRequests:
                 if need.is_optional and some and (some & gpus or need.resource not in self._tree.models.of_gpu):
                     yield need.resource, need.amount, bool(gpus) and not gpus & ~some
 
+    def needs_one_of(self, pod: Pod, models: Iterable[str]) -> bool:
+        """Whether a pending pod can use no GPUs but those of these models."""
+        user = self.waiting().users[pod.key]
+        others = next((user.cards(need, self.index, self._tree) for need in user.needs if need.resource == GPU), 0)
+        for name in models:
+            others &= ~self.index.of(name)
+        return not others
+
     def bottlenecks(self) -> list[Bottleneck]:
         """Return the sets of cards that pending pods are confined to, and that cannot hold them."""
         confined = self.waiting().confined

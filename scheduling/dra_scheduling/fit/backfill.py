@@ -285,8 +285,8 @@ class ReservedNodes(OldReservedNodes):
         own = self._charges.demand((pod,)) or self._charges.held_by((pod,))
         if self._charges.optional_models((pod,)):
             return False
-        own = tree.models.judged(own)
-        return any(own.get(one, 0) > side.allowance(one).quota for one in terms.demand if one not in NODE_RESOURCES)
+        own, asked = tree.models.judged(own), tree.models.judged(whole_amounts(terms.demand))
+        return any(own.get(one, 0) > side.allowance(one).quota for one in asked if one not in NODE_RESOURCES)
 
     def fits_quota(self, queue: str, demand: Amounts, ending: Sequence[Pod]) -> bool:
         """Whether a queue and its ancestors have quota for the demand once these pods of the queue have ended."""
@@ -344,14 +344,16 @@ class ReservedNodes(OldReservedNodes):
         self._ranks, self._revisions = {}, self._shares.revisions
 
     def demand_of(self, job: Job, pod: Pod) -> Amounts:
-        """Return what the pod's attempt adds to the charges of its queue."""
+        """Return what the pod's attempt adds to the charges of its queue, on the models that it prefers."""
+        return self._charges.preferred_demand(self.attempt_of(job, pod)) if self.sources.tree else NO_AMOUNTS
+
+    def attempt_of(self, job: Job, pod: Pod) -> Sequence[Pod]:
+        """Return the pod, or as many members as its gang lacks."""
         jobs, placements = self.sources.jobs, self.sources.placements
-        if not self.sources.tree:
-            return NO_AMOUNTS
         if not job.is_gang or (missing := job.root.lacking(jobs.tally(job).counts)) <= 1:
-            return self._charges.demand((pod,))
+            return (pod,)
         alive = (one for one in jobs.members(job) if not (one.is_finished or one.metadata.is_deleting))
-        return self._charges.demand([one for one in alive if not placements.is_committed(one.key)][:missing])
+        return [one for one in alive if not placements.is_committed(one.key)][:missing]
 
     def _changed(self, before: Hold | None, now: Hold | None) -> None:
         for hold in (one for one in (before, now) if one and (one.reservation or one.quota)):

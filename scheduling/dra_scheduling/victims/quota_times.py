@@ -9,6 +9,7 @@ from math import inf
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
 from dra_scheduling.model.crds.holds import ReservedCeiling, whole_amounts
+from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.room_times import FreeRoom, PodEnd, RoomTimes
@@ -21,12 +22,27 @@ class QuotaTimes:
     """The answers for one job at one time. The work counts among the steps of `times`."""
 
     def __init__(
-        self, occupants: Occupants, preemptor: Preemptor, times: RoomTimes, *, with_quota: bool = False
+        self,
+        occupants: Occupants,
+        preemptor: Preemptor,
+        times: RoomTimes,
+        *,
+        with_quota: bool = False,
+        placed: Sequence[Assignment] = (),
     ) -> None:
-        """`with_quota` asks when the job would be within its queue's quota, although it may borrow."""
+        """`with_quota` asks when the job would be within its queue's quota, although it may borrow.
+
+        Where it would be `placed` tells its models.
+        """
         cluster, job, pod = occupants.cluster, preemptor.job, preemptor.pods[0]
         self._cluster, self._occupants, self._times = cluster, occupants, times
-        self._demand = cluster.reservations.demand_of(job, pod) if with_quota or cluster.limits.has_ceiling(pod) else {}
+        if placed:
+            self._demand = cluster.charges.demand_at(placed)
+        elif with_quota:
+            self._demand = cluster.reservations.demand_of(job, pod)
+        else:
+            has_ceiling = cluster.limits.has_ceiling(pod)
+            self._demand = cluster.charges.demand(cluster.reservations.attempt_of(job, pod)) if has_ceiling else {}
         for charge in filter(None, (one.charge for one in cluster.holds.held_for(job.key))):
             # Its held places are charged already.
             self._demand = plus(self._demand, whole_amounts(charge.amounts), -1)

@@ -179,9 +179,13 @@ class RoomTimes:
         self.steps += trials.steps
         return found
 
-    def _searched(self, nodes: Collection[str]) -> FreeRoom | None:
+    def with_ends_elsewhere(self, counted: Iterable[tuple[FreeRoom, Collection[str]]]) -> FreeRoom | None:
+        """Return the room that is free first if the ends of pods on other nodes count too, as they do for a limit."""
+        return next(filter(None, (self._searched(nodes, is_local=False) for _, nodes in counted)), None)
+
+    def _searched(self, nodes: Collection[str], *, is_local: bool = True) -> FreeRoom | None:
         """Return the room that is free first on these nodes by the rules alone, for jobs that counting misjudges."""
-        ends = {node: self.ends_on(node) for node in nodes}
+        ends = {node: self.ends_on(node) for node in (nodes if is_local else self._cluster.nodes)}
         # Where ends are unknown, one node after the other is emptied.
         order = {node: (node not in self._own, len(some), node) for node, some in ends.items()}
         leaving = sorted(
@@ -198,7 +202,7 @@ class RoomTimes:
                 low, high = high + 1, min(2 * high, len(leaving))
             found = _tried(trials, leaving[: bisect_left(range(high), 1, low, key=fits)], nodes) if is_found else None
             # Closing these nodes is of no use if the job also needs pods elsewhere to end.
-            if found:
+            if found and is_local:
                 awaited, own = found.ends, self._own.intersection(nodes)
                 # Of equal places, the job keeps what it has.
                 there = [one for one in awaited if one.occupant.node in own]

@@ -59,6 +59,8 @@ def _terms(cluster: Cluster, preemptor: Preemptor, claims: JobClaims) -> Reserva
     own, used = reserved.terms.get(job.key), {terms.number for key, terms in reserved.terms.items() if key != job.key}
     # Without a trial, the job is as it was.
     demand = own.demand if own and not claims.fit.assignments else reserved.demand_of(job, preemptor.pods[0])
+    if cluster.queues.models and len(claims.fit.assignments) >= preemptor.count:
+        demand = cluster.charges.demand_at(claims.fit.assignments)
     awaited = claims.quota.awaited if claims.nodes is NO_NODES else claims.nodes.ends
     ending = [end.occupant.pod for end in awaited if end.occupant.job.queue == job.queue] if demand else []
     terms = ReservationTerms(

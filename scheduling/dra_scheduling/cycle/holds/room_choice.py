@@ -74,6 +74,8 @@ class ClaimChoice:
         self._has_pools = means.launches_nodes and bool(self._cluster.inventory.pools)
         self._limits = QuotaTimes(occupants, preemptor, times)
         self._needed = [] if self._limits.is_free else self._limits.soonest()
+        self._chooses_models = self._limits.is_free and self._cluster.limits.limits_models(preemptor.pods[0])
+        """Whether only a trial tells in which limits the job needs room."""
         self._closed: Collection[str] = ()
         self._earlier: Sequence[ReservedCeiling] = ()
         self._counted: Sequence[tuple[FreeRoom, Collection[str]]] = ()
@@ -104,6 +106,15 @@ class ClaimChoice:
         with nullcontext() if limits.is_free else self._cluster.limits.waived():
             present = self._on_present_nodes()
             found = RoomAndLimits(present) if present else self._with_new_nodes()
+        if self._chooses_models and found is NoRoom.NO_NODES:
+            present = self._times.with_ends_elsewhere(self._counted)
+        if self._chooses_models and present:
+            limits = QuotaTimes(self._occupants, self._preemptor, self._times, placed=present.assignments)
+            self._needed = [] if limits.is_free else limits.soonest()
+            if limits.is_behind(self._earlier):
+                return NoRoom.LIMIT_TAKEN
+            if found is NoRoom.NO_NODES and self._needed:
+                return JobClaims(QuotaClaim(limits.reserved(self._earlier), self._needed), fit=present)
         if isinstance(found, NoRoom):
             return self._only_quota() if found is NoRoom.NO_NODES else found
         room, along = found.room, limits.along_with(found.room)
@@ -209,7 +220,7 @@ class ClaimChoice:
 
     def _on_present_nodes(self) -> FreeRoom | None:
         """Return the room that is free first. The rules are not asked again about the same room."""
-        best = self._counted[0][0] if self._counted and not self.is_free else None
+        best = self._counted[0][0] if self._counted and not (self.is_free or self._chooses_models) else None
         is_same = self._known is not None and best is not None and self._known.counted == best.pods
         if best and is_same and (self._reserved.holds_of(self._job.key) or self._limits.along_with(best) is None):
             return best

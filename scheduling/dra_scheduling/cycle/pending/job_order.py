@@ -139,7 +139,9 @@ class JobOrder:
 
     def _next_demand(self, queue: str, decided: Container[str]) -> Amounts | None:
         head = None if queue == GUEST_QUEUE else self._next_of(queue, decided)
-        return self._cluster.charges.demand(self._positions.next_pods(self._queue[head[1]].pod)) if head else None
+        if head is None:
+            return None
+        return self._cluster.charges.preferred_demand(self._positions.next_pods(self._queue[head[1]].pod))
 
     def _next_of(self, queue: str, decided: Container[str]) -> _Head | None:
         ready = self._head(self._ready, queue, decided)
