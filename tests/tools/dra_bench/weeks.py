@@ -54,6 +54,8 @@ class Figures(msgspec.Struct, frozen=True, kw_only=True):
     """The percent of the work that was done in runs that an eviction ended."""
     cpu_ms: float = 0.0
     """What the scheduler took a job."""
+    mean_wait: float = 0.0
+    """In hours."""
 
 
 def rows_of(path: Path) -> tuple[JobRow, ...]:
@@ -132,6 +134,7 @@ def figures_of(result: ReplayResult, policy: str = OURS) -> Figures:
         in_vain=sum(one.is_wasted for one in result.evictions),
         interrupted=100 * result.interrupted / result.work,
         cpu_ms=1_000 * result.loop.cpu_seconds / len(result.jobs),
+        mean_wait=result.waits.mean / HOUR,
     )
 
 
