@@ -55,6 +55,8 @@ class Reclaim(Rights):
         # Most waiting jobs are above their own share, which is known without reading other queues.
         self._rights = ReclaimRights(self._table, self._reclaimer, frozenset())
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
+        if not (self.refusal or released) and _lacks_kept_quota(occupants, preemptor):
+            self.refusal = f"pods of other queues free no room in queue {job.queue}"
         self._ranks: dict[str, int | str] = dict.fromkeys(sorted(queues - {job.queue}), self.refusal)
         guessed = {} if self.refusal else cluster.charges.guessed()
         self._guessed = [VictimCharge(queue=queue, amounts=amounts) for queue, amounts in guessed.items()]
@@ -337,6 +339,16 @@ def _rank_class(table: ShareTable, queue: str) -> object:
         is_over = (table.dominant_share(held, bound) > 1 for bound in (table.entitled(name), table.deserved(name)))
         found.append((*is_over, table.tree.terms(name).priority))
     return tuple(found)
+
+
+def _lacks_kept_quota(occupants: Occupants, preemptor: Preemptor) -> bool:
+    """Whether the job's own queue, whose quota is reserved, refuses it and has no terminating pods."""
+    cluster, queue = occupants.cluster, preemptor.job.queue
+    if not preemptor.is_over_limit or queue not in cluster.reservations.kept_quotas:
+        return False
+    if any(one.queue == queue and one.state is OccupantState.LEAVING for one in occupants.attribute_counts):
+        return False
+    return all(isinstance(one, Refusal) and one.queue == queue for one in map(cluster.limits.verdict, preemptor.pods))
 
 
 def _being_moved(cluster: Cluster) -> dict[str, Amounts]:

@@ -86,6 +86,12 @@ later jobs of its queue do not take the right to reclaim:
     - {add: {pods: {later: {gpus: 1, queue: own}}}, wait: 29.9}
     - {<<: *evicts, started: {later: b}}
 
+nor do they search for victims during the delay:
+  nodes: *one
+  quotas: {own: 2, other: 0}
+  pods: *costly
+  steps: [{add: {pods: {later: {gpus: 1, queue: own}}}, says: {later: pods of other queues free no room in queue own}}]
+
 equal jobs each have their own delay:
   nodes: {a: {gpus: 4}, b: {gpus: 4}}
   quotas: {own: 8, other: 0}
