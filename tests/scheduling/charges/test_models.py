@@ -8,6 +8,7 @@ import pytest
 from dra_builders.gpu_worlds import GPU_NAME
 from dra_builders.worlds import TYPE_LABEL
 from dra_cases.case_files import load_yaml
+from dra_cases.command import as_list, dra
 from dra_cases.gpu_clusters import cluster_of, cluster_with, objects, objects_of
 from dra_cases.model_worlds import WAYS, entries, is_model, model_world, settled
 from dra_cases.victim_worlds import VictimWorld
@@ -18,7 +19,7 @@ from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.provisioning import provision
 from dra_scheduling.provisioning.pending_pod import ask
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.wire import key_of
+from dra_scheduling.wire import key_of, write
 
 CASES = load_yaml(Path(__file__).with_name("models.yaml").read_text())
 PLAYS = [(*way, "never") for way in WAYS] + [("plugin", "labels", "stored"), ("template", "cel", "stored")]
@@ -216,3 +217,10 @@ def test_the_limit_of_one_model_keeps_no_job_from_new_nodes_of_another(job, by, 
     orders = [one for made in (*world.run(), *world.run(2)) for one in made.node_claims]
 
     assert types_of(one.claim for one in orders) == ["small", "small"], world.says
+
+
+def test_explain_names_the_limit_of_a_model_to_raise(tmp_path):
+    case = {"quotas": {"a": {"models": {"big": {"limit": 1}, "small": {"limit": 1}}}}, "pods": {"a": {"gpus": 2}}}
+    (path := tmp_path / "cluster.json").write_text(as_list(map(write, objects_of(model_world(case)))))
+
+    assert "raise spec.deviceResources[0].limit of Queue a to 2" in str(dra("explain", "pod/a", "-f", str(path)))

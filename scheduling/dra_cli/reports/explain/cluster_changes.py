@@ -27,7 +27,7 @@ from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, Amounts
 from dra_scheduling.queues.queue_spec import SPEC_UNITS
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
@@ -62,9 +62,17 @@ def missing_template(cluster: Cluster, pod: Pod) -> MissingTemplate | None:
 
 
 def higher_limits(trial: JobTrial) -> Iterator[Proposal]:
-    """Yield the limits and quotas that the job exceeds, raised together by just enough."""
+    """Yield the limits and quotas that the job exceeds, raised together by just enough, for each model."""
     cluster = trial.cluster
     demand = cluster.charges.demand(trial.pods[: _needed(trial)]) if cluster.queues else {}
+    yield from _limits_for(trial, demand)
+    models = cluster.queues.models.of_gpu
+    for name in models if GPU in demand and demand.keys().isdisjoint(models) else ():
+        yield from _limits_for(trial, {**demand, name: demand[GPU]})
+
+
+def _limits_for(trial: JobTrial, demand: Amounts) -> Iterator[Proposal]:
+    cluster = trial.cluster
     queues, texts = dict[str, Queue](), []
     for one in cluster.limits.ceilings(trial.lead, demand):
         path = cluster.queues.written_terms(one.queue).paths.get(one.resource, "")
