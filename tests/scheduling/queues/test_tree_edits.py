@@ -156,3 +156,10 @@ def test_a_move_below_a_parent_that_only_limits_a_model_is_not_delayed(play) -> 
     moved = edit(new=with_model(parent="", limit=6), team=with_model(parent="new", quota=4))
 
     play(moved, Step(charged={"new": 4}), team=with_model(quota=4))
+
+
+@pytest.mark.parametrize("change", [edit(idle=with_model("device.", parent="")), Step(removes=("Queue/idle",))])
+def test_a_model_outlasts_a_mistake_in_the_idle_queue_that_defines_it(play, change: Step) -> None:
+    team = {**TEAM, "spec": {"deviceResources": [{"name": "big", "limit": 5}]}}
+
+    play(change, asks("team", 2, binds="team-*"), team=team, idle=with_model(parent=""))

@@ -27,14 +27,14 @@ class QueueEdits(LoopPart):
 
     @hears(Queue)
     def before_change(self, change: ObservedChange) -> None:
-        """Keep the spec of a Queue with running pods that is deleted, moved or made invalid."""
+        """Keep the spec of a Queue in use that is deleted, moved or made invalid."""
         cluster, tree, new = self._cluster, self._tree, change.value
         if not isinstance(new, Queue) or (old := tree.objects.get(new.name)) is None:
             return
         if not (change.is_removed or new.spec.parent_queue != old.spec.parent_queue or terms_of(new).errors):
             return
         is_sound = old.name not in tree.repaired.kept and not tree.terms(old.name).errors
-        if is_sound and cluster.nodes and cluster.charges.charged(old.name):
+        if is_sound and cluster.nodes and self._is_in_use(old.name):
             notes = {key: text for key, text in old.metadata.annotations.items() if key == DEVICE_QUOTAS_ANNOTATION}
             metadata = ObjectMeta(name=old.name, creation_timestamp=old.metadata.creation_timestamp, annotations=notes)
             kept, reason = Queue(metadata, old.spec), f"for the pods of queue {old.name}"
@@ -58,7 +58,7 @@ class QueueEdits(LoopPart):
         for hold in () if self._awaits_takeover else holds:
             is_deleted = not self._is_named(hold.id)
             # Without any Queue, nothing is charged.
-            is_idle = is_deleted and not (cluster.charges.charged(hold.id) if tree else cluster.placements.pods)
+            is_idle = is_deleted and not (self._is_in_use(hold.id) if tree else cluster.placements.pods)
             if is_idle or hold.id not in tree.repaired.kept:
                 self._book.end(hold)
                 continue
@@ -71,6 +71,16 @@ class QueueEdits(LoopPart):
     def next_time(self) -> float | None:
         """Return now if there are holds before the first decision, with which a leader begins to write them."""
         return 0.0 if self._awaits_takeover else None
+
+    def _is_in_use(self, queue: str) -> bool:
+        """Whether the queue has running pods, or defines a device resource that another Queue only names."""
+        tree = self._tree
+        if self._cluster.charges.charged(queue):
+            return True
+        own = {one.name for one in tree.terms(queue).defined}
+        others = [tree.terms(name) for name in tree.objects if name != queue] if own else []
+        own.difference_update(one.name for terms in others for one in terms.defined)
+        return any(not own.isdisjoint(terms.paths) for terms in others)
 
     def _is_named(self, queue: str) -> bool:
         """Whether the Queue exists, or one below it."""
