@@ -186,6 +186,14 @@ class ClusterCharges:
                 found[name] = min(amount, found.get(name, amount))
         return found
 
+    def nodes_with(self, resources: Collection[str], nodes: Iterable[str]) -> list[str]:
+        """Return those of the nodes that have devices of one of these resources, or none that queues count."""
+        if self.book() is None or self._requests is None:
+            return list(nodes)
+        index = self._requests.index
+        wanted = [index.of(name) for name in resources]
+        return [node for node in nodes if not (own := index.on(node)) or any(own & cards for cards in wanted)]
+
     def demand_at(self, placed: Sequence[Assignment]) -> Amounts:
         """Return the `demand` of pending pods, with the models of these places."""
         demand, book = self.demand(one.pod for one in placed), self.book()

@@ -131,6 +131,7 @@ class QueueLimits:
         """
         self._charges, self._sources, self._journal = charges, charges.sources, journal
         self._reserved, self._kept_quotas, self._is_waived = reserved, kept_quotas, False
+        self._not_borrowing: str | None = None
         self._planned_sums = QueueSums()
         self._planned: dict[tuple[type, ObjectKey], ChargeEntry] = {}
         self._limited: dict[str, bool] = {}
@@ -275,6 +276,15 @@ class QueueLimits:
         finally:
             self._is_waived = before
 
+    @contextmanager
+    def borrowing_no_model(self, queue: str) -> Iterator[None]:
+        """Let the queue's quotas of models be limits within the block."""
+        before, self._not_borrowing = self._not_borrowing, queue
+        try:
+            yield
+        finally:
+            self._not_borrowing = before
+
     def plan(self, pod: Pod, found: Mapping[ObjectKey, Amounts], own: Amounts | None = None) -> None:
         """Count a pending pod until the open statement ends. What is not `found` or given counts as expected."""
         book = self._charges.book()
@@ -352,6 +362,8 @@ class QueueLimits:
         names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
         undecided = [] if payer.stage is Stage.PENDING else list(self._of_other_models(book, payer, asking))
         ceilings = list(self._ceilings(book, payer, names))
+        if payer.queue == self._not_borrowing:
+            ceilings += self._quotas(book, payer.queue, self._sources.tree.models.with_quota)
         kept = [*ceilings, *self._quotas(book, payer.queue, names)] if payer.queue in self._kept_quotas else ceilings
         for ceiling in chain(ceilings, self._as_reserved(kept, asking) if payer.stage is Stage.PENDING else ()):
             if payer.stage is not Stage.PENDING:
@@ -401,7 +413,7 @@ class QueueLimits:
             # Labels can name any number of queues that do not exist.
             if leaf in tree.objects:
                 self._limited[leaf] = found
-        return found or leaf in self._kept_quotas
+        return found or leaf in self._kept_quotas or leaf == self._not_borrowing
 
     def _has_devices(self, key: ObjectKey) -> bool:
         return (ResourceClaim, key) in self._planned or self._sources.claims.held_allocation(key) is not None

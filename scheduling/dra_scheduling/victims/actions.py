@@ -207,20 +207,39 @@ class _Searches(msgspec.Struct):
             # In a fragmented cluster every job tries this, mostly without success.
             limit = min(limit, limit // SMALLEST_PART + MEMBER_STEPS * (self.preemptor.count - 1))
         found = self._run(rights, limit, self.attempt.searched.get(rights.title, 0))
+        if isinstance(found, NoVictims) and type(rights) is Reclaim and rights.has_payers:
+            return self._on_own_models(rights) or found
         if isinstance(found, NoVictims) or type(rights) is not Reclaim or rights.is_sparing(found.units):
             return found
         limit = min(limit, SPARING_STEPS + 3 * self.steps)
         sparing = self._run(SparingReclaim(self.occupants, self.preemptor), limit, 0)
         return sparing if isinstance(sparing, Victims) and _is_no_worse(sparing, found) else found
 
-    def _run(self, rights: Rights, limit: int, skip: int) -> Victims | NoVictims:
+    def _on_own_models(self, rights: Reclaim) -> Victims | None:
+        """Search within the quotas of models. A trial takes any idle GPU, which can cost the job its right."""
+        cluster, job = self.occupants.cluster, self.preemptor
+        pods, tree = job.minimum or job.pods[: job.count], cluster.queues
+        if not cluster.charges.optional_models(pods):
+            return None
+        table, leaf = cluster.shares.current(), tree.leaf(job.job.queue)
+        if table.above_share(leaf, demand := cluster.charges.preferred_demand(pods), table.deserved(leaf)):
+            return None
+        if job.domains is not None:
+            names = {*tree.models.judged(demand), *filter(table.deserved(leaf).get, tree.models.with_quota)}
+            domains = [some for nodes in job.domains if (some := cluster.charges.nodes_with(names, nodes))]
+            job = msgspec.structs.replace(job, domains=domains)
+        with cluster.limits.borrowing_no_model(job.job.queue):
+            found = self._run(rights, self.budget.steps, 0, job)
+        return found if isinstance(found, Victims) else None
+
+    def _run(self, rights: Rights, limit: int, skip: int, job: Preemptor | None = None) -> Victims | NoVictims:
         cluster, budget, settings = self.occupants.cluster, self.budget, self.settings
         share = max(budget.steps // self.attempt.jobs - self.steps, budget.steps // SMALLEST_PART)
         with cluster.statement() as statement:
             trials = Trials(cluster, statement, self.preemptor.pods, msgspec.structs.replace(budget, steps=limit))
             trials.check = self.attempt.check
             search = VictimSearch(
-                self.occupants, self.preemptor, rights, trials, settings.budgets, self.now, brake=settings.brake
+                self.occupants, job or self.preemptor, rights, trials, settings.budgets, self.now, brake=settings.brake
             )
             found = search.run(skip, share)
         self.steps += search.steps

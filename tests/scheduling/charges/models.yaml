@@ -66,6 +66,38 @@ a gang reclaims its quotas of two models:
   pods: {a: {runs: {big: 1, small: 1}, gpus: 4}, b: {count: 2, gpus: 4, group: g}}
   ends: {b@big: 1, b@small: 1}
   evicted: 2
+an idle GPU that it has no share of does not keep a gang from its quota:
+  quotas: {a: {models: {small: {quota: 4}}}, b: {models: {big: {quota: 4}}}}
+  groups: {g: {min: 2, queue: b}}
+  pods:
+    a: {runs: {big: 4}, only: big}
+    aown: {runs: {small: 3}}
+    amore: {gpus: 2, only: small}
+    b: {count: 2, group: g}
+  ends: {a@big: 2, a@small: 3, b@big: 2}
+  evicted: 2
+nor does an idle GPU beyond its quota:
+  quotas: {a: {models: {small: {quota: 3}}}, b: {models: {big: {quota: 2}, small: {quota: 1}}}}
+  groups: {g: {min: 3, queue: b}}
+  pods:
+    a: {runs: {big: 4}, only: big}
+    aown: {runs: {small: 2}}
+    amore: {gpus: 3, only: small}
+    b: {count: 3, group: g}
+  ends: {a@big: 2, a@small: 2, b@big: 2, b@small: 1}
+  evicted: 2
+nor does an idle GPU of no model:
+  gpus: {big: 4, small: 5}
+  quotas: {a: {quota: 7}, b: {models: {big: {quota: 2}}}}
+  groups: {g: {min: 2, queue: b}}
+  pods:
+    a: {runs: {big: 4}, only: big}
+    amore: {gpus: 2, only: small, is: non-preemptible, runs: {small: 1}}
+    awaits: {gpus: 2}
+    bold: {gpus: 2, is: non-preemptible, runs: {small: 1}}
+    b: {count: 2, group: g}
+  ends: {a@big: 2, a@small: 1, b@big: 2, b@small: 1}
+  evicted: 2
 each model's surplus is divided:
   quotas: {a: &one {models: {big: {quota: 1}, small: {quota: 1}}}, b: *one}
   pods: {a: {runs: {big: 4, small: 4}}, b: {count: 8}}
