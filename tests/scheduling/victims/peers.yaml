@@ -101,7 +101,7 @@
   quotas: {p: {spec: {priority: 5}}, q: {spec: {priority: 1}}, r: {spec: {priority: 10}}}
   pods: {f: *ask, g: *q, h: {gpus: 1, queue: r}}
   placed: [h]
-- {name: W11 a queue that is no leaf, nodes: *gpu, quotas: {p: 1, q: {spec: &child {parentQueue: p}}}, pods: {h: *ask}}
+- {name: W11 a queue that is no leaf, nodes: *gpu, quotas: {p: 1, q: {spec: &child {parentQueue: p}}}, decidedOtherwise: The pods of a parent count as one more child., pods: {h: *ask}, placed: [h]}
 - {name: W12 W13 the limit of the parent, nodes: *pair, quotas: {p: {limit: 1}, q: {spec: *child}}, pods: {h: *q, i: *q}, placed: [h]}
 - {name: W14 children above their parent, nodes: *gpu, quotas: {p: 1, q: {quota: 5, spec: *child}}, pods: {h: *q}, placed: [h]}
 - {name: W15 a closed queue, decidedOtherwise: A Queue has no state; a limit of 0 closes it., nodes: *gpu, quotas: {p: 0, q: {limit: 0}}, pods: {l: *p, h: *q}}
