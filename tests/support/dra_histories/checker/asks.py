@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
-from dra_histories.checker.packing import packs_on
+from dra_histories.checker.packing import usable_room
 from dra_histories.checker.room import serves, sizes_of
 
 
@@ -65,8 +65,8 @@ def fits(books: Books, ask: Ask, staying: Collection[Member], kept: Mapping[str,
     kept = kept or {}
     for nodes in _domains(books, ask, staying):
         free = {one: _room(one, ask, staying) - kept.get(one.name, 0) for one in nodes if kept.get(one.name) != inf}
-        by_name = {one.name: room for one, room in free.items()}
-        if packs_on(books, ask.job, ask.sizes, free, staying) and books.can_mount(ask.gang, len(ask.sizes), by_name):
+        room = usable_room(books, ask.job, ask.sizes, free, staying)
+        if room and books.can_mount(ask.gang, len(ask.sizes), room):
             return True
     return False
 
@@ -77,7 +77,9 @@ def may_start(books: Books, ask: Ask, staying: Collection[Member]) -> bool:
         ask = ask._replace(sizes=ask.sizes[:-1])
     room = _slots if ask.is_fraction else _room
     rooms = ({one: room(one, ask, staying) for one in nodes} for nodes in _domains(books, ask, staying))
-    return is_allowed(books, ask, staying) and any(packs_on(books, ask.job, ask.sizes, free, staying) for free in rooms)
+    return is_allowed(books, ask, staying) and any(
+        usable_room(books, ask.job, ask.sizes, free, staying) for free in rooms
+    )
 
 
 def _domains(books: Books, ask: Ask, staying: Collection[Member]) -> Iterable[list[ev.NodeSet]]:

@@ -7,18 +7,23 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Member, gpus
 
 
-def packs_on(
+def usable_room(
     books: Books, job: ev.Submitted, sizes: list[float], free: Mapping[ev.NodeSet, float], staying: Collection[Member]
-) -> bool:
-    """Whether pods with so many GPUs fit beside those that stay. A fraction takes a whole one of the `free`."""
+) -> dict[str, float]:
+    """Return by node how many of the `free` GPUs the job can take; nothing if pods of these sizes do not fit.
+
+    A fraction takes a whole one. For a job without GPUs, pods are counted instead.
+    """
     if job.cpus:
         slots = {node: _free_cpus(node, staying) // job.cpus for node in free}
         if not any(sizes):
-            return sum(slots.values()) >= len(sizes)
+            return {node.name: count for node, count in slots.items()} if sum(slots.values()) >= len(sizes) else {}
         free = {node: min(room, slots[node] * ceil(max(sizes))) for node, room in free.items()}
     allowed = {model: model_room(books, job, model, staying) for model in {one.model for one in free}}
-    rooms = [(node.model, room) for node, room in free.items()]
-    return bool(free) and _packs(sorted(sizes, reverse=True), rooms, allowed)
+    if not _packs(sorted(sizes, reverse=True), [(node.model, room) for node, room in free.items()], allowed):
+        return {}
+    each = min(max(sizes), 1) or 1
+    return {node.name: min(room, allowed[node.model] / each) for node, room in free.items()}
 
 
 def model_room(books: Books, job: ev.Submitted, model: str, staying: Collection[Member]) -> float:

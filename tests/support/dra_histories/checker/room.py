@@ -6,7 +6,7 @@ from math import ceil
 
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
 from dra_histories.checker.events import IN_QUEUES, NODE_CPUS
-from dra_histories.checker.packing import model_room, packs_on
+from dra_histories.checker.packing import model_room, usable_room
 from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.rivals import collision_fault, collisions
 
@@ -146,11 +146,8 @@ def _fits(books: Books, gang: Gang, sizes: list[int], reserved: Container[str], 
     racks = {books.nodes[one.node].rack for one in gang.running} or {one.rack for one in nodes}
     domains = [[one for one in nodes if one.rack == rack] for rack in racks] if gang.workload.in_one_rack else [nodes]
     bound = [one for one in books.pods.values() if one.node]
-    return any(
-        packs_on(books, gang.workload, sizes, {one: books.free(one) for one in domain}, bound)
-        and can_mount(gang, len(sizes), {one.name: books.free(one) for one in domain})
-        for domain in domains
-    )
+    rooms = (usable_room(books, gang.workload, sizes, {one: books.free(one) for one in its}, bound) for its in domains)
+    return any(one and can_mount(gang, len(sizes), one) for one in rooms)
 
 
 def packs(sizes: list[int], free: list[int]) -> bool:

@@ -59,6 +59,7 @@ def can_mount(stored: Stored, storage: StoragePlan | None, gang: Gang, count: in
     claims = [
         one for key in keys if (one := stored.get(CLAIM, *key)) and not (_is_exclusive(one) and _users(stored, key))
     ]
+    each = max((ceil(one.gpus) for one in waiting), default=0) or 1
     attached = {node: _attached(stored, node) for node in free}
 
     def places(claims: list[dict], chosen: list[tuple[Key, str, str]]) -> bool:
@@ -68,7 +69,7 @@ def can_mount(stored: Stored, storage: StoragePlan | None, gang: Gang, count: in
         key = key_of(claims[0])
         for node, gpus in free.items():
             there = [*(one[0] for one in chosen if one[1] == node), key]
-            if len(there) * ceil(waiting[0].gpus) <= gpus and len({*there, *attached[node]}) <= storage.attach_limit:
+            if len(there) * each <= gpus and len({*there, *attached[node]}) <= storage.attach_limit:
                 options = _options(stored, claims[0], node, chosen)
                 if any(places(claims[1:], [*chosen, (key, node, one)]) for one in options):
                     return True
