@@ -209,9 +209,12 @@ class ClusterCharges:
         """Return what placing these pending pods adds on any host."""
         return sum_of(one.demand.least for one in self._entries_of(pods) if one.payer.stage is Stage.PENDING)
 
-    def is_exact(self, pod: Pod) -> bool:
-        """Whether the pod's charge is the same on every host."""
-        return all(entry.demand.least == entry.demand.most for entry in self._entries_of((pod,)))
+    def is_exact(self, pod: Pod, besides: Collection[str] = ()) -> bool:
+        """Whether the pod's charge is the same on every host, in all resources `besides` these."""
+        return all(
+            one.demand.least == one.demand.most or plus(one.demand.most, one.demand.least, -1).keys() <= {*besides}
+            for one in self._entries_of((pod,))
+        )
 
     def held_by(self, pods: Iterable[Pod]) -> Amounts:
         """Return what these placed pods and all their claims are charged."""

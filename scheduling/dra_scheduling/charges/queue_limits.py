@@ -226,6 +226,13 @@ class QueueLimits:
         demand = self._charges.demand(pods)
         return any(one.is_exceeded_by(demand) for one in self.ceilings(pods[0], demand))
 
+    def surely_exceed(self, pods: Sequence[Pod]) -> bool:
+        """Whether they `would_exceed` a ceiling on any devices, since only their models are open."""
+        models = self._sources.tree.models.of_gpu
+        if self._is_waived or not pods or not self.would_exceed(pods):
+            return False
+        return all(self._charges.is_exact(pod, besides=models) for pod in pods)
+
     def exceeded_by_guesses(self, pods: Sequence[Pod]) -> Iterator[Ceiling]:
         """Yield the ceilings that these pending pods of one job exceed only because of guessed charges."""
         if not (guessed := self._charges.guessed()):

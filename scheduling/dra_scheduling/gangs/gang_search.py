@@ -91,6 +91,8 @@ class GangSearch:
                 continue
             if not goals:
                 return True
+            if gang.refused and gang.is_over_limit:
+                break
             effort.steps += GOAL_STEPS
             if (gang.misses or gang.refused) and effort.budget.after(effort.steps).is_spent:
                 self.is_cut = True

@@ -13,8 +13,11 @@ from dra_cases.gpu_clusters import cluster_of, cluster_with, objects, objects_of
 from dra_cases.model_worlds import WAYS, entries, is_model, model_world, settled
 from dra_cases.victim_worlds import VictimWorld
 from dra_loop.decide_pods import decide_pods
+from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.gangs.gang_search import PLACEMENT_STEPS
+from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.provisioning import provision
 from dra_scheduling.provisioning.pending_pod import ask
@@ -224,3 +227,15 @@ def test_explain_names_the_limit_of_a_model_to_raise(tmp_path):
     (path := tmp_path / "cluster.json").write_text(as_list(map(write, objects_of(model_world(case)))))
 
     assert "raise spec.deviceResources[0].limit of Queue a to 2" in str(dra("explain", "pod/a", "-f", str(path)))
+
+
+def test_a_gang_above_the_limit_of_its_model_is_not_tried_on_other_nodes():
+    nodes = {f"n{at}": {"cpu": 64, "labels": {"model": "big"}, "has": {GPU_NAME: at}} for at in range(1, 7)}
+    gang = {"groups": {"g": {"min": 8, "queue": "a"}}, "pods": {"a": {"count": 8, "group": "g", "only": "big"}}}
+    cluster = cluster_of(model_world({"nodes": nodes, "quotas": {"a": {"models": {"big": {"limit": 7}}}}, **gang}))
+
+    with cluster.statement() as trial:
+        found = place_job(cluster, trial, list(cluster.pending()), SearchBudget())
+
+    assert "limit: 8 > 7" in found.refusal.message
+    assert found.steps < 2 * 8 * PLACEMENT_STEPS
