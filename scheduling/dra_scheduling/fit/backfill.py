@@ -22,7 +22,7 @@ from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.crds.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, has_devices
+from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts, has_devices
 from dra_scheduling.queues.fair_shares import FairShares, ShareTable
 from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import DAEMON_SET
@@ -283,9 +283,12 @@ class ReservedNodes(OldReservedNodes):
             return False
         side = tree.terms(tree.diverging_ancestors(terms.queue, queue)[1])
         own = self._charges.demand((pod,)) or self._charges.held_by((pod,))
-        if self._charges.optional_models((pod,)):
-            return False
         own, asked = tree.models.judged(own), tree.models.judged(whole_amounts(terms.demand))
+        if ways := self._charges.optional_models((pod,)):
+            # It has to be so on whichever model it gets.
+            own = {**own, **ways}
+            if any(own[one] <= side.allowance(one).quota for one in own.keys() & {*ways, GPU}):
+                return False
         return any(own.get(one, 0) > side.allowance(one).quota for one in asked if one not in NODE_RESOURCES)
 
     def fits_quota(self, queue: str, demand: Amounts, ending: Sequence[Pod]) -> bool:
