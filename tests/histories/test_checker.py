@@ -469,6 +469,11 @@ CASES = {
     "partitions are idle": ("share", beside_t4(t4=T4._replace(has_dra=True, has_mig=True, is_split=True), model="")),
     "it wants more than its part of the model": ("", beside_t4(gpus=3)),
     "its queue has all of the other model": ("", beside_t4(*on_m("q", gpus=4, queue="b"))),
+    "both have half of that": ("share", beside_t4(*on_m("q", gpus=2, queue="b"), *on_m("r", gpus=2, queue="a"))),
+    "it is at its limit of the idle model": (
+        "share",
+        beside_t4(ev.QueueSet("b", 0, models=(ev.ModelTerms("t4", limit=1),)), *on_m("q", queue="b"), model="", gpus=1),
+    ),
     "it could use the idle model": ("waste", beside_t4(model="")),
     "its queue may not": ("share", beside_t4(ev.QueueSet("b", 0, models=(ev.ModelTerms("t4", limit=0),)), model="")),
     "a pod gets another model than it asks for": ("device", [H100, *running("v", model="t4")]),

@@ -13,6 +13,7 @@ A, B, C = EQUALS = tuple(ev.QueueSet(name, 0) for name in "abc")
 FIRST = Wish("first", "Deployment", "a", size=4, model="h100")
 SECOND = Wish("second", "Pod", "b", gpus=2, model="h100")
 STUCK = Wish("stuck", "Deployment", "c", size=4)
+ANY_MODEL = Wish("first", "Deployment", "a", size=5), Wish("second", "Deployment", "b", size=5)
 EVEN = {"first": 2, "second": 1}
 
 
@@ -42,6 +43,30 @@ CASES = {
     "a model has a limit": (
         plan([H100, T4], [with_h100(A, limit=1, defined_by=ev.BY_SELECTOR)], FIRST._replace(model="", size=8)),
         {"first": 5},
+    ),
+    "limits leave a model idle": (
+        plan(
+            [H100, T4],
+            [with_h100(A, limit=1), with_h100(B, limit=0)],
+            FIRST._replace(model="", size=6),
+            SECOND._replace(model=""),
+        ),
+        {"first": 3, "second": 1},
+    ),
+    "both teams are at such a limit": (
+        plan([H100._replace(gpus=8), T4], [with_h100(one, limit=1) for one in (A, B)], *ANY_MODEL),
+        {"first": 3, "second": 3},
+    ),
+    "a borrower that takes any model is lent a reserved one": (
+        plan(
+            [H100, T4],
+            [with_h100(A, quota=4), B, C._replace(quota=4)],
+            Wish("long", "Pod", "a", model="h100"),
+            Wish("full", "Deployment", "c", gpus=4, model="t4"),
+            Wish("large", "Pod", "a", gpus=4, model="h100"),
+            SECOND._replace(model=""),
+        )._replace(reservation_seconds=0),
+        {"long": 1, "full": 1, "second": 1},
     ),
     "a model has a quota": (plan([H100, T4], [A._replace(quota=4), with_h100(B, quota=2)], FIRST, SECOND), EVEN),
     "pods without GPUs have the CPUs": (

@@ -4,14 +4,17 @@ Placed pods are read only once a pending pod can use just some of the cards, so 
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import reduce
 from heapq import nlargest
+from itertools import product
+from operator import or_
 
-from dra_scheduling.basics.mappings import add_amounts, add_count, exchange, keep_bounded
+from dra_scheduling.basics.mappings import add_amounts, add_count, exchange, keep_bounded, plus
 from dra_scheduling.charges.card_index import CardIndex, Cards
 from dra_scheduling.charges.card_users import CardUser, UserReader
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.device_measure import ONE_DEVICE
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Stage
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Figure, Stage
 from dra_scheduling.charges.waiting_requests import Place, WaitingRequests
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -22,6 +25,9 @@ MOST_BOTTLENECKS = 16
 """So many sets of cards are looked at, those with the largest pending requests."""
 _Held = dict[tuple[str, Cards, bool], int]
 """Amounts by queue, by the cards that their pods could use, and by whether these can be evicted."""
+_Limits = Mapping[str, Mapping[Cards, int]]
+"""By queue, the models of which it may not have all cards, each with its limit."""
+_Requests = dict[tuple[str, Cards], int]
 
 
 class UsableRequests:
@@ -36,6 +42,7 @@ class UsableRequests:
         self._placed: dict[ObjectKey, tuple[CardUser, str]] = {}
         self._nodes_of: dict[CardUser, dict[str, int]] = {}
         self._held: dict[Place, _Held] = {}
+        self._limits: _Limits | None = None
         self._revisions: object = None
         self._bottlenecks: list[Bottleneck] | None = None
         self.are_volumes_changed = False
@@ -48,7 +55,7 @@ class UsableRequests:
             self.are_volumes_changed = False
         if book.changed_pods or revisions != self._revisions:
             if revisions != self._revisions:
-                self._revisions, self._held = revisions, {}
+                self._revisions, self._held, self._limits = revisions, {}, None
             changed, book.changed_pods, self._bottlenecks = book.changed_pods, set(), None
             self._waiting.refresh(changed)
             for key in changed:
@@ -76,21 +83,56 @@ class UsableRequests:
 
     def bottlenecks(self) -> list[Bottleneck]:
         """Return the sets of cards that pending pods are confined to, and that cannot hold them."""
-        confined = self.waiting().confined
+        waiting = self.waiting()
         if self._bottlenecks is None:
-            self._bottlenecks = []
+            self._bottlenecks, limits = [], self._model_limits()
+            confined = {**self._beyond_limits(limits), **waiting.confined} if limits else waiting.confined
             if confined:
                 self._read_placed()
                 asked = ((sum(some.values()), sorted(some.items()), place) for place, some in confined.items())
                 self._bottlenecks += filter(
-                    None, (self._bottleneck(*one[-1]) for one in nlargest(MOST_BOTTLENECKS, asked))
+                    None, (self._bottleneck(*one[-1], limits) for one in nlargest(MOST_BOTTLENECKS, asked))
                 )
         return self._bottlenecks
 
-    def _bottleneck(self, resource: str, cards: Cards) -> Bottleneck | None:
+    def _model_limits(self) -> _Limits:
+        tree, found = self._tree, dict[str, dict[Cards, int]]()
+        if self._limits is None:
+            for name, queue in product(tree.models.of_gpu, tree.attached):
+                limit = min(tree.terms(one).allowance(name).limit for one in tree.path(queue))
+                cards = self.index.of(name)
+                if limit < min(self.index.count(cards) * ONE_DEVICE, INFINITE):
+                    found.setdefault(queue, {})[cards] = limit
+            self._limits = found
+        return self._limits
+
+    def _beyond_limits(self, limits: _Limits) -> dict[Place, dict[str, int]]:
+        """Return the cards that are left to waiting queues at their limit of one model or of all, with the amounts."""
+        found: dict[Place, dict[str, int]] = {}
+        for queue in filter(self._waiting.has_pods, limits):
+            for closed in (*limits[queue], reduce(or_, limits[queue])):
+                cards = self.index.of(GPU) & self.index.uncordoned() & ~closed
+                if cards and (amount := self._needed_of(cards, queue, limits[queue])) > 0:
+                    found.setdefault((GPU, cards), {})[queue] = amount
+        return found
+
+    def _needed_of(self, cards: Cards, queue: str, limits: Mapping[Cards, int]) -> int:
+        """Return how much of the queue's claim all other GPUs cannot serve, within its limits."""
+        others, room = self.index.of(GPU) & ~cards, 0
+        for model, limit in limits.items():
+            room += min(limit, self.index.count(others & model) * ONE_DEVICE)
+            others &= ~model
+        asked, ruled_out = (
+            one.get(self._tree.leaf(queue), Figure.REQUESTED).get(GPU, 0)
+            for one in (self._book.sums, self._waiting.ruled_out)
+        )
+        return asked - ruled_out - room - self.index.count(others) * ONE_DEVICE
+
+    def _bottleneck(self, resource: str, cards: Cards, limits: _Limits) -> Bottleneck | None:
         size, others = self.index.count(cards) * ONE_DEVICE, ~cards
-        confined: dict[tuple[str, Cards], int] = {}
-        visitors: dict[tuple[str, Cards], int] = {}
+        confined: _Requests = {}
+        visitors: _Requests = {}
+        fixed: dict[str, int] = {}
         for (name, some), by_queue in self._waiting.confined.items():
             if name == resource and not some & others:
                 confined.update({(queue, some): one for queue, one in by_queue.items() if queue in self._tree.attached})
@@ -99,6 +141,10 @@ class UsableRequests:
                 add_count(visitors if some & others else confined, (queue, some), amount)
             elif not may_go:
                 size -= amount
+                add_count(fixed, queue, amount)
+        if resource == GPU and limits:
+            needed = {queue: self._needed_of(cards, queue, own) - fixed.get(queue, 0) for queue, own in limits.items()}
+            _confine(needed, cards, confined, visitors)
         if sum(confined.values()) + sum(visitors.values()) <= size:
             return None
         idle = {some: self._idle(resource, some & others) for some in {some for _, some in visitors}}
@@ -141,3 +187,15 @@ class UsableRequests:
                 if resource == need.resource and (inside := usable & cards):
                     count = sum(count for node, count in nodes.items() if self.index.on(node) & inside)
                     add_count(held, (user.queue, usable, may_go), count * need.amount)
+
+
+def _confine(needed: Mapping[str, int], cards: Cards, confined: _Requests, visitors: _Requests) -> None:
+    """Count at least what each queue has `needed` as confined to the cards, its visitors first."""
+    known = add_amounts({}, ((queue, amount) for (queue, _), amount in confined.items()))
+    more = {queue: amount for queue, amount in plus(needed, known, -1).items() if amount > 0}
+    for queue, amount in more.items():
+        add_count(confined, (queue, cards), amount)
+    for key, amount in sorted(visitors.items()):
+        if part := min(amount, more.get(key[0], 0)):
+            more[key[0]] -= part
+            add_count(visitors, key, -part)

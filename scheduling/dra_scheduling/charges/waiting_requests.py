@@ -78,6 +78,10 @@ class WaitingRequests:
         for queue in {*touched, *(queue for queue, _ in units)}:
             self._sum_up(queue)
 
+    def has_pods(self, queue: str) -> bool:
+        """Whether pods of the queue wait for devices."""
+        return queue in self._of_queue
+
     def _follow(self, key: ObjectKey) -> Iterator[_Unit]:
         if (before := self.users.pop(key, None)) is not None:
             yield (unit := self._units.pop(key))

@@ -27,7 +27,9 @@ def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
     if seed >= FIRST_AGED:
         return aged_plan(seed)
     if seed >= FIRST_MODELS:
-        plan = with_models((contested_plan, random_plan, contested_plan, mixed_plan, random_plan)[seed % 5](seed), seed)
+        plan = with_models(
+            (contested_plan, random_plan, contested_plan, _mixed_in_hours, random_plan)[seed % 5](seed), seed
+        )
         return plan if seed % 7 else with_guests(with_foreign_jobs(plan, seed), seed)
     if seed >= FIRST_SLOW:
         return slow_plan(seed)
@@ -90,6 +92,13 @@ def mixed_plan(seed: int) -> Plan:
     steps.sort(key=lambda one: one.time)
     parts = map(tuple, (nodes, queues, wishes, steps))
     return Plan(*parts, reservation_seconds=dice.choice([30, 30, 900]), has_brake=bool(seed % 2), machines=machines)
+
+
+def _mixed_in_hours(seed: int) -> Plan:
+    """Return the mixed plan with hours for its month, in which a pod that cannot start would be tried too often."""
+    plan = mixed_plan(seed)
+    steps = (one._replace(time=one.time % MONTH + one.time // MONTH * 4 * 3600) for one in plan.steps)
+    return plan._replace(steps=tuple(steps))
 
 
 def _nodes(dice: Random) -> list[NodeSet]:

@@ -1,8 +1,8 @@
 """Fair shares in GPUs: each queue gets its quota as far as it asks for it, and its weighted part of the rest."""
 
 from collections import Counter
-from collections.abc import Collection, Iterator
-from math import floor
+from collections.abc import Collection, Container, Iterator
+from math import floor, inf
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
@@ -18,21 +18,39 @@ class Parts(NamedTuple):
     nodes: frozenset[str]
     least: dict[str, float]
     most: dict[str, float]
+    matched: list[Member]
+    """Pods of the job's queue on other nodes that do not count against it, since its rivals have as much there."""
 
 
 def fair_parts(books: Books, ask: Ask, pods: Collection[Member]) -> Parts:
     """Return how the GPUs that the job could use are to be divided, if these pods run or wait."""
     account = ask.account or ""
-    usable = _usable(books, ask.gang, max(ask.sizes))
+    bound = [one for one in pods if one.node]
+    usable = _usable(books, ask.gang, max(ask.sizes), bound)
     nodes = frozenset(one for one in usable if books.account_of(books.nodes[one].model) == account)
     there = [one for one in pods if one.node in nodes]
     # What its own queue holds elsewhere counts against it.
     own = [one for one in pods if one.node and one.node not in nodes and one.gang.workload.queue == ask.job.queue]
+    matched = _matched(books, own, bound, nodes, account)
+    own = [one for one in own if one not in matched]
     reach = {one: _usable(books, one.gang, one.made.gpus) for one in pods if not one.node}
     possible = [one for one, its in reach.items() if its & nodes]
-    certain = [one for one, its in reach.items() if its == nodes or one.gang is ask.gang]
+    certain = [
+        one for one in possible if one.gang is ask.gang or _usable(books, one.gang, one.made.gpus, bound) == nodes
+    ]
     least, most = (fair_shares(books, [*there, *more], nodes, account) for more in ([*own, *possible], certain))
-    return Parts(nodes, least, {name: max(share, least[name]) for name, share in most.items()})
+    return Parts(nodes, least, {name: max(share, least[name]) for name, share in most.items()}, matched)
+
+
+def _matched(books: Books, own: list[Member], bound: list[Member], nodes: Container[str], account: str) -> list[Member]:
+    """Return as many of a top queue's `own` pods as each queue on the nodes has elsewhere, by their weights."""
+    queue = books.queues.get(own[0].gang.workload.queue) if own else None
+    if queue is None or queue.parent or books.quota(queue, account):
+        return []
+    there, elsewhere = ([one for one in bound if (one.node in nodes) == side] for side in (True, False))
+    rivals = (one for one in books.children("") if one is not queue and gpus(books.below(one, there)))
+    most = min((gpus(books.below(one, elsewhere)) * queue.weight / one.weight for one in rivals), default=0)
+    return [one for count, one in enumerate(own, 1) if gpus(own[:count]) <= most]
 
 
 def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[str, str]]:
@@ -53,6 +71,10 @@ def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[s
             continue
         both = _usable(books, pod.gang, pod.made.gpus) & _usable(books, by.gang, by.made.gpus)
         nodes = {one for one in both if books.account_of(books.nodes[one].model) == account}
+        # What a limit keeps idle is not there to be divided.
+        nodes = {
+            one for one in nodes if all(its.terms(books.nodes[one].model).limit == inf for its in (*ours, *theirs))
+        }
         wishes = (Member(one.made._replace(gpus=1000), one.gang) for one in books.pods.values() if one.made.gpus)
         share = fair_shares(books, [*books.pods.values(), *wishes], nodes, account)[loser.name]
         if books.charged(loser, account) + books.held_for_later(loser) + books.held_for_lost(loser) <= floor(share):
@@ -85,10 +107,10 @@ def fair_shares(
     return _Division(books, pods, {one.model for one in shared.values()}, account).below("", total)
 
 
-def _usable(books: Books, gang: Gang, size: float) -> set[str]:
-    """Return the nodes that have GPUs for such a pod, of a model that its queues allow it."""
+def _usable(books: Books, gang: Gang, size: float, bound: Collection[Member] = ()) -> set[str]:
+    """Return the nodes that have GPUs for such a pod, of a model that its queues allow it beside these."""
     nodes = (one for one in books.nodes.values() if one.gpus and serves(one, gang, [size]))
-    return {one.name for one in nodes if model_room(books, gang.workload, one.model, ()) >= size}
+    return {one.name for one in nodes if model_room(books, gang.workload, one.model, bound) >= size}
 
 
 class _Division(NamedTuple):

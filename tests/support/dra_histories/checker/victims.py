@@ -66,8 +66,8 @@ class Victims:
         least = {name: floor(one) for name, one in parts.least.items()}
         most = {name: ceil(one) for name, one in parts.most.items()}
         own, other = (least, most) if self._is_sure else (most, least)
-        path = books.path(ask.job.queue)
-        if any(gpus(books.below(one, self._charged, ask.account)) + sum(ask.sizes) > own[one.name] for one in path):
+        path, held = books.path(ask.job.queue), [one for one in self._charged if one not in parts.matched]
+        if any(gpus(books.below(one, held, ask.account)) + sum(ask.sizes) > own[one.name] for one in path):
             return False
         bounds = {name: max(books.quota(one, ask.account), other[name]) for name, one in books.queues.items()}
         return self._reclaims(bounds, parts.nodes)
