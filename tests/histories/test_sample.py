@@ -107,6 +107,8 @@ ONCE_FAILED = {
     "a driver counts the room of a service that it may preempt": 1002742,
     "a quota is given up when the node of its victim dies": 1003813,
     "a kept quota does not come and go beside a tainted GPU": 3720,
+    "reserved nodes do not come and go at the limits of two models": 10000154,
+    "nor beside borrowers that the job lacks the quota to reclaim": 10000836,
 }
 
 

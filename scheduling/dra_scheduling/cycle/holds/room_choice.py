@@ -114,7 +114,9 @@ class ClaimChoice:
             if limits.is_behind(self._earlier):
                 return NoRoom.LIMIT_TAKEN
             if found is NoRoom.NO_NODES and self._needed:
-                return JobClaims(QuotaClaim(limits.reserved(self._earlier), self._needed), fit=present)
+                claims = JobClaims(QuotaClaim(limits.reserved(self._earlier), self._needed), fit=present)
+                counts_again = self._lacks_quota_for(present) and self._times.assume_no_reclaim()
+                return NoRoom.COUNT_AGAIN if counts_again else claims
         if isinstance(found, NoRoom):
             return self._only_quota() if found is NoRoom.NO_NODES else found
         room, along = found.room, limits.along_with(found.room)
