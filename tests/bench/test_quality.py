@@ -93,7 +93,7 @@ def test_each_experiment_on_the_generated_traces_ends_in_a_table():
     assert [row[1] for row in tables["quality-queues"].rows] == [weeks.OURS, "eviction off", "equal quotas"]
     assert [row[1] for row in tables["quality-starts"].rows] == ["exact", "limits"]
     assert [row[1] for row in tables["quality-failures"].rows] == list(failure_costs.SETTINGS)
-    assert [row[0] for row in tables["quality-reclaim"].rows] == ["generated", "mean"]
+    assert [row[1] for row in tables["quality-reclaim"].rows] == ["generated", "mean"]
     for mark in ("quality-starts", "quality-failures"):
         assert {one.source for one in TABLES[mark]} <= set(tables[mark].columns)
     assert {one.source for one in TABLES["quality-queues"]} <= {"week", *weeks.COLUMNS}
