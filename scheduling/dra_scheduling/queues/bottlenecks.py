@@ -31,26 +31,31 @@ class Bottleneck(NamedTuple):
     movable: ByQueue
 
 
-def cuts_for(bottlenecks: Sequence[Bottleneck], total: int, requests: ByQueue, divide: Divide) -> dict[str, int]:
+def cuts_for(
+    bottlenecks: Sequence[Bottleneck], total: int, requests: ByQueue, divide: Divide, quota: Callable[[str], int]
+) -> dict[str, int]:
     """Return what is taken off each queue's request for one resource."""
     cuts = _Cuts()
+
+    def excess_on(one: Bottleneck, wanted: ByQueue) -> dict[str, int]:
+        # A quota counts once: what the queue asks for elsewhere uses it up first.
+        elsewhere = plus(plus(requests, cuts.by_queue, -1), wanted, -1)
+        used = {queue: max(min(elsewhere.get(queue, 0), quota(queue)), 0) for queue in wanted}
+        return plus(both := plus(wanted, used), divide(one.size + sum(used.values()), both), -1)
+
     by_size = sorted(bottlenecks, key=lambda one: (one.cards.bit_count(), one.size, sum(one.confined.values())))
     for _ in by_size:
         asked = plus(requests, cuts.by_queue, -1)
         shares = divide(total, asked)
         overbooked = [one for one in by_size if _booked(cuts.left_on(one), asked, shares) > one.size]
         for one in overbooked:
-            wanted = cuts.left_on(one)
-            cuts.take(one, plus(wanted, divide(one.size, wanted), -1))
+            cuts.take(one, excess_on(one, cuts.left_on(one)))
         if not overbooked:
             break
     moving: dict[str, int] = {}
     if sum(divide(INFINITE, plus(requests, cuts.by_queue, -1)).values()) <= total:
-        for one in by_size:
-            wanted = plus(cuts.left_on(one), one.visiting)
-            if not one.movable:
-                continue
-            for queue, excess in plus(wanted, divide(one.size, wanted), -1).items():
+        for one in (one for one in by_size if one.movable):
+            for queue, excess in excess_on(one, plus(cuts.left_on(one), one.visiting)).items():
                 moving[queue] = max(moving.get(queue, 0), min(excess, one.movable.get(queue, 0)))
     return plus(cuts.by_queue, moving)
 

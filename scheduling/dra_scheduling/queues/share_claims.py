@@ -45,7 +45,9 @@ class ShareClaims:
             return ()
         before, self._cuts, self._inputs = self._cuts, {}, (total, bottlenecks)
         for name, some in grouped_by(bottlenecks, lambda one: one.resource).items():
-            cuts = cuts_for(some, total.get(name, 0), self._requests[name], partial(self._divide, name))
+            cuts = cuts_for(
+                some, total.get(name, 0), self._requests[name], partial(self._divide, name), partial(self._quota, name)
+            )
             self._cuts.update({(queue, name): amount for queue, amount in cuts.items()})
         steps = plus(self._cuts, before, -1)
         for (queue, name), step in steps.items():
@@ -61,6 +63,9 @@ class ShareClaims:
             for name, by_queue in self._requests.items():
                 is_changed |= exchange(by_queue, queue, claimed.get(name)) != claimed.get(name)
         return is_changed
+
+    def _quota(self, resource: str, queue: str) -> int:
+        return min(self._tree.terms(self._tree.leaf(queue)).allowance(resource)[:2])
 
     def _divide(self, resource: str, total: int, requests: ByQueue) -> ByQueue:
         tree = self._tree
