@@ -22,7 +22,8 @@ class QueueEdits(LoopPart):
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster, self._tree, self._book = cluster, cluster.queues, cluster.holds
-        self._new: Hold | None = None
+        self._made: set[str] = set()
+        """The queues whose edit this replica has seen. A follower ends these holds itself, since no HoldSet may."""
         self._awaits_takeover = False
 
     @hears(Queue)
@@ -38,15 +39,12 @@ class QueueEdits(LoopPart):
             notes = {key: text for key, text in old.metadata.annotations.items() if key == DEVICE_QUOTAS_ANNOTATION}
             metadata = ObjectMeta(name=old.name, creation_timestamp=old.metadata.creation_timestamp, annotations=notes)
             kept, reason = Queue(metadata, old.spec), f"for the pods of queue {old.name}"
-            self._new = Hold(kind=QUEUE_SPEC, id=old.name, node=min(cluster.nodes), reason=reason, queue=kept)
-            self._book.put(self._new)
+            self._book.put(Hold(kind=QUEUE_SPEC, id=old.name, node=min(cluster.nodes), reason=reason, queue=kept))
+            self._made.add(old.name)
 
     @hears(Queue)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
-        """Follow an edit of the tree. A follower drops the hold for a harmless one too, since no HoldSet will."""
-        new, self._new = self._new, None
-        if new and new.id not in self._tree.repaired.kept:
-            self._book.end(new)
+        """Follow an edit of the tree."""
         if wake:
             self.advance(change.now)
 
@@ -55,7 +53,8 @@ class QueueEdits(LoopPart):
         cluster, tree = self._cluster, self._tree
         holds = self._book.of_kind(QUEUE_SPEC)
         self._awaits_takeover = bool(holds) and not cluster.stored_holds.is_writing
-        for hold in () if self._awaits_takeover else holds:
+        self._made.intersection_update(one.id for one in holds)
+        for hold in [one for one in holds if one.id in self._made] if self._awaits_takeover else holds:
             is_deleted = not self._is_named(hold.id)
             # Without any Queue, nothing is charged.
             is_idle = is_deleted and not (self._is_in_use(hold.id) if tree else cluster.placements.pods)
@@ -65,7 +64,7 @@ class QueueEdits(LoopPart):
             may_be_meant = is_deleted or hold.id in tree.repaired.delayed_moves
             until = (hold.until or now + GRACE_SECONDS) if may_be_meant else None
             node = hold.node if hold.node in cluster.nodes else min(cluster.nodes, default=hold.node)
-            if (until, node) != (hold.until, hold.node):
+            if (until, node) != (hold.until, hold.node) and not self._awaits_takeover:
                 self._book.put(replace(hold, until=until, node=node))
 
     def next_time(self) -> float | None:
