@@ -83,6 +83,13 @@ def test_the_gpu_of_a_finished_pod_reaches_the_next_on_the_released_server(tmp_p
                 api.patch(path_of("v1/pods", name, namespace="demo"), {"metadata": {"annotations": {RUNS_FOR: "0s"}}})
 
 
+def devices_page(place: str) -> bytes | None:
+    """The view listens before it has read the cluster, and until then serves a page that reloads itself."""
+    with urllib.request.urlopen(f"http://{place}devices") as page:
+        text = page.read()
+    return None if b"as soon as the objects are read" in text else text
+
+
 @pytest.mark.usefixtures("no_programs")
 def test_in_a_terminal_the_tour_in_memory_ends_with_the_web_view(monkeypatch: pytest.MonkeyPatch) -> None:
     # Plain lines, without the pauses for reading.
@@ -100,8 +107,7 @@ def test_in_a_terminal_the_tour_in_memory_ends_with_the_web_view(monkeypatch: py
                 output += line
                 assert line, output
             (place,) = re.findall(r"http://(127\.0\.0\.1:\S+)", output)
-            with urllib.request.urlopen(f"http://{place}devices") as page:
-                assert b"lab-2" in page.read()
+            assert b"lab-2" in wait_until(lambda: devices_page(place), "the view to read the cluster")
         except OSError as error:
             pytest.fail(f"{error} after:\n{output}")
         finally:
