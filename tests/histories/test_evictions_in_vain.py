@@ -21,7 +21,7 @@ def story(gpus, queues, *jobs):
 
 def test_a_job_does_not_preempt_beyond_its_fair_share_for_a_place_that_a_waiting_queue_would_take():
     """Each queue's fair share is three GPUs, and only one node has so many."""
-    queues = [ev.QueueSet("a", 0), ev.QueueSet("b", 0)]
+    queues = [ev.QueueSet("a", 3), ev.QueueSet("b", 3)]
     found = story([4, 2], queues, ("low", "a", "low", 3), ("other", "b", "low", 3), ("high", "a", "high", 4))
 
     assert found == ["low-0 starts"]

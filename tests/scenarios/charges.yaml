@@ -2,8 +2,9 @@ S8 a node with both a plugin and slices counts once:
   world:
     nodes: {plugin: {has: {nvidia.com/gpu: 4}}, dra: {gpus: 4}, both: {gpus: 4, has: {nvidia.com/gpu: 4}}}
     quotas: {a: 0, b: 0}
+    pods: {a: {queue: a, gpus: 2, by: plugin, runs: {plugin: 2, both: 1}}, b: {queue: b, gpus: 4, runs: dra}}
   steps:
-    ask for more than there is: {pods: {a: {queue: a, gpus: 20}, b: {queue: b, gpus: 20}}, shares: {a: 6, b: 6}}
+    ask for more than there is: {pods: {more-a: {queue: a, gpus: 4}, more-b: {queue: b, gpus: 4}}, shares: {a: 6, b: 6}}
 
 S9 explicit name, implicit name and claim count towards one limit:
   world:

@@ -100,7 +100,7 @@ def test_a_job_does_not_preempt_for_a_place_above_its_fair_share_while_another_q
         "high": {"gpus": gpus, "queue": "p", "priority": 1},
     }
     nodes = {"a": {"gpus": 4}, "b": {"gpus": 2}}
-    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"p": 0, "q": 0}, "pods": pods}))
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"p": 3, "q": 3}, "pods": pods}))
     world.run(1)
     assert world.victims == victims
     assert ("Pod default/other would reclaim the place" in world.says["high"]) == (not victims)

@@ -36,6 +36,6 @@ def test_no_victims_are_named_for_a_place_that_another_queue_would_reclaim():
         "other": {"gpus": 3, "queue": "q"},
         "high": {"gpus": 4, "queue": "p", "priority": 1},
     }
-    world = {"nodes": {"a": {"gpus": 4}, "b": {"gpus": 2}}, "quotas": {"p": 0, "q": 0}, "pods": pods}
+    world = {"nodes": {"a": {"gpus": 4}, "b": {"gpus": 2}}, "quotas": {"p": 3, "q": 3}, "pods": pods}
     text = as_list([*gpu_classes(), *gpu_manifests(world)])
     assert "other would reclaim the place" in dra("explain", "pod", "high", "-f", "-", "-o", "json", text=text).out

@@ -12,6 +12,7 @@ from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.victims.settings import EvictionSettings
 
 pytestmark = pytest.mark.slow
 
@@ -19,11 +20,12 @@ pytestmark = pytest.mark.slow
 class Rollout(VictimWorld):
     """Four non-preemptible pods have all GPUs and their queue's whole quota. Pods of another queue wait.
 
-    The node `far` has free GPUs that neither can use, so the rivals search for victims.
+    The node `far` has free GPUs but no free cpu, so the rivals search for victims.
+    Without `moves` only they are promised the place of a terminating pod.
     """
 
-    def __init__(self, by, is_gang, rival_quota, makes_nodes):
-        pod = {"gpus": 1, "by": by, "spec": {"nodeSelector": {"kubernetes.io/hostname": "n"}}}
+    def __init__(self, by, is_gang, rival_quota, makes_nodes, *, moves=True):
+        pod = {"gpus": 1, "by": by, "needs": {"kubernetes.io/hostname": ["n", "far"]}, "cpu": 1}
         self.member = {**pod, "queue": "own", "is": "non-preemptible", "priority": 125}
         self.member |= {"group": "g"} if is_gang else {}
         pods = {f"old{number}": {**self.member, "runs": "n"} for number in range(4)}
@@ -34,9 +36,15 @@ class Rollout(VictimWorld):
         pods |= {
             f"far{number}": {"gpus": 1, "by": by, "queue": "third", "runs": "far"} for number in range(2 * makes_nodes)
         }
+        pods["hog"] = {"runs": "far", "cpu": 8 - 2 * makes_nodes, "scheduler": "other"}
         quotas = {"own": 4, "other": rival_quota, "third": 4}
         world = {"nodes": nodes, "quotas": quotas, "groups": groups, "pods": pods, "pools": {"default": {}}}
-        super().__init__(objects_of(world), SchedulerSettings(plan=PlanSettings() if makes_nodes else None))
+        super().__init__(
+            objects_of(world),
+            SchedulerSettings(
+                plan=PlanSettings() if makes_nodes else None, eviction=EvictionSettings(consolidation=moves)
+            ),
+        )
         for _ in range(3):
             self.run(2)
 
@@ -95,7 +103,7 @@ def test_the_first_in_order_gets_the_device(by, is_gang, rival_quota, makes_node
 
 
 def test_the_device_may_become_free_while_no_scheduler_runs():
-    world = Rollout("name", is_gang=True, rival_quota=0, makes_nodes=False)
+    world = Rollout("name", is_gang=True, rival_quota=0, makes_nodes=False, moves=False)
     for event in (world.surges, world.terminates):
         event()
         world.run(2)
@@ -109,7 +117,7 @@ def test_the_device_may_become_free_while_no_scheduler_runs():
 
 @pytest.mark.parametrize(("was_evicted", "first"), [(False, "new"), (True, "rival0")])
 def test_the_place_of_a_victim_does_not_go_back_to_its_owner(was_evicted, first):
-    rollout = Rollout("name", is_gang=True, rival_quota=0, makes_nodes=False)
+    rollout = Rollout("name", is_gang=True, rival_quota=0, makes_nodes=False, moves=False)
     pod = rollout.find(Pod, "old0")
     conditions = (PodCondition("DisruptionTarget", "True", "EvictionByEvictionAPI"),) * was_evicted
     rollout.put(replace(pod, status=replace(pod.status, conditions=conditions)))

@@ -189,7 +189,7 @@ def test_a_queue_that_is_deleted_after_its_pods_is_forgotten() -> None:
     assert not charges.touched_since(0)[1]
 
 
-def test_an_absurd_request_gains_no_more_than_a_backlog_and_leaves_the_status_readable() -> None:
+def test_an_absurd_request_gains_no_share_and_leaves_the_status_readable() -> None:
     loop = OneNode(8)
     loop.add(queue("a"), queue("b"), pods={"a": pod("a", count=3, asks={GPU: 2**62}), "b": pod("b", count=8)})
     assert Counter(name[0] for name in loop.placed()) == {"b": 8}
@@ -197,7 +197,7 @@ def test_an_absurd_request_gains_no_more_than_a_backlog_and_leaves_the_status_re
     figures = figures_of(loop.scheduler.cluster.shares.current(), "a", (), {})
     written = replace(queue("a"), status=queue_status(figures, QueueStatus(), ""))
 
-    assert figures.fair_share["gpu"] == 4 * 10**9
+    assert figures.fair_share["gpu"] == 0
     assert read(write(written)) == written
 
 
