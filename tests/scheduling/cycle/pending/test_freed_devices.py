@@ -36,7 +36,7 @@ class Rollout(VictimWorld):
         pods |= {
             f"far{number}": {"gpus": 1, "by": by, "queue": "third", "runs": "far"} for number in range(2 * makes_nodes)
         }
-        pods["hog"] = {"runs": "far", "cpu": 8 - 2 * makes_nodes, "scheduler": "other"}
+        pods["hog"] = {"runs": "far", "cpu": 8 - 2 * makes_nodes, "scheduler": "other", "priority": 200}
         quotas = {"own": 4, "other": rival_quota, "third": 4}
         world = {"nodes": nodes, "quotas": quotas, "groups": groups, "pods": pods, "pools": {"default": {}}}
         super().__init__(
