@@ -268,6 +268,9 @@ class CardIndex:
         if self._sources.pools.is_shared(pool.key):
             node.of_network |= node.add(resource.name, (pool.key, resource.name), None)
             return
+        # Where a model has only some partitions of a card, its limit leaves the card to other pods.
+        others = map(pool.device, members(pool.everything & ~devices)) if resource.selectors else ()
+        divided = {key[0] for one in others for key, _ in drawn_from_cards(resource, one)}
         for number in members(devices):
             device = pool.device(number)
             drawn = [key[0] for key, _ in drawn_from_cards(resource, device)]
@@ -276,7 +279,9 @@ class CardIndex:
             )
             cards = node.of_device.get((pool, number), 0)
             for card in drawn or (number,):
-                cards |= node.add(resource.name, (pool.key, card), None if has_parts else 1)
+                cards |= node.add(
+                    resource.name, (pool.key, card, card in divided and resource.name), None if has_parts else 1
+                )
             node.of_device[pool, number] = cards
 
     @cached_property

@@ -194,6 +194,16 @@ class ClusterCharges:
         wanted = [index.of(name) for name in resources]
         return [node for node in nodes if not (own := index.on(node)) or any(own & cards for cards in wanted)]
 
+    def nodes_with_only(self, model: str, pods: Iterable[Pod], nodes: Iterable[str]) -> list[str]:
+        """Return those of the nodes on which these pending pods could get GPUs of the model, and no others."""
+        if self.book() is None or self._requests is None:
+            return []
+        index, users, usable = self._requests.index, self._requests.waiting().users, 0
+        for pod in pods:
+            usable |= index.usable(users[pod.key].wish, GPU, 1)
+        others = ~index.of(model)
+        return [node for node in nodes if (own := index.on(node) & usable) and not own & others]
+
     def demand_at(self, placed: Sequence[Assignment]) -> Amounts:
         """Return the `demand` of pending pods, with the models of these places."""
         demand, book = self.demand(one.pod for one in placed), self.book()
@@ -209,12 +219,9 @@ class ClusterCharges:
         """Return what placing these pending pods adds on any host."""
         return sum_of(one.demand.least for one in self._entries_of(pods) if one.payer.stage is Stage.PENDING)
 
-    def is_exact(self, pod: Pod, besides: Collection[str] = ()) -> bool:
-        """Whether the pod's charge is the same on every host, in all resources `besides` these."""
-        return all(
-            one.demand.least == one.demand.most or plus(one.demand.most, one.demand.least, -1).keys() <= {*besides}
-            for one in self._entries_of((pod,))
-        )
+    def is_exact(self, pod: Pod) -> bool:
+        """Whether the pod's charge is the same on every host."""
+        return all(entry.demand.least == entry.demand.most for entry in self._entries_of((pod,)))
 
     def held_by(self, pods: Iterable[Pod]) -> Amounts:
         """Return what these placed pods and all their claims are charged."""

@@ -130,7 +130,7 @@ class QueueLimits:
         `kept_quotas` are the queues whose quota is a limit for such pods.
         """
         self._charges, self._sources, self._journal = charges, charges.sources, journal
-        self._reserved, self._kept_quotas, self._is_waived = reserved, kept_quotas, False
+        self._reserved, self._kept_quotas, self.is_waived = reserved, kept_quotas, False
         self._not_borrowing: str | None = None
         self._planned_sums = QueueSums()
         self._planned: dict[tuple[type, ObjectKey], ChargeEntry] = {}
@@ -151,9 +151,7 @@ class QueueLimits:
         if (self._planned and (Pod, pod.key) in self._planned) or is_system_pod(pod):
             return None
         refusal = self._queue_refusal(book, entry) or self._foreign_claim(book, entry)
-        return refusal or (
-            self._when_idle(book, entry) if self._is_waived else self._against_ceilings(book, entry, pod)
-        )
+        return refusal or (self._when_idle(book, entry) if self.is_waived else self._against_ceilings(book, entry, pod))
 
     def _when_idle(self, book: ChargeBook, pod: PodEntry) -> Headroom | None:
         """Return the ceilings of the models that the pod may get or not, and that no end of other pods would open."""
@@ -226,13 +224,6 @@ class QueueLimits:
         demand = self._charges.demand(pods)
         return any(one.is_exceeded_by(demand) for one in self.ceilings(pods[0], demand))
 
-    def surely_exceed(self, pods: Sequence[Pod]) -> bool:
-        """Whether they `would_exceed` a ceiling on any devices, since only their models are open."""
-        models = self._sources.tree.models.of_gpu
-        if self._is_waived or not pods or not self.would_exceed(pods):
-            return False
-        return all(self._charges.is_exact(pod, besides=models) for pod in pods)
-
     def exceeded_by_guesses(self, pods: Sequence[Pod]) -> Iterator[Ceiling]:
         """Yield the ceilings that these pending pods of one job exceed only because of guessed charges."""
         if not (guessed := self._charges.guessed()):
@@ -277,11 +268,11 @@ class QueueLimits:
     @contextmanager
     def waived(self) -> Iterator[None]:
         """Let no ceiling refuse a pod within the block. It still gets no model that its queues never have room for."""
-        before, self._is_waived = self._is_waived, True
+        before, self.is_waived = self.is_waived, True
         try:
             yield
         finally:
-            self._is_waived = before
+            self.is_waived = before
 
     @contextmanager
     def borrowing_no_model(self, queue: str) -> Iterator[None]:

@@ -70,7 +70,7 @@ class UsableRequests:
             gpus = next((user.cards(need, index, self._tree) for need in cards if need.resource == GPU), 0)
             gpus = gpus or index.usable(user.wish, GPU, 1)
             for need, some in cards.items():
-                if need.is_optional and some and (some & gpus or need.resource not in self._tree.models.of_gpu):
+                if need.is_optional and some and (some & gpus or not some & index.of(GPU)):
                     yield need.resource, need.amount, bool(gpus) and not gpus & ~some
 
     def needs_one_of(self, pod: Pod, models: Iterable[str]) -> bool:

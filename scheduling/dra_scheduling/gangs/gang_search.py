@@ -20,6 +20,7 @@ from dra_scheduling.gangs.device_choices import placements_on
 from dra_scheduling.gangs.domain_choice import NodeScope, nearest_nodes, scopes_of
 from dra_scheduling.gangs.gang_proofs import room_shortage, spread_shortage, sum_shortage, too_little_room
 from dra_scheduling.gangs.member_view import MemberView
+from dra_scheduling.gangs.model_limits import exceeds_model_limits
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import Shortfall
 from dra_scheduling.state.gang_refusals import Obstacle, ObstacleKind
@@ -91,8 +92,6 @@ class GangSearch:
                 continue
             if not goals:
                 return True
-            if gang.refused and gang.is_over_limit:
-                break
             effort.steps += GOAL_STEPS
             if (gang.misses or gang.refused) and effort.budget.after(effort.steps).is_spent:
                 self.is_cut = True
@@ -124,6 +123,8 @@ class GangSearch:
                 gang.miss(proof, group.main_kind, scope.domain)
                 continue
             if group is gang.root:
+                if exceeds_model_limits(gang, group, scope.nodes):
+                    continue
                 self._retries = 0
             misses = gang.misses
             yield (_Select(group, scope, 0, group.needed), *rest)

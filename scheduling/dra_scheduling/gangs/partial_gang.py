@@ -57,10 +57,6 @@ class PartialGang:
         limited = filter(cluster.limits.has_ceiling, (kind.pods[0] for kind in step.kinds))
         self.has_varying_charges = not all(map(cluster.charges.is_exact, limited))
         """Whether what a member is charged against a limit or quota depends on where it goes."""
-        minimum = (pod for kind, count in root.demand.items() for pod in kind.pods[:count])
-        may_vary_by_model = self.has_varying_charges and bool(cluster.queues.models) and not step.shared_claims
-        self.is_over_limit = may_vary_by_model and cluster.limits.surely_exceed(list(minimum))
-        """Whether no choice of models keeps it within its limits."""
         self.has_better_devices = False
         """Whether a member was given the first devices although it prefers others."""
         self.avoided: frozenset[DeviceID] | None = None

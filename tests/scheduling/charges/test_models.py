@@ -117,6 +117,15 @@ def test_a_partition_is_charged_as_its_part_of_the_model():
     assert charged(cluster) == {"gpu": 0.5, "big": 0.5}
 
 
+def test_a_limit_of_0_on_partitions_leaves_their_whole_card_in_the_share():
+    parts = [{"name": name, "is": {"model": name}, "draws": {"s": {"m": m}}} for name, m in (("small", 1), ("big", 4))]
+    slices = [{"node": "n", "count": 2, "counters": [["s", {"m": 4}]]}, {"node": "n", "count": 2, "devices": parts}]
+    wants = [{"name": "r", "where": [is_model("big")]}]
+    cluster = on_one_node([], entries("cel", small={"limit": 0}), wants, 1, slices=slices, measure={"counter": "m"})
+
+    assert cluster.shares.current().shares["gpu"] == {"a": 10**9}
+
+
 def test_other_devices_on_a_node_of_the_model_are_not_charged():
     nics, wants = [{"node": "n", "driver": "b", "devices": ["nic"]}], [{"name": "r", "class": "b"}]
     cluster = on_one_node(
@@ -229,13 +238,14 @@ def test_explain_names_the_limit_of_a_model_to_raise(tmp_path):
     assert "raise spec.deviceResources[0].limit of Queue a to 2" in str(dra("explain", "pod/a", "-f", str(path)))
 
 
-def test_a_gang_above_the_limit_of_its_model_is_not_tried_on_other_nodes():
+@pytest.mark.parametrize(("wish", "limit"), [({"only": "big"}, 7), ({}, 3)], ids=["tied", "any"])
+def test_a_gang_above_the_limit_of_its_model_is_not_tried_on_other_nodes(wish, limit):
     nodes = {f"n{at}": {"cpu": 64, "labels": {"model": "big"}, "has": {GPU_NAME: at}} for at in range(1, 7)}
-    gang = {"groups": {"g": {"min": 8, "queue": "a"}}, "pods": {"a": {"count": 8, "group": "g", "only": "big"}}}
-    cluster = cluster_of(model_world({"nodes": nodes, "quotas": {"a": {"models": {"big": {"limit": 7}}}}, **gang}))
+    gang = {"groups": {"g": {"min": 8, "queue": "a"}}, "pods": {"a": {"count": 8, "group": "g", **wish}}}
+    cluster = cluster_of(model_world({"nodes": nodes, "quotas": {"a": {"models": {"big": {"limit": limit}}}}, **gang}))
 
     with cluster.statement() as trial:
         found = place_job(cluster, trial, list(cluster.pending()), SearchBudget())
 
-    assert "limit: 8 > 7" in found.refusal.message
+    assert f"limit: {limit + 1} > {limit}" in found.refusal.message
     assert found.steps < 2 * 8 * PLACEMENT_STEPS
