@@ -4,6 +4,8 @@ Without it, the search would try every way to spread the members over the nodes 
 """
 
 from collections.abc import Sequence
+from functools import reduce
+from operator import or_
 
 from dra_scheduling.charges.queue_limits import Ceiling
 from dra_scheduling.gangs.member_view import MemberView
@@ -31,22 +33,41 @@ def exceeds_model_limits(gang: PartialGang, group: Shortfall, nodes: NodeMask) -
     return any(_is_short(gang, some, nodes) for some in [*zip(kinds), *([kinds] if kinds[1:] else ())])
 
 
+def _are_alike(views: Sequence[MemberView]) -> bool:
+    """Whether all ask for the same, as a leader and its workers often do, so that one's room is that of all."""
+
+    def asked_by(view: MemberView) -> object:
+        pod_class, specs = view.pod_class, [item.claim.spec for item in view.resolved.claims]
+        return view if pod_class.ports or view.pod.has_storage else (pod_class.requests, specs)
+
+    return all(asked_by(one) == asked_by(views[0]) for one in views[1:])
+
+
+def _room(kinds: Sequence[_Members], among: NodeMask) -> int:
+    """Return a bound on how many of the members the nodes hold."""
+    views = [view for view, _, _ in kinds]
+    apart = sum(min(view.room(among, count).pods, count) for view, count, _ in kinds)
+    if not views[1:] or not _are_alike(views) or any(one.only for one in views):
+        return apart
+    together = 0
+    for node in views[0].pod_class.view.topology.nodes.names_in(reduce(or_, (one.fitting(among) for one in views))):
+        if (together := together + max(one.rooms.on(node)[0] for one in views)) >= apart:
+            break
+    return min(together, apart)
+
+
 def _is_short(gang: PartialGang, kinds: Sequence[_Members], nodes: NodeMask) -> bool:
     cluster, sets, pods = gang.cluster, gang.cluster.topology.nodes, [view.pod for view, _, _ in kinds]
     wanted, each = sum(count for _, count, _ in kinds), min(each for _, _, each in kinds)
-
-    def room(among: NodeMask) -> int:
-        return sum(min(view.room(among, count).pods, count) for view, count, _ in kinds)
-
     on_one = dict.fromkeys(cluster.queues.models.of_gpu, wanted * each)
     ceilings = [one for one in cluster.limits.ceilings(pods[0], on_one) if one.is_exceeded_by(on_one)]
     fitting, met = 0, list[tuple[Ceiling, int, NodeMask]]()
     for one in sorted(ceilings, key=lambda one: one.bound - one.used):
         own = sets.mask_of(cluster.charges.nodes_with_only(one.resource, pods, sets.names_in(nodes)))
-        allowed, free, nodes = max(one.bound - one.used, 0) // each, room(own), nodes & ~own
+        allowed, free, nodes = max(one.bound - one.used, 0) // each, _room(kinds, own), nodes & ~own
         fitting += min(allowed, free)
         met += [(one, allowed, own)] if allowed < free else ()
-    if not met or (lacking := wanted - fitting - room(nodes)) <= 0:
+    if not met or (lacking := wanted - fitting - _room(kinds, nodes)) <= 0:
         return False
     ceiling, allowed, own = met[0]
     gang.refused = pods[0], ceiling.refusal({ceiling.resource: (allowed + lacking) * each})
