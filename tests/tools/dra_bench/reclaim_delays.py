@@ -14,7 +14,7 @@ from dra_scheduling.victims.settings import EvictionSettings
 
 WEEKS = (0, 1100, 2201, 3898, 5000, 6200, 7411, 8400, 9401, 10700)
 """The first rows of overlapping weeks that cover the trace."""
-DEFAULT, LONG = DEFAULT_SETTINGS.eviction.reclaim_delay_seconds, 14_400.0
+LONG = 14_400.0
 LONG_WEEKS = ("3898", "7411", "9401")
 """These are also played with the long delay."""
 FIGURES = {
@@ -43,9 +43,9 @@ def compared(name: str, week: Week) -> list[Compared]:
         settings = msgspec.structs.replace(DEFAULT_SETTINGS, eviction=EvictionSettings(reclaim_delay_seconds=seconds))
         return figures_of(play(week.rows, objects_of(week), settings))
 
-    at_once = played(0)
+    at_once, default = played(0), DEFAULT_SETTINGS.eviction.reclaim_delay_seconds
     return [
-        Compared(name, one, at_once, played(one)) for one in ((DEFAULT, LONG) if name in LONG_WEEKS else (DEFAULT,))
+        Compared(name, one, at_once, played(one)) for one in ((default, LONG) if name in LONG_WEEKS else (default,))
     ]
 
 
