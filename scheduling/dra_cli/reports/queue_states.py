@@ -13,7 +13,7 @@ from dra_scheduling.charges.unlisted_classes import by_resource, unlisted_classe
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.slices import DeviceClass
-from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, NODE_RESOURCES
 from dra_scheduling.queues.queue_status import QueueFigures, figures_of
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.resource_shares import past_usage
@@ -63,8 +63,13 @@ class QueueSummary(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def notable(self) -> tuple[QueueAmounts, ...]:
-        """The resources that the queue uses, asks for or has a quota of; without any, GPUs."""
-        used = tuple(one for one in self.resources if one.requested or one.allocated or 0 < one.quota < INFINITE)
+        """The resources that the queue uses, asks for or has a quota or a device limit of; without any, GPUs."""
+        limited = {one.name for one in self.resources if one.limit < INFINITE}.difference(BUILT_IN_RESOURCES)
+        used = tuple(
+            one
+            for one in self.resources
+            if one.requested or one.allocated or 0 < one.quota < INFINITE or one.name in limited
+        )
         return used or tuple(one for one in self.resources if one.name == GPU)
 
 
@@ -130,8 +135,8 @@ def _unlisted_by_view(_: Snapshot) -> dict[ResourceView, frozenset[str]]:
 def _figures(cluster: Cluster, names: Collection[str], unlisted: Mapping[str, Collection[str]]) -> list[QueueFigures]:
     if not names:
         return []
-    table, absent = cluster.shares.current(), cluster.charges.absent_models()
-    return [figures_of(table, name, cluster.classes.classes, unlisted, absent) for name in names]
+    table, gaps = cluster.shares.current(), cluster.charges.model_gaps()
+    return [figures_of(table, name, cluster.classes.classes, unlisted, gaps) for name in names]
 
 
 def _branches(tree: QueueTree, parent: str, indent: str) -> Iterator[tuple[str, str]]:

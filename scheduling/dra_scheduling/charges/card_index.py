@@ -16,14 +16,22 @@ from dra_scheduling.charges.capacity import criteria_of
 from dra_scheduling.charges.device_measure import DeviceMeasure, counts_for, drawn_from_cards
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.model_match import expressions_of, has_labels, selects
-from dra_scheduling.charges.restricted_nodes import CORDON, NodeBarrier, Tolerations, barrier_of, has_capacity, passes
+from dra_scheduling.charges.restricted_nodes import (
+    ANYWHERE,
+    CORDON,
+    NodeBarrier,
+    Tolerations,
+    barrier_of,
+    has_capacity,
+    passes,
+)
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.cel_views import DRIVER_ONLY, device_view, marks
 from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm
 from dra_scheduling.model.slices import Device
-from dra_scheduling.queues.amounts import INFINITE, DeviceResource
+from dra_scheduling.queues.amounts import GPU, INFINITE, DeviceResource
 from kube_cel import CompileError, DeviceView, compile_selector
 from kube_cel.reads import Read
 
@@ -116,6 +124,11 @@ class CardIndex:
         """Return the cards of a resource."""
         return self._grouped("resource", lambda node: node.of_resource.items()).get(resource, 0)
 
+    def of_plugins(self, model: DeviceResource) -> Cards:
+        """Return the GPUs that device plugins offer on nodes with the model's labels."""
+        cards = reduce(or_, self._by_plugin().values(), 0) & self.of(GPU)
+        return cards & self._on_nodes_for(Wish(model.node_selector, tolerations=ANYWHERE))
+
     def uncordoned(self) -> Cards:
         """Return the cards of the nodes that are not cordoned."""
         return self._kept("uncordoned", lambda: self._behind(lambda one: CORDON not in one.taints))
@@ -179,7 +192,7 @@ class CardIndex:
         return cards
 
     def _asked_by(self, wish: Wish) -> Cards:
-        cards, of_plugins = 0, self._grouped("plugin", lambda node: node.of_plugin.items())
+        cards, of_plugins = 0, self._by_plugin()
         for name, _ in wish.resources:
             serving = self._sources.classes.serving(name)
             cards |= of_plugins.get(name, 0) | (self._of_request(serving.metadata.name, ()) if serving else 0)
@@ -192,6 +205,9 @@ class CardIndex:
         for expression in (*expressions_of(device_class.spec.selectors), *selectors):
             cards &= self._selected(expression)
         return cards | self._grouped("network", lambda node: ((0, node.of_network),)).get(0, 0)
+
+    def _by_plugin(self) -> Mapping[str, Cards]:
+        return self._grouped("plugin", lambda node: node.of_plugin.items())
 
     def _by_driver(self) -> Mapping[str, Cards]:
         return self._grouped(

@@ -27,6 +27,7 @@ from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, Amounts, DeviceResource
 from dra_scheduling.queues.bottlenecks import Bottleneck
 from dra_scheduling.queues.device_hours import DevicesInUse
+from dra_scheduling.queues.models import ModelGap
 from dra_scheduling.state.assignments import Assignment
 
 
@@ -91,9 +92,27 @@ class ClusterCharges:
         """Whether a node has devices of the resource, even if it is down."""
         return bool(self.book() and self._capacity and self._capacity.has_devices(resource))
 
-    def absent_models(self) -> list[str]:
-        """Return the models without a device, in a cluster that has GPUs."""
-        return [one for one in self.sources.tree.models.by_name if not self.has_devices(one) and self.has_devices(GPU)]
+    def would_have_devices(self, model: DeviceResource) -> bool:
+        """Whether a node has devices of a model by this definition. This reads all nodes."""
+        sources = self.sources
+        capacity = Capacity(DeviceMeasure((self.gpu, model)), sources.nodes, sources.pools, sources.classes)
+        capacity.refresh()
+        return capacity.has_devices(model.name)
+
+    def model_gaps(self) -> dict[str, ModelGap]:
+        """Return the models that may miss devices which they are meant for, in a cluster that has GPUs."""
+        found: dict[str, ModelGap] = {}
+        for name, model in self.sources.tree.models.by_name.items():
+            if not self.has_devices(name) and self.has_devices(GPU):
+                found[name] = ModelGap.ABSENT
+            elif (
+                model.selectors
+                and not model.device_classes
+                and self._requests
+                and self._requests.index.of_plugins(model)
+            ):
+                found[name] = ModelGap.PLUGIN
+        return found
 
     def device_views(self) -> list[ResourceView]:
         """Return the pools that the capacity comes from, each with its device resource."""

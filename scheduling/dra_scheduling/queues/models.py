@@ -1,12 +1,20 @@
 """What the models of a tree mean for its quotas. A model is a device resource that selects nodes or devices."""
 
 from collections.abc import Iterable, Mapping
+from enum import StrEnum
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.queues.amounts import GPU, INFINITE, Amounts, DeviceResource
 from dra_scheduling.queues.queue_spec import QueueTerms
+
+
+class ModelGap(StrEnum):
+    """Why a model may miss devices, as the reason of a Queue's condition."""
+
+    ABSENT = "ModelNotFound"
+    PLUGIN = "DevicePluginNotCharged"
 
 
 class Models:

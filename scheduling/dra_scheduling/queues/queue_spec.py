@@ -10,7 +10,14 @@ import msgspec
 from dra_scheduling.basics.label_syntax import is_label_key, is_label_value
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.basics.times import duration_of
-from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, NO_LIMIT, DeviceQuota, Queue, QueueResource
+from dra_scheduling.model.crds.queues import (
+    DEVICE_QUOTAS_ANNOTATION,
+    NO_LIMIT,
+    UNMATCHED_MODELS,
+    DeviceQuota,
+    Queue,
+    QueueResource,
+)
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, DeviceResource
 from kube_cel import admission_problem
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
@@ -59,6 +66,8 @@ class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
     preempt_min_runtime: float | None = None
     reclaim_min_runtime: float | None = None
     errors: tuple[QueueProblem, ...] = ()
+    unmatched: tuple[str, ...] = ()
+    """Of an earlier spec: the models whose definition stays in force."""
 
     def allowance(self, resource: str) -> ResourceTerms:
         """Return the terms for a resource, named by the queue or not."""
@@ -100,6 +109,7 @@ def terms_of(queue: Queue) -> QueueTerms:
         preempt_min_runtime=duration_of(spec.preempt_min_runtime),
         reclaim_min_runtime=duration_of(spec.reclaim_min_runtime),
         errors=(*errors, *_runtime_errors(queue)),
+        unmatched=tuple(queue.metadata.annotations.get(UNMATCHED_MODELS, "").splitlines()),
     )
 
 

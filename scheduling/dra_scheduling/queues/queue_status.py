@@ -10,9 +10,10 @@ from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.queues import QueueStatus, ShownGPUs
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, Amounts, figure
 from dra_scheduling.queues.fair_shares import ShareTable
+from dra_scheduling.queues.models import ModelGap
 from dra_scheduling.queues.queue_spec import QueueProblem
 from dra_scheduling.queues.queue_tree import QueueTree
-from dra_scheduling.queues.queue_warnings import absent_warnings, queue_warnings, unlisted_warnings
+from dra_scheduling.queues.queue_warnings import model_warnings, queue_warnings, unlisted_warnings
 from dra_scheduling.queues.tree_repair import PARENT_PATH
 from kube_cel.quantity import NANO_PER_UNIT, Family, Quantity
 
@@ -43,12 +44,9 @@ def figures_of(
     queue: str,
     classes: Collection[str],
     unlisted: Mapping[str, Collection[str]],
-    absent: Collection[str] = (),
+    gaps: Mapping[str, ModelGap] | None = None,
 ) -> QueueFigures:
-    """Return the figures of a queue. `classes` are all DeviceClasses, `unlisted` those that are free, by resource.
-
-    `absent` are the models without devices.
-    """
+    """Return the figures of a queue. `classes` are all DeviceClasses, `unlisted` those that are free, by resource."""
     tree, charges = table.tree, table.charges
     terms, allocated, requested = tree.terms(queue), charges.charged(queue), charges.requested(queue)
     resources = [
@@ -73,7 +71,7 @@ def figures_of(
         warnings=(
             *queue_warnings(tree, queue, classes),
             *unlisted_warnings(terms, unlisted),
-            *absent_warnings(terms, absent),
+            *model_warnings(tree, queue, gaps or {}),
         ),
     )
 

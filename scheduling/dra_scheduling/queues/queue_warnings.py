@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, figure
+from dra_scheduling.queues.models import ModelGap
 from dra_scheduling.queues.queue_spec import QueueProblem, QueueTerms
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.tree_repair import PARENT_PATH, SHOWN_NAMES
@@ -34,14 +35,22 @@ def unlisted_warnings(terms: QueueTerms, unlisted: Mapping[str, Collection[str]]
             yield QueueProblem("DeviceClassNotCharged", path, message)
 
 
-def absent_warnings(terms: QueueTerms, absent: Collection[str]) -> Iterator[QueueProblem]:
-    """Yield the models that the queue defines and no node has. After a typo, a limit would hold for nothing."""
-    for one in terms.defined:
-        if one.name in absent:
+def model_warnings(tree: QueueTree, queue: str, gaps: Mapping[str, ModelGap]) -> Iterator[QueueProblem]:
+    """Yield the models that the queue defines, and whose limits may not hold as they are meant."""
+    written = tree.written_terms(queue)
+    for one in written.defined:
+        path, is_in_force = written.paths[one.name], one in tree.terms(queue).defined
+        if gaps.get(one.name) is ModelGap.ABSENT or not is_in_force:
             field = "selectors, which see only DRA devices" if one.selectors else "nodeSelector"
+            kept = "" if is_in_force else "; until one has, the earlier definition holds"
             yield QueueProblem(
-                "ModelNotFound", terms.paths[one.name], f"no ready node has a device of {one.name}: check its {field}"
+                ModelGap.ABSENT.value, path, f"no ready node has a device of {one.name}: check its {field}{kept}"
             )
+        elif one.name in gaps:
+            message = (
+                f"GPUs of device plugins never count as {one.name}: for these, write nodeSelector without selectors"
+            )
+            yield QueueProblem(ModelGap.PLUGIN.value, path, message)
 
 
 def listing_advice(resource: str) -> str:

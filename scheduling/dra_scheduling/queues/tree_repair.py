@@ -72,7 +72,7 @@ def _uncovered(terms: _Terms, queue: str) -> Iterator[str]:
 
 
 def _mended(new: QueueTerms, old: QueueTerms) -> QueueTerms:
-    """Return the new terms under the old parent, with the old value of each invalid field."""
+    """Return the new terms under the old parent, with the old value of each invalid field and unmatched model."""
     bad = {one.path for one in new.errors}
     has_bad_entry = any(path.startswith((ANNOTATION_PATH, "$.spec.deviceResources")) for path in bad)
     lost = [name for name in old.paths if has_bad_entry and name not in new.paths and name not in BUILT_IN_RESOURCES]
@@ -80,12 +80,16 @@ def _mended(new: QueueTerms, old: QueueTerms) -> QueueTerms:
     for name, path in new.paths.items():
         fields = zip(("quota", "limit", "overQuotaWeight"), old.allowance(name), allowances[name], strict=True)
         allowances[name] = ResourceTerms(*(was if f"{path}.{field}" in bad else now for field, was, now in fields))
+    earlier = {one.name: one for one in old.defined if one.name in old.unmatched}
     return replace(
         new,
         parent=old.parent,
         allowances=allowances,
         paths={**new.paths, **{name: old.paths[name] for name in lost}},
-        defined=(*new.defined, *(one for one in old.defined if one.name in lost)),
+        defined=(
+            *(earlier.get(one.name, one) for one in new.defined),
+            *(one for one in old.defined if one.name in lost),
+        ),
         preempt_min_runtime=(old if "$.spec.preemptMinRuntime" in bad else new).preempt_min_runtime,
         reclaim_min_runtime=(old if "$.spec.reclaimMinRuntime" in bad else new).reclaim_min_runtime,
         errors=(),

@@ -2,6 +2,7 @@
 
 import pytest
 
+from dra_builders.manifests import HOSTNAME
 from dra_scenarios.offline import CommandRun, LibraryRun
 from dra_scenarios.scenario import Scenario, Step, differences
 
@@ -163,3 +164,18 @@ def test_a_model_outlasts_a_mistake_in_the_idle_queue_that_defines_it(play, chan
     team = {**TEAM, "spec": {"deviceResources": [{"name": "big", "limit": 5}]}}
 
     play(change, asks("team", 2, binds="team-*"), team=team, idle=with_model(parent=""))
+
+
+def on_label(value: str, limit: int = 5) -> dict:
+    return {**TEAM, "spec": {"deviceResources": [{"name": "big", "nodeSelector": {HOSTNAME: value}, "limit": limit}]}}
+
+
+def test_a_model_outlasts_typos_in_its_label_and_the_rest_of_the_edit_takes_effect(play) -> None:
+    play(
+        edit(team=on_label("m1")),
+        edit(team=on_label("n2", limit=4)),
+        Step(seconds=3600),
+        asks("team", 1, waits={"team*": "big limit: 5 > 4"}, charged={"team/big": 4}),
+        Step(adds={"nodes": {"n2": {"gpus": 1, "closed": True}}}, binds="team*", charged={"team/big": 0}),
+        team=on_label("n1"),
+    )

@@ -102,7 +102,7 @@ class _Checks:
         self._replicas = _by_template(manifests.of(Pod))
         self._empty = EmptyCluster(manifests, features)
         self._unlisted = unlisted_classes(self._empty.cluster.charges.device_views(), self._index)
-        self._queues = QueueChecks(manifests, self._index.classes, self._empty.cluster.charges.absent_models())
+        self._queues = QueueChecks(manifests, self._index.classes, self._empty.cluster.charges.model_gaps())
         self._groups = GroupChecks(manifests)
         self._priority_classes = self._empty.cluster.jobs.priority_classes
         self._tried_gangs: set[JobKey] = set()

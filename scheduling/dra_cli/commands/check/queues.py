@@ -1,6 +1,6 @@
 """Queues that cannot work or are probably not meant, and pods whose queue does not take them."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
 from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.podgroups import cluster_of_jobs
@@ -12,8 +12,9 @@ from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
+from dra_scheduling.queues.models import ModelGap
 from dra_scheduling.queues.queue_tree import NO_QUEUE, QueueTree
-from dra_scheduling.queues.queue_warnings import absent_warnings, parent_warning, queue_warnings
+from dra_scheduling.queues.queue_warnings import model_warnings, parent_warning, queue_warnings
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -22,9 +23,9 @@ class QueueChecks:
 
     @old_arguments(world="manifests")
     def __init__(
-        self, manifests: LoadedManifests, classes: Collection[str], absent_models: Collection[str] = ()
+        self, manifests: LoadedManifests, classes: Collection[str], gaps: Mapping[str, ModelGap] | None = None
     ) -> None:
-        self._classes, self._absent_models = classes, absent_models
+        self._classes, self._gaps = classes, gaps or {}
         self._cluster = cluster_of_jobs(manifests, Queue) if manifests.of(Queue) else Cluster()
         self._manifests = manifests
         self._scopes: dict[str, ShardScope] = {}
@@ -36,8 +37,7 @@ class QueueChecks:
             for one in tree.errors(value.name):
                 yield (warning if one.reason == "ParentNotFound" else error)(one.path, one.message)
             yield from (warning(one.path, one.message) for one in queue_warnings(tree, value.name, self._classes))
-            absent = absent_warnings(tree.terms(value.name), self._absent_models)
-            yield from (warning(one.path, one.message) for one in absent)
+            yield from (warning(one.path, one.message) for one in model_warnings(tree, value.name, self._gaps))
         elif isinstance(value, PodGroup) and value.spec.queue:
             yield from _refused("$.spec.queue", tree, value.spec.queue)
 

@@ -18,6 +18,8 @@ from dra_scheduling.devices import INCOMPLETE, PoolIndex
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.queues.queue_spec import terms_of
+from dra_scheduling.queues.queue_warnings import model_warnings
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -30,12 +32,20 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
         for problem in cluster.live.skipped
     ]
     found = [*unread, *diagnoses_of(objects, settings.feature_gates)]
-    if any(isinstance(one, ResourceSlice) and one.spec.shared_counters for one in objects):
+    queues = [one for one in cluster.objects(Queue) if isinstance(one, Queue)]
+    has_models = any(resource.is_model for one in queues for resource in terms_of(one).defined)
+    if has_models or any(isinstance(one, ResourceSlice) and one.spec.shared_counters for one in objects):
         state = Cluster(features=settings.feature_gates, gpu=gpu_named(settings.gpu))
-        for value in (*objects, *cluster.objects(Node, Queue)):
+        for value in (*objects, *cluster.objects(Node), *queues):
             state.apply(value)
         if advice := counter_advice(state):
             found.append(Diagnosis(Health.WARNING, UNEQUAL_PARTITIONS, advice))
+        gaps = state.charges.model_gaps()
+        for name in sorted(state.queues.objects):
+            problems = model_warnings(state.queues, name, gaps)
+            found += (
+                Diagnosis(Health.WARNING, f"Queue {name}: {one}", f"kubectl edit queue {name}") for one in problems
+            )
     return found
 
 

@@ -330,7 +330,11 @@ def _cause(
 
 
 def _of_nodes(trial: JobTrial, pod: Pod, groups: Sequence[NodeGroup]) -> str:
-    return nodes_cause(trial.cluster, pod, groups, _who(trial)) if groups else "the cluster has no nodes"
+    if not groups:
+        return "the cluster has no nodes"
+    cause = nodes_cause(trial.cluster, pod, groups, _who(trial))
+    limits = (each.message for one in groups for each in one.view.refusals if each.reason in {OVER_LIMIT, OVER_QUOTA})
+    return cause if (limit := next(limits, "")) in cause else f"{cause}. On some nodes, {limit}"
 
 
 def _who(trial: JobTrial) -> str:

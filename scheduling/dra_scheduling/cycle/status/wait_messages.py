@@ -57,8 +57,8 @@ OtherShardOf = Callable[[str], QueueInOtherShard | None]
 _OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
 _OF_ROOM = dict.fromkeys((*_OF_DEVICES, NODE_RESERVED), 2) | {"InsufficientResource": 1, "TooManyPods": 1}
 NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch")
-_NEARNESS = _OF_ROOM | {"UntoleratedTaint": -1} | dict.fromkeys(NOT_WANTED, -2)
-"""Nodes that only lack room say more about a wait than any number of nodes that are not for the pod."""
+_NEARNESS = _OF_ROOM | {OVER_LIMIT: 3, OVER_QUOTA: 3, "UntoleratedTaint": -1} | dict.fromkeys(NOT_WANTED, -2)
+"""Nodes where only a limit or room is short say more about a wait than any number that are not for the pod."""
 
 
 class Keep(IntEnum):

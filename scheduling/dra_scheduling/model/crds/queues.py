@@ -7,6 +7,8 @@ from kube_cel.quantity import Quantity
 
 DEVICE_QUOTAS_ANNOTATION = "dra-scheduler.dev/device-quotas"
 """`spec.deviceResources` as JSON, for clusters where KAI's own CRD prunes the field."""
+UNMATCHED_MODELS = "unmatched-models"
+"""On the earlier Queue in a hold: the models whose new definition matches no device, one a line."""
 NO_LIMIT = -1.0
 USAGE_NAME = "default"
 """The name of the one QueueUsage that is read."""

@@ -80,11 +80,11 @@ class QueueSampler:
         yield from self._read_pools()
         cluster, unlisted = self._cluster, by_resource(self._pools)
         # One table for the whole sample: the next one is compared with it.
-        table, absent = cluster.shares.current(), cluster.charges.absent_models()
-        for name in self._changed(table, (cluster.queues.revision, cluster.classes.revision, unlisted, absent)):
+        table, gaps = cluster.shares.current(), cluster.charges.model_gaps()
+        for name in self._changed(table, (cluster.queues.revision, cluster.classes.revision, unlisted, gaps)):
             figures = None
             if name in cluster.queues.objects:
-                figures = figures_of(table, name, cluster.classes.classes, unlisted, absent)
+                figures = figures_of(table, name, cluster.classes.classes, unlisted, gaps)
             _measure(name, exchange(self._queues, name, figures), figures)
             yield
 

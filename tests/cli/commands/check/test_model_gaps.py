@@ -1,0 +1,60 @@
+"""The commands show the limits of models, and point out those that miss devices."""
+
+import json
+from types import SimpleNamespace
+
+import pytest
+
+from dra_builders.gpu_worlds import GPU_NAME, gpu_classes, gpu_manifests
+from dra_cases.command import as_list, dra
+from dra_cases.model_worlds import model_world
+from dra_cli.commands.doctor.device_checks import check_devices
+from dra_cli.commands.doctor.installation import Installation
+from dra_operator.settings import Settings
+from dra_scheduling.wire import read
+
+PLUGIN = {"old": {"has": {GPU_NAME: 1}}}
+
+
+def limited(model="big", told="labels", **more):
+    case = {"quotas": {"a": {"models": {model: {"limit": 0}}}}, "pods": {}, **more}
+    return [*gpu_classes(), *gpu_manifests(model_world(case, "name", told))]
+
+
+@pytest.mark.parametrize(
+    ("objects", "warnings"),
+    [
+        (limited(nodes=PLUGIN), []),
+        (limited(told="cel"), []),
+        (limited("bgi"), ["no ready node has a device of bgi"]),
+        (limited(told="cel", nodes=PLUGIN), ["GPUs of device plugins never count as big"]),
+    ],
+    ids=["labels", "selectors", "typo", "plugin"],
+)
+async def test_doctor_warns_of_a_limit_that_misses_devices(objects, warnings):
+    values = list(map(read, objects))
+    cluster = SimpleNamespace(
+        objects=lambda *kinds: [one for one in values if isinstance(one, kinds)], live=SimpleNamespace(skipped=())
+    )
+
+    found = await check_devices(cluster, Installation(deployments=(), local=Settings(), is_expected=True))
+
+    assert [one.message.split(": ")[2] for one in found if one.message.startswith("Queue a")] == warnings
+
+
+def test_the_table_of_queues_has_a_limit_of_0():
+    lines = dra("queues", "-f", "-", "-o", "table", text=as_list(limited())).out.splitlines()
+
+    assert lines[1].split()[:4] == ["a", "big", "unlimited", "0"]
+
+
+@pytest.mark.parametrize("job", [{}, {"group": "g"}], ids=["pod", "gang"])
+def test_a_job_names_the_limit_beside_other_reasons(job):
+    pods = {"a": {"runs": {"small": 4}}, "anew": job, "anext": job}
+    text = as_list(limited(nodes={"cpu": {"count": 3}}, pods=pods, groups={"g": {"min": 2, "queue": "a"}}))
+
+    waiting = json.loads(dra("simulate", "-", text=text).out)["pending"][0]
+    wait = json.loads(dra("explain", "pod", "anew", "-f", "-", "-o", "json", text=text).out)["wait"]
+
+    assert "big limit" in waiting["message"]
+    assert "big limit" in wait["cause"]
