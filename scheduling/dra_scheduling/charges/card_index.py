@@ -252,8 +252,8 @@ class CardIndex:
         return found[1]
 
     def _update(self) -> None:
-        while self._changed:
-            name = self._changed.pop()
+        for name in sorted(self._changed) if self._changed else ():
+            self._changed.remove(name)
             now = self._listed(self._offers[name]) if name in self._offers else None
             if (before := exchange(self._nodes, name, now)) is not None:
                 self._vacant.setdefault(before.width, []).append(before.offset)

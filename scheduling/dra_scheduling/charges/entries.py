@@ -162,7 +162,7 @@ class EntryReader(OldTuple, frozen=True, gc=True):
             return ClaimEntry(own or NOBODY, frozenset(inputs)) if own or inputs else None
         # Only its pod says which extended resources a special claim stands for.
         is_known = bool(users) or not (claim and special_owner(claim))
-        models = self._models_of(claim, users) if self.measure.models else ()
+        models = self._models_of(claim, users, last) if self.measure.models else ()
         for one in held.results:
             if models or self.measure.has_fractions or one.consumed_capacity:
                 inputs.add(one.device_id.pool_key)
@@ -199,12 +199,17 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         found = self.measure.models_on({} if state is None else state.node.metadata.labels)
         return ModelScope(found, found)
 
-    def _models_of(self, claim: ResourceClaim | None, users: Collection[ClaimUser]) -> frozenset[str]:
-        """Return the models of the nodes on which an allocated claim is used."""
+    def _models_of(
+        self, claim: ResourceClaim | None, users: Collection[ClaimUser], last: LastCharge | None = None
+    ) -> frozenset[str]:
+        """Return the models of the nodes on which an allocated claim is used, or was last."""
         if placed := [one.payer.models.certain for one in users if one.payer.stage is not Stage.PENDING]:
             return frozenset[str]().union(*placed)
         allocation = None if claim is None else claim.status.allocation
-        return self.models_on(pinned_node((allocation.node_selector,) if allocation else ()) or "").certain
+        earlier = self.measure.models.keys() & (last.amounts if last else ())
+        return self.models_on(pinned_node((allocation.node_selector,) if allocation else ()) or "").certain.union(
+            earlier
+        )
 
     def _of_hold(self, key: ObjectKey) -> PodEntry | None:
         """Return the entry of a held place. Like a promise, it takes over the charge of a pod that is leaving."""

@@ -206,6 +206,8 @@ class WaitingRequests:
 
 def _cut_to(room: int, claims: dict[_Line, int], lines: list[_Line]) -> None:
     """Let these lines claim no more than the room, those with most cards first."""
-    for line in sorted(lines, key=lambda one: (one.cards > 0, -one.cards.bit_count(), one.is_preemptible, claims[one])):
+    for line in sorted(
+        lines, key=lambda one: (one.cards > 0, -one.cards.bit_count(), one.is_preemptible, claims[one], one)
+    ):
         claims[line] = min(claims[line], max(room, 0))
         room -= claims[line]

@@ -78,7 +78,7 @@ class _Cuts:
         )
 
     def take(self, one: Bottleneck, excess: dict[str, int]) -> None:
-        for key, amount in sorted(one.confined.items(), key=lambda item: (item[0][1].bit_count(), item[1])):
+        for key, amount in sorted(one.confined.items(), key=lambda item: (item[0][1].bit_count(), item[1], item[0])):
             if (part := min(excess.get(key[0], 0), amount - self._taken.get(key, 0))) > 0:
                 excess[key[0]] -= part
                 add_count(self._taken, key, part)

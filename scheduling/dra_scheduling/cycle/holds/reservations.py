@@ -157,19 +157,22 @@ class Reservations(LoopPart):
             for key, one in self._reserved.quotas.items():
                 if one.quota and pod.metadata.uid in one.quota.awaited and (known := self._jobs.get(JobKey(*key))):
                     progress = known.progress if self._reserved.is_borrower(pod, one.quota.terms) else change.now
-                    self._jobs[known.job] = replace(known, progress=progress)
+                    self._jobs[known.job] = self._releasing(replace(known, progress=progress), pod, change.now)
         hold = self._reserved.on(pod.spec.node_name or change.value.spec.node_name)
         if hold is None or hold.reservation is None or (job := self._jobs.get(JobKey(*hold.beneficiary))) is None:
             return
         self._due = 0.0
         if (change.is_removed or change.value.is_finished) and not pod.is_finished:
-            claims = (*claim_keys(pod).values(), *(one.key for one in self._cluster.claims.special_claims_of(pod)))
             room = hold.reservation
             is_progress = pod.metadata.uid in room.awaited and not self._reserved.is_borrower(pod, room.terms)
             progress = change.now if is_progress else job.progress
             # Other devices may be free first now.
             job = replace(job, counted={}) if room.devices else job
-            self._jobs[job.job] = replace(job, progress=progress, releasing=job.releasing + claims, released=change.now)
+            self._jobs[job.job] = self._releasing(replace(job, progress=progress), pod, change.now)
+
+    def _releasing(self, job: ReservationRecord, pod: Pod, now: float) -> ReservationRecord:
+        claims = (*claim_keys(pod).values(), *(one.key for one in self._cluster.claims.special_claims_of(pod)))
+        return replace(job, releasing=job.releasing + claims, released=now)
 
     @hears(Pod, Node, wakes=True, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:

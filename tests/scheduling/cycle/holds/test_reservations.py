@@ -412,6 +412,16 @@ def test_beyond_eight_reservations_each_queue_still_gets_one(queues, reserving):
     assert len(world.reserved) == reserving
 
 
+def test_the_limit_of_a_model_stays_reserved_while_the_claim_of_an_awaited_pod_is_released():
+    world = Waiting(CASES["nor a job whose limit is used on other nodes"])
+    world.wait(900)
+    (before,) = world.cluster.reservations.quotas.values()
+    for uid in before.quota.awaited:
+        world.remove(world.cluster.placements.pod_with(uid))
+    world.run(2)
+    assert [one.quota.ceilings for one in world.cluster.reservations.quotas.values()] == [before.quota.ceilings]
+
+
 def with_a_borrower(count=1):
     """Return a cluster and a pending pod that scores best on the reserved node `a`, and also fits on `b`."""
     world = Waiting(CASES["a pod is lent room for eviction only if no other node takes it"])
