@@ -71,6 +71,8 @@ class ClusterCharges:
         """Return the cluster's capacity, less what pods of other schedulers take. It is never negative."""
         foreign = self.charged(OTHER_SCHEDULERS)
         whole = self._capacity.total if self._capacity else NO_AMOUNTS
+        if not foreign:
+            return dict(whole)
         return {name: left for name, amount in whole.items() if (left := amount - foreign.get(name, 0)) > 0}
 
     def usable(self) -> Amounts:
@@ -151,8 +153,9 @@ class ClusterCharges:
     def claimed(self, queue: str) -> Amounts:
         """Return what is `requested`, without the pods that can never start."""
         found = self.requested(queue)
-        ruled_out = self._requests.waiting().ruled_out.get(queue, Figure.REQUESTED) if self._requests else NO_AMOUNTS
-        return plus(found, ruled_out, -1) if ruled_out else found
+        if self._requests is None or not (waiting := self._requests.waiting()).restricted:
+            return found
+        return plus(found, waiting.ruled_out.get(queue, Figure.REQUESTED), -1)
 
     def bottlenecks(self) -> Sequence[Bottleneck]:
         """Return the sets of devices that cannot hold the pods which can use no others."""
@@ -198,9 +201,9 @@ class ClusterCharges:
     def optional_models(self, pods: Iterable[Pod]) -> Amounts:
         """Return the models with quotas that these pending pods may get or not, each with the least that one takes."""
         models, found = self.sources.tree.models.with_quota, dict[str, int]()
-        for name, amount, is_only in (
-            self._requests.models_of(pods) if models and self.book() and self._requests else ()
-        ):
+        if not (models and self.book()) or self._requests is None:
+            return found
+        for name, amount, is_only in self._requests.models_of(pods):
             if name in models and not is_only:
                 found[name] = min(amount, found.get(name, amount))
         return found
@@ -296,6 +299,9 @@ class ClusterCharges:
         # Not `book()`: the tree and the capacity wait for a reader, or a burst of their objects would be quadratic.
         before = book.releases
         book.refresh()
+        if value is None and len(book.changed_pods) > 2 * len(book.pods) and self.book() and self._requests:
+            # Shares are not read while no pod waits, and pods that are gone would pile up.
+            self._requests.waiting()
         return ClusterEvent.NOTHING if book.releases == before else ClusterEvent.CHARGES
 
     def book(self) -> ChargeBook | None:
@@ -315,9 +321,6 @@ class ClusterCharges:
             self._is_demand_stale = False
             book.touch_pending()
         book.refresh()
-        if len(book.changed_pods) > 2 * len(book.pods) and self._requests is not None:
-            # Shares are not read while no pod waits, and pods that are gone would pile up.
-            self._requests.waiting()
         return book
 
     def _figure(self, queue: str, figure: Figure) -> Amounts:

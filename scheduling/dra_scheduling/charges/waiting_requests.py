@@ -15,6 +15,7 @@ from dra_scheduling.charges.card_users import CardUser, DeviceNeed, UserReader
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.device_measure import ONE_DEVICE
+from dra_scheduling.charges.entries import PodEntry
 from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, Payer, QueueSums, Stage
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey
@@ -49,6 +50,8 @@ class WaitingRequests:
         """By queue, the claims of pods that can use only some cards of a resource."""
         self.optional, self.ruled_out = QueueSums(), QueueSums()
         """What pods request of the models that they may get, and the requests that claim no share."""
+        self.restricted: set[str] = set()
+        """The queues that may have a part in these sums."""
         self._units: dict[ObjectKey, _Unit] = {}
         self._members: dict[_Unit, dict[CardUser, int]] = {}
         self._of_unit: dict[_Unit, dict[_Line, int]] = {}
@@ -62,13 +65,15 @@ class WaitingRequests:
 
     def refresh(self, pods: Iterable[ObjectKey]) -> None:
         """Follow these pods, the cards and the tree. Queues whose sums change count as touched in the book."""
-        units = {unit for key in pods for unit in self._follow(key)}
+        units = self._follow(pods)
         if self._revisions != (revisions := (self._index.revision, self._tree.revision)):
             self._revisions, self._lines = revisions, {}
             units.update(self._members)
             for sums in (self.optional, self.ruled_out):
                 sums.set_paths(self._tree.attached)
-        self._mark, touched = self._book.touched_queues.since(self._mark)
+        touched: list[str] = []
+        if self.restricted or self._doubtful:
+            self._mark, touched = self._book.touched_queues.since(self._mark)
         for queue in touched if self._doubtful else ():
             units.update(self._doubtful.get(queue, ()))
         for unit in units:
@@ -82,27 +87,39 @@ class WaitingRequests:
         """Whether pods of the queue wait for devices."""
         return queue in self._of_queue
 
-    def _follow(self, key: ObjectKey) -> Iterator[_Unit]:
-        if (before := self.users.pop(key, None)) is not None:
-            yield (unit := self._units.pop(key))
-            self.with_storage.discard(key)
-            if not add_count(self._members[unit], before, -1) and not self._members[unit]:
-                del self._members[unit]
+    def _follow(self, pods: Iterable[ObjectKey]) -> set[_Unit]:
+        units, entries = set[_Unit](), self._book.pods
+        for key in pods:
+            if key in self.users:
+                units.add(self._remove(key))
+            entry = entries.get(key)
+            if entry is not None and entry.own.payer.stage is Stage.PENDING and (unit := self._add(key, entry)):
+                units.add(unit)
+        return units
+
+    def _remove(self, key: ObjectKey) -> _Unit:
+        unit = self._units.pop(key)
+        self.with_storage.discard(key)
+        if not add_count(self._members[unit], self.users.pop(key), -1) and not self._members[unit]:
+            del self._members[unit]
+            if self._doubtful:
                 self._note_doubt(unit, is_doubtful=False)
-        entry, pod = self._book.pods.get(key), self._sources.placements.pods.get(key)
-        if entry is None or pod is None or entry.own.payer.stage is not Stage.PENDING:
-            return
+        return unit
+
+    def _add(self, key: ObjectKey, entry: PodEntry) -> _Unit | None:
+        if (pod := self._sources.placements.pods.get(key)) is None:
+            return None
         user, job = self._reader.of(key, entry), self._sources.jobs.group_of(pod)
         gang = job.key if job is not None and job.is_gang else None
         if not (user.needs or gang):
-            return
+            return None
         if pod.has_storage:
             self.with_storage.add(key)
             user = replace(user, wish=NO_CARD) if self._is_stuck(pod) else user
         self.users[key] = user
         self._units[key] = unit = user.queue, gang or user
         add_count(self._members.setdefault(unit, {}), user, 1)
-        yield unit
+        return unit
 
     def _note_doubt(self, unit: _Unit, *, is_doubtful: bool) -> None:
         queue = unit[0]
@@ -165,6 +182,12 @@ class WaitingRequests:
 
     def _sum_up(self, queue: str) -> None:
         lines = self._of_queue.get(queue, {})
+        if any(one.cards != ALL_CARDS or not one.is_preemptible or self._tree.models for one in lines):
+            self.restricted.add(queue)
+        elif queue in self.restricted:
+            self.restricted.remove(queue)
+        else:
+            return
         claims = {line: amount for line, amount in lines.items() if line.cards}
         optional, ruled_out, confined = dict[str, int](), dict[str, int](), dict[Place, int]()
         for room, bounded in self._ceilings(queue, claims):

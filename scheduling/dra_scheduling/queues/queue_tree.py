@@ -128,7 +128,7 @@ class QueueTree:
         """The device resources that queues define, by name. Of two definitions the older queue's holds."""
         return self._links.device_resources
 
-    @property
+    @cached_property
     def models(self) -> Models:
         """Those of the `device_resources` that select nodes or devices."""
         return self._links.models
@@ -214,8 +214,8 @@ class QueueTree:
         return _Links(self.repaired.terms)
 
     def _changed(self) -> ClusterEvent:
-        vars(self).pop("_links", None)
-        vars(self).pop("repaired", None)
+        for cached in ("_links", "repaired", "models"):
+            vars(self).pop(cached, None)
         self.revision += 1
         return ClusterEvent.QUEUES
 

@@ -15,7 +15,7 @@ from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.consolidation import Consolidate, is_queue_full, may_move
 from dra_scheduling.victims.eviction_units import FREE, Cost
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
-from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
@@ -169,9 +169,12 @@ class _Searches(msgspec.Struct):
                 yield rights
         if reclaim is None or not self.settings.consolidation or is_queue_full(self.occupants.cluster, self.preemptor):
             return
-        if reclaim.title in failures and not failures[reclaim.title].is_cut:
-            both = ReclaimAndMove(self.occupants, self.preemptor, reclaim)
-            yield from (both,) if both.is_relevant else ()
+        if (failure := failures.get(reclaim.title)) is not None and not failure.is_cut:
+            # If counting has ruled out every domain, only further candidates can help.
+            others = (one for one, why in reclaim.verdicts.items() if isinstance(why, str))
+            if failure.searched or any(one.is_preemptible and one.state is OccupantState.RUNNING for one in others):
+                both = ReclaimAndMove(self.occupants, self.preemptor, reclaim)
+                yield from (both,) if both.is_relevant else ()
 
     def among_leaving(self) -> Victims | NoVictims | None:
         """Search the places of terminating pods and their volumes, if the job is a running gang below its minimum."""

@@ -68,7 +68,8 @@ class Reclaim(Rights):
             self._stranding = self._stranding_queues(occupants, preemptor)
         super().__init__(occupants, preemptor)
         binding = (some for key, some in occupants.binding.items() if self.verdicts[key] == BEING_BOUND)
-        unbound = cluster.charges.freed_by(one.pod for some in binding for one in some if one.job.queue != job.queue)
+        pods = [] if self.refusal else [one.pod for some in binding for one in some if one.job.queue != job.queue]
+        unbound = cluster.charges.freed_by(pods) if pods else {}
         self._unbound = [VictimCharge(queue=queue, amounts=amounts) for queue, amounts in unbound.items()]
 
     @staticmethod
@@ -145,6 +146,8 @@ class Reclaim(Rights):
     def _stranding_queues(self, occupants: Occupants, preemptor: Preemptor) -> Collection[str]:
         """Return the protected queues whose pods without devices give way; none if the job would lack devices."""
         queues = {one.queue for one in occupants.attribute_counts if one.is_cpu_pod and one.is_preemptible}
+        if not queues:
+            return ()
         found = {one for one in queues if isinstance(self._ranks.get(one), str) and self._may_lose_cpu_pods(one)}
         if found and (self.has_payers or self._reclaimer.released or has_idle_devices(occupants, preemptor)):
             return found

@@ -27,17 +27,19 @@ DEADLINE_PART = 0.1
 """A job whose deadline runs while it waits spends at most this part of it on the delay."""
 
 
-def delay_end(cluster: Cluster, preemptor: Preemptor, settings: EvictionSettings) -> float:
-    """Return until when the job spares costly victims; -inf if it never does."""
+def delay_end(cluster: Cluster, preemptor: Preemptor, settings: EvictionSettings, now: float = -inf) -> float:
+    """Return until when the job spares costly victims; -inf if it does not from `now` on."""
     job, pods = preemptor.job, preemptor.pods
     is_on = settings.reclaim_delay_seconds > 0 and settings.mode is EvictionMode.ON
-    if not (is_on and cluster.queues and job.is_preemptible) or _keeps_room_idle(cluster, preemptor):
+    if not (is_on and cluster.queues and job.is_preemptible):
         return -inf
-    created = min(pod.metadata.creation_timestamp for pod in pods if not is_stand_in(pod))
+    created = min([pod.metadata.creation_timestamp for pod in pods if not is_stand_in(pod)], default="")
     if job.is_gang and job.created and not cluster.jobs.tally(job).bound:
         # Its controller may replace the pending members again and again.
         created = min(created, job.created)
-    start, deadline = seconds_of(created), run_time_of(cluster.jobs, pods[0]).deadline
+    if (start := seconds_of(created)) + settings.reclaim_delay_seconds <= now or _keeps_room_idle(cluster, preemptor):
+        return -inf
+    deadline = run_time_of(cluster.jobs, pods[0]).deadline
     return floor(start + min(settings.reclaim_delay_seconds, DEADLINE_PART * (deadline - start)))
 
 
@@ -45,7 +47,7 @@ def reclaim_delay(
     occupants: Occupants, preemptor: Preemptor, found: Victims, settings: EvictionSettings, now: float
 ) -> PreemptionDelay | None:
     """Return the delay by which the job spares these victims, None if they may go now."""
-    if found.reason != RECLAIM or now >= (end := delay_end(occupants.cluster, preemptor, settings)):
+    if found.reason != RECLAIM or now >= (end := delay_end(occupants.cluster, preemptor, settings, now)):
         return None
     running = (one for one in found.pods if one.pod.spec.node_name and not one.is_leaving)
     reclaimed = (one for one in running if one.job.queue != preemptor.job.queue and one.uid not in found.moves)

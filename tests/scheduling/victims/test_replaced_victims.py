@@ -8,8 +8,10 @@ from dra_cases.background_worlds import BackgroundWorld
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
+from dra_cases.victim_fleets import impossible_gang
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.crds.holds import MOVE, HoldSet
+from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 
 pytestmark = pytest.mark.slow
 
@@ -92,3 +94,13 @@ def test_the_binder_is_told_which_victim_is_only_moved():
     promise = world.requests["h"].spec.promise
 
     assert {one.name: promise.reason_for(one) for one in promise.victims} == {"k": "Consolidate", "x": "Reclaim"}
+
+
+def test_no_move_is_weighed_where_counting_rules_out_all_that_could_move(monkeypatch):
+    monkeypatch.setattr(ReclaimAndMove, "rules_out", lambda *_: pytest.fail("each node would be read again"))
+    world = RestartedWorld(impossible_gang(12), DEFAULT_SETTINGS)
+
+    world.run(2)
+
+    assert not world.victims
+    assert "reclaim: no room even with" in min(world.says.values())

@@ -216,7 +216,7 @@ class Preemption(LoopPart):
         return Preempt.may_apply(self.occupants, job)
 
     def _result(self, preemptor: Preemptor, now: float, is_late: IsLate, find: FindVictims) -> SearchResult:
-        end = delay_end(self._cluster, preemptor, self.settings)
+        end = delay_end(self._cluster, preemptor, self.settings, now)
         if (delayed := self.pauses.delayed(preemptor, end, now)) is not None:
             # Otherwise a later job would be promised the room that is coming free.
             freed = find_leaving(self.occupants, preemptor, self.settings, now, is_late)
