@@ -29,6 +29,7 @@ from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.cel_views import DRIVER_ONLY, device_view, marks
 from dra_scheduling.devices.device_criteria import DeviceCriteria
+from dra_scheduling.devices.free_devices import NO_PROFILE
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm
 from dra_scheduling.model.slices import Device
 from dra_scheduling.queues.amounts import GPU, INFINITE, DeviceResource
@@ -70,6 +71,9 @@ class _NodeCards:
         self.of_plugin: dict[str, Cards] = {}
         self.of_device: dict[tuple[PoolOnNode, int], Cards] = {}
         self.of_network: Cards = 0
+        self.of_driver: dict[str, Cards] = {}
+        self.whole: dict[PoolOnNode, tuple[int, int]] = {}
+        """The pools in which each device is a card: the bit of their first device, and those that count."""
         self.uncounted: Cards = 0
         """Those that stand for any number of units: of pools that nodes share, or cut into parts that count as 1."""
         self._by_key: dict[Hashable, Cards] = {}
@@ -77,6 +81,17 @@ class _NodeCards:
     @property
     def all(self) -> Cards:
         return (1 << self.width) - 1
+
+    def devices(self) -> Iterator[tuple[PoolOnNode, int, Cards]]:
+        yield from ((*device, cards) for device, cards in self.of_device.items())
+        for pool, (first, devices) in self.whole.items():
+            yield from ((pool, number, 1 << first + number) for number in members(devices))
+
+    def add_whole(self, resource: str, pool: PoolOnNode, devices: int) -> None:
+        first, known = self.whole.get(pool, (self.width, 0))
+        self.whole[pool], self.width = (first, known | devices), max(self.width, first + pool.width)
+        self.of_resource[resource] = self.of_resource.get(resource, 0) | devices << first
+        self.of_driver[pool.key.driver] = self.of_driver.get(pool.key.driver, 0) | devices << first
 
     def add(self, resource: str, key: Hashable, count: int | None) -> Cards:
         if (cards := self._by_key.get(key)) is None:
@@ -210,9 +225,7 @@ class CardIndex:
         return self._grouped("plugin", lambda node: node.of_plugin.items())
 
     def _by_driver(self) -> Mapping[str, Cards]:
-        return self._grouped(
-            "driver", lambda node: ((pool.key.driver, one) for (pool, _), one in node.of_device.items())
-        )
+        return self._grouped("driver", lambda node: node.of_driver.items())
 
     def _selected(self, expression: str) -> Cards:
         try:
@@ -247,8 +260,11 @@ class CardIndex:
         self._update()
         if (found := self._groupings.get(name)) is None:
             found = keep_bounded(self._groupings, name, (read, {}), KEPT_GROUPINGS)
+            groups = found[1]
             for node in self._nodes.values():
-                _toggle(node, *found)
+                for value, cards in read(node):
+                    if cards:
+                        groups[value] = groups.get(value, 0) | cards << node.offset
         return found[1]
 
     def _update(self) -> None:
@@ -284,6 +300,9 @@ class CardIndex:
         if self._sources.pools.is_shared(pool.key):
             node.of_network |= node.add(resource.name, (pool.key, resource.name), None)
             return
+        if pool.profile is NO_PROFILE and not pool.shareable:
+            node.add_whole(resource.name, pool, devices)
+            return
         # Where a model has only some partitions of a card, its limit leaves the card to other pods.
         others = map(pool.device, members(pool.everything & ~devices)) if resource.selectors else ()
         divided = {key[0] for one in others for key, _ in drawn_from_cards(resource, one)}
@@ -299,6 +318,7 @@ class CardIndex:
                     resource.name, (pool.key, card, card in divided and resource.name), None if has_parts else 1
                 )
             node.of_device[pool, number] = cards
+            node.of_driver[pool.key.driver] = node.of_driver.get(pool.key.driver, 0) | cards
 
     @cached_property
     def _criteria(self) -> list[tuple[DeviceResource, list[DeviceCriteria]]]:
@@ -319,7 +339,7 @@ class _DeviceKind:
 
 
 def _kinds_on(node: _NodeCards, reads: frozenset[Read]) -> Iterator[tuple[_DeviceKind, Cards]]:
-    for (pool, number), cards in node.of_device.items():
+    for pool, number, cards in node.devices():
         driver, device = pool.key.driver, pool.device(number)
         yield _DeviceKind(driver, marks(driver, reads)(device), device), cards
 

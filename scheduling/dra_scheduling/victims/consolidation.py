@@ -178,9 +178,11 @@ class Consolidate(Rights):
         lacking = sum(self._sizes) - self._spare.total
         return any(freed >= lacking for freed in accumulate(map(_freed, pods), initial=0))
 
-    def may_complete(self, nodes: Collection[str], gone: Container[VictimAttributes]) -> bool:
+    def may_complete(self, nodes: Collection[str], gone: Collection[VictimAttributes]) -> bool:
         """Whether cheap moves may make room in a domain, once the pods with these attributes are gone."""
         each, count, slots, has_cheap = self._least, len(self._pods), 0.0, False
+        if each and len(nodes) > 1 and self._most_slots(nodes, frozenset((*gone, *self.tiers))) < count:
+            return False
         for node in nodes:
             cheap = self._cheap_on(node)
             has_cheap |= bool(cheap)
@@ -188,6 +190,15 @@ class Consolidate(Rights):
                 pods = [one for one in self._occupants.on[node] if one.attributes in gone or one in cheap]
                 slots += min(self._spare.without(node, pods), each * count) // each
         return has_cheap and (not each or slots >= count)
+
+    def _most_slots(self, nodes: Collection[str], gone: frozenset[VictimAttributes]) -> float:
+        """Return for how many pods there may be devices whatever moves cost. A node is read once per change."""
+        each, on = self._least, self._occupants.on
+        known: dict[str, float] = self._occupants.table((Consolidate, gone, each))
+        for node in set(nodes).difference(known):
+            devices = self._spare.without(node, [one for one in on[node] if one.attributes in gone])
+            known[node] = devices // each if devices < inf else inf
+        return sum(map(known.__getitem__, nodes))
 
     def _cheap_on(self, node: str) -> list[Occupant]:
         now, gain = self._occupants.now, self._weight * self._seconds
