@@ -1,6 +1,7 @@
 """The checker knows how long a job spares costly victims."""
 
 import pytest
+from msgspec.structs import replace
 
 from dra_histories.checker import events as ev
 from dra_histories.failures import judged
@@ -23,6 +24,11 @@ def test_a_delay_with_a_restart_is_right():
 @pytest.mark.parametrize(("shift", "fault"), [(-900, "has not waited for free room"), (900, "though it may evict")])
 def test_a_shorter_or_longer_delay_is_found(monkeypatch, shift, fault):
     right = reclaim_delay.delay_end
+
+    def wrong(cluster, preemptor, settings, *now):
+        seconds = settings.reclaim_delay_seconds and settings.reclaim_delay_seconds + shift
+        return right(cluster, preemptor, replace(settings, reclaim_delay_seconds=seconds), *now)
+
     for module in (reclaim_delay, preempt):
-        monkeypatch.setattr(module, "delay_end", lambda *given: right(*given) + shift)
+        monkeypatch.setattr(module, "delay_end", wrong)
     assert fault in str(judged(PLAN)[1])
