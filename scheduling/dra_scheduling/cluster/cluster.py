@@ -164,7 +164,9 @@ class Cluster:
         self._held_room = HeldRoom(self.holds, self.nodes, self.claims, self.topology, self.changes, self.placements)
         self.stored_holds = StoredHolds(self.holds)
         self.holds.watchers.append(self._keep_queue)
-        self.jobs = JobIndex(self.placements, grouping, unread_kinds)
+        self.jobs = JobIndex(
+            self.placements, grouping, unread_kinds, lambda pod: pod.spec.scheduler_name in self.scheduler_names
+        )
         self.faults = FaultyPods(self.pools, self.ledger, self.claims, self.placements, self.jobs)
         self._images = NodeImages(self.changes)
         self.inventory = Inventory(features, node_class_groups, delegates=delegates)

@@ -286,7 +286,10 @@ class PodGrouper:
         if problem := self._unreadable.get(next(self._lineage(key))):
             raise UngroupableError(problem)
         gang = key.name.removeprefix(group_key(key.namespace, owner).name).removeprefix("-")
-        return family_of(owner).describe(family.ShapeInput(workload, terms, gang=gang))
+        shape = family_of(owner).describe(family.ShapeInput(workload, terms, gang=gang))
+        if terms.serves:
+            return replace(shape, description=replace(shape.description, ends=terms.serves == "false"))
+        return shape
 
     def _of_pods(self, key: JobKey, wanted: _Wanted) -> PodGroup | None:
         first = min(wanted.pods.values(), key=lambda pod: pod.rank)
@@ -352,6 +355,7 @@ def _inherited(terms: OwnerTerms) -> OwnerTerms:
         preemptibility=terms.preemptibility,
         preemption_delay=terms.preemption_delay,
         staleness_grace=terms.staleness_grace,
+        serves=terms.serves,
     )
 
 

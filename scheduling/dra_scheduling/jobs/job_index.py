@@ -34,10 +34,11 @@ from dra_scheduling.jobs.members.membership import (
     unread_group,
 )
 from dra_scheduling.jobs.members.raised_minimums import RaisedMinimums
+from dra_scheduling.jobs.members.replicas import lifetime_of, replica_for, takes_requests
 from dra_scheduling.jobs.members.siblings import Siblings
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
-from dra_scheduling.jobs.owners.owner_kinds import application_of, is_vital, lifetime_by_kind, owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import application_of, is_vital, owner_kind
 from dra_scheduling.jobs.pod_replacements import (
     batch_job_of,
     evictions_survived,
@@ -49,6 +50,7 @@ from dra_scheduling.jobs.pod_replacements import (
 from dra_scheduling.jobs.priority_classes import with_priority
 from dra_scheduling.jobs.relatives import Relatives
 from dra_scheduling.jobs.run_time_annotations import TimeTerms, deadline_terms, time_terms
+from dra_scheduling.jobs.services import ServiceIndex
 from dra_scheduling.jobs.sources.kai_podgroups import INVALID_GROUP, job_of_group
 from dra_scheduling.jobs.sources.kubernetes_podgroups import KubernetesTrees
 from dra_scheduling.jobs.sources.kueue_workloads import KUEUE, KueueWorkloads, managed
@@ -66,6 +68,7 @@ from dra_scheduling.model.kubernetes_groups import (
     KubernetesWorkload,
 )
 from dra_scheduling.model.metadata.guest_pods import is_guest, is_lone_guest
+from dra_scheduling.model.metadata.workload_descriptions import NO_DESCRIPTION, Description
 from dra_scheduling.model.pods import Pod, Rank
 from dra_scheduling.model.workloads import BatchJob, MetadataObject, OwnerObject, ScalableObject, StatefulSet
 from dra_scheduling.state.commitments import Commitments
@@ -83,13 +86,16 @@ class JobIndex:
         placements: Commitments,
         grouping: Grouping = Grouping.SNAPSHOT,
         unread_kinds: frozenset[str] = frozenset(),
+        is_ours: Callable[[Pod], bool] = lambda _pod: True,
     ) -> None:
+        self._is_ours = is_ours
         self._grouping, self._unread_kinds = grouping, unread_kinds
         self._owners = OwnerIndex(self._keep_queues, self._retimed)
         self.kept_queues = KeptQueues()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
         self._siblings = Siblings()
         self.drivers = DriverIndex(placements.pods)
+        self.services = ServiceIndex()
         self.relatives = Relatives(self._lifecycles.batch_jobs)
         self.raised = RaisedMinimums(self._lifecycles, self.tally)
         self._has_queues = False
@@ -319,12 +325,12 @@ class JobIndex:
 
     def lifetime(self, pod: Pod) -> Lifetime:
         """Return whether the pod ends by itself. A gang of no known kind is taken for a job."""
-        member = self.membership(pod)
-        stages = self._lifecycles.described(member.job) if member else None
-        if stages is not None and stages.description.ends is not None:
-            return Lifetime.JOB if stages.description.ends else Lifetime.SERVICE
-        found = lifetime_by_kind(pod.metadata, self._owners.lineage(pod).top)
+        found = lifetime_of(pod, self._owners.lineage(pod), self._description(self.membership(pod)))
         return found or (Lifetime.JOB if (job := self.group_of(pod)) and job.is_gang else Lifetime.UNKNOWN)
+
+    def serves(self, pod: Pod) -> bool:
+        """Whether a known pod is part of a replica of a service."""
+        return self.services.replica_of(pod) is not None
 
     def is_needed_by_running_job(self, pod: Pod) -> bool:
         """Whether a job that runs may be unable to end without the pod, as a driver is without its executors."""
@@ -386,6 +392,7 @@ class JobIndex:
             lineage = self._owners.former_lineage(pod)
         membership = self._without_leftover(pod, lineage, membership_of(pod, lineage, self._grouping))
         if membership is None and not (self._memberships and key in self._memberships):
+            self._set_replica(pod, lineage)
             return ClusterEvent.NOTHING
         membership = membership and self.kept_queues.regrouped(pod, lineage, membership)
         membership = membership and self.kueue.resolved(pod, lineage, membership)
@@ -397,6 +404,7 @@ class JobIndex:
             self._join(pod, membership)
         self._follow_counts(self._lifecycles.set_pod(key, pod, membership))
         self._follow_admissions(admitted)
+        self._set_replica(pod, lineage)
         is_newly_bound = pod.spec.node_name and not (before and before.spec.node_name)
         return ClusterEvent.MEMBERS if membership is not None and is_newly_bound else ClusterEvent.NOTHING
 
@@ -417,6 +425,7 @@ class JobIndex:
             self._follow_admissions(admitted)
             self._siblings.follow(key, None)
             self._regroup_siblings(self._siblings.set_naming(key, None, None), key)
+        self.services.remove_pod(key)
 
     def set_owner(
         self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None, replicas: int | None = None
@@ -474,6 +483,7 @@ class JobIndex:
             is_new = self._lifecycles.set_group(JobKey(*key), group, job)
             self.set_job(JobKey(*key), job)
             if is_new:
+                self._set_replicas(JobKey(*key))
                 self.touch_group(JobKey(*key))
             if not (before and group):
                 self._regroup(self._pods(self._leftovers.pods_of(JobKey(*key))))
@@ -573,6 +583,23 @@ class JobIndex:
     def _regroup_siblings(self, groups: Iterable[JobKey], but: ObjectKey) -> None:
         for key in groups:
             self._regroup(self._pods({*self._members.get(key, ()), *self._siblings.joined.get(key, ())} - {but}))
+
+    def _description(self, member: Membership | None) -> Description:
+        stages = self._lifecycles.described(member.job) if member else None
+        return NO_DESCRIPTION if stages is None else stages.description
+
+    def _set_replica(self, pod: Pod, lineage: Lineage) -> None:
+        member = self.membership(pod)
+        description = self._description(member)
+        if takes_requests(pod, lineage, description) and self._is_ours(pod):
+            job = self._jobs.get(member.job) if member else None
+            self.services.set_pod(pod, *replica_for(pod, lineage, description, member, job))
+        else:
+            self.services.remove_pod(pod.key)
+
+    def _set_replicas(self, key: JobKey) -> None:
+        for pod in filter(None, map(self._placements.pods.get, self._members.get(key, ()))):
+            self._set_replica(pod, self._owners.former_lineage(pod))
 
     def _former_membership(self, pod: Pod) -> Membership | None:
         lineage = self._owners.former_lineage(pod)
@@ -745,6 +772,8 @@ class JobIndex:
         move_member(self._by_namespace, key, key.namespace if before else None, key.namespace if after else None)
         if after and before and after.manager and (after.last_start, after.root) != (before.last_start, before.root):
             self._tallies.pop(key, None)
+        if self.services and (after and after.root) != (before and before.root):
+            self._set_replicas(key)
         if (after and after.deadline) != (before and before.deadline):
             self._retimed(self._members.get(key, ()))
         self._notify(key)

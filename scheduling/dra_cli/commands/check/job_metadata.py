@@ -91,6 +91,8 @@ def _value_remarks(field: str, value: str, path: str, classes: Collection[str]) 
             yield warning(
                 path, f'"{value}" is ignored: expected {podgroups.PREEMPTIBLE} or {podgroups.NON_PREEMPTIBLE}'
             )
+        case "serves" if value not in {"true", "false"}:
+            yield warning(path, f'"{value}" is ignored: expected "true" or "false"')
         case "preemption_delay" | "staleness_grace" if duration_of(value) is None:
             yield warning(path, f'"{value}" is ignored: expected a duration with a unit, such as 5m')
         case "priority_class":

@@ -35,8 +35,8 @@ class BuiltIn(family.WorkloadFamily):
         OwnerKind("apps", "ReplicaSet", replacement=Replacement.FREE),
         OwnerKind("apps", "StatefulSet", replacement=Replacement.FREE),
         OwnerKind("", "ReplicationController", replacement=Replacement.FREE),
-        OwnerKind("apps", "DaemonSet", GroupedBy.POD, replacement=Replacement.AT_A_COST),
-        OwnerKind("", "Node", GroupedBy.POD),
+        OwnerKind("apps", "DaemonSet", GroupedBy.POD, replacement=Replacement.AT_A_COST, is_node_agent=True),
+        OwnerKind("", "Node", GroupedBy.POD, is_node_agent=True),
     )
     lifetimes = family.services("apps", "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet") | family.services(
         "", "ReplicationController", "Node"

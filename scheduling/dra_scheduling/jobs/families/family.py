@@ -19,6 +19,9 @@ from dra_scheduling.model.workload_specs import CustomWorkload, MemberTemplate
 TRAIN, BUILD, INFERENCE = "train", "build", "inference"
 MOST_SUBGROUPS = 10_000
 MOST_DIGITS = 9
+WHOLE = ""
+"""The name of the "replica" that all others of its revision need, such as Ray's head."""
+_REVISION_LABELS = ("pod-template-hash", "controller-revision-hash")
 _NOT_IN_NAMES = re.compile(r"[^a-z0-9]+")
 
 
@@ -72,6 +75,8 @@ class OwnerKind(msgspec.Struct, frozen=True):
     """Whether it creates pods of its own only for a job that runs already, and that cannot end without them."""
     has_relatives: bool = False
     """Whether one of its pods may need another in order to end, even if they are no gang."""
+    is_node_agent: bool = False
+    """Whether each of its pods works for its own node, and so is no replica of the others."""
 
 
 Kinds = tuple[OwnerKind, ...]
@@ -134,6 +139,34 @@ class MemberPlace(NamedTuple):
     """Tells the gangs of one workload apart."""
 
 
+class ServiceKey(NamedTuple):
+    """Identifies a service by the workload that stays the same through a rollout."""
+
+    namespace: str
+    kind: str
+    name: str
+
+
+class Replica(NamedTuple):
+    """Pods that take requests without the other replicas. `revision` tells the old ones of a rollout from the new."""
+
+    service: ServiceKey
+    name: str
+    revision: str = ""
+
+
+class ReplicaInput(NamedTuple):
+    """A pod that serves, with the owner that decides about its group."""
+
+    meta: ObjectMeta
+    owner: ServiceKey
+    place: MemberPlace
+    description: Description
+    group: str
+    minimum: int
+    """The pods that its group needs."""
+
+
 class WorkloadFamily:
     """The rules for one family of workloads. The defaults are those of an owner of which nothing is known."""
 
@@ -170,6 +203,11 @@ class WorkloadFamily:
     def place_of_job(self, meta: ObjectMeta) -> MemberPlace | None:  # noqa: ARG002 - a default
         """Return the place of the pods of a Job that the workload controls, None if they are no members."""
         return None
+
+    def replica(self, given: ReplicaInput) -> tuple[Replica, int]:
+        """Return the replica of a pod that serves, and how many pods that needs: its gang, or else the pod alone."""
+        revision = next(filter(None, map(given.meta.labels.get, _REVISION_LABELS)), "")
+        return Replica(given.owner, given.group if given.minimum > 1 else given.meta.name, revision), given.minimum
 
     def gang_owner(self, meta: ObjectMeta) -> OwnerReference | None:  # noqa: ARG002 - a default
         """Return the object that describes the gang of a pod with the family's `label`."""

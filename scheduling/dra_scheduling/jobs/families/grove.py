@@ -10,6 +10,7 @@ from dra_scheduling.model.workload_specs import GroveConstraint
 
 POD_GANG, POD_CLIQUE = "grove.io/podgang", "grove.io/podclique"
 GROVE_TOPOLOGY = "grove.io/topology-name"
+PART_OF = "app.kubernetes.io/part-of"
 GROVE_GANG = OwnerKind(
     "scheduler.grove.io", "PodGang", GroupedBy.SPEC, "podgangs", ("v1alpha1",), ends_broken_gangs=True
 )
@@ -51,6 +52,12 @@ class Grove(family.WorkloadFamily):
         """Return the pod's clique."""
         clique = subgroup_name(meta.labels.get(POD_CLIQUE, ""))
         return MemberPlace(clique, clique)
+
+    def replica(self, given: family.ReplicaInput) -> tuple[family.Replica, int]:
+        """Return the pod's PodGang, as a replica of its PodCliqueSet."""
+        gang = given.meta.labels.get(POD_GANG, given.meta.name)
+        service = given.owner._replace(kind="PodCliqueSet", name=given.meta.labels.get(PART_OF, gang))
+        return family.Replica(service, gang), given.minimum
 
     def gang_owner(self, meta: ObjectMeta) -> OwnerReference | None:
         """Return the pod's PodGang, which is not among its owners."""

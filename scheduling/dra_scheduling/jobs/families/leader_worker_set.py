@@ -80,6 +80,11 @@ class LeaderWorkerSets(family.WorkloadFamily):
         run = family.Run(is_leader=part == LEADER, revision=labels.get(REVISION, ""), size=size)
         return MemberPlace(part, part, family.whole_number(index), run=run, gang=f"{_GANG}{labels.get(LWS_GROUP, 0)}")
 
+    def replica(self, given: family.ReplicaInput) -> tuple[family.Replica, int]:
+        """Return the pod's group, also if it names another PodGroup."""
+        place = self.place(given.meta, OwnerTerms()) or given.place
+        return family.Replica(given.owner, place.gang, place.run.revision), place.run.size or given.minimum
+
     def parent(self, meta: ObjectMeta) -> OwnerReference | None:
         """Return the leaders' StatefulSet, which is named after the set, for that of a leader pod's workers."""
         is_of_workers = LWS_NAME in meta.labels and meta.controller is not None and meta.controller.kind == "Pod"

@@ -14,7 +14,8 @@ from dra_scheduling.model.workload_specs import WorkloadPart
 RAY_CLUSTER, RAY_GROUP, NODE_TYPE = "ray.io/cluster", "ray.io/group", "ray.io/node-type"
 REPLICA_NAME, REPLICA_INDEX = "ray.io/worker-group-replica-name", "ray.io/worker-group-replica-index"
 RAY_HEAD, REDIS_CLEANUP = "headgroup", "redis-cleanup"
-_ENDS_BY_OWNER = {"RayJob": True, "RayService": False}
+RAY_SERVICE = "RayService"
+_ENDS_BY_OWNER = {"RayJob": True, RAY_SERVICE: False}
 
 
 class Ray(family.WorkloadFamily):
@@ -25,12 +26,12 @@ class Ray(family.WorkloadFamily):
             "ray.io", "RayCluster", GroupedBy.SPEC, "rayclusters", replacement=Replacement.FREE, has_helper_pods=True
         ),
         OwnerKind("ray.io", "RayJob", GroupedBy.POD, "rayjobs", is_relayed=True, serves_running_job=True),
-        OwnerKind("ray.io", "RayService", GroupedBy.OWNER, "rayservices"),
+        OwnerKind("ray.io", RAY_SERVICE, GroupedBy.OWNER, "rayservices"),
     )
     vital: ClassVar[Mapping[str, frozenset[str]]] = {NODE_TYPE: frozenset({"head"})}
     cleanup_marks: ClassVar[dict[str, str]] = {NODE_TYPE: REDIS_CLEANUP}
     application_label = RAY_CLUSTER
-    lifetimes = family.services("ray.io", "RayService") | {("ray.io", "RayCluster"): family.Lifetime.UNKNOWN}
+    lifetimes = family.services("ray.io", RAY_SERVICE) | {("ray.io", "RayCluster"): family.Lifetime.UNKNOWN}
 
     def describe(self, given: family.ShapeInput) -> GangShape:
         """Return the head and a subgroup for each worker group."""
@@ -57,6 +58,7 @@ class Ray(family.WorkloadFamily):
             is_elastic=True,
             may_grow=family.may_have_grown(given.workload, is_elastic=True),
             ends=_ENDS_BY_OWNER.get(owner.kind) if owner else None,
+            service=owner.name if owner and owner.kind == RAY_SERVICE else "",
         )
         return GangShape(subgroups=tuple(groups), description=description)
 
@@ -69,6 +71,15 @@ class Ray(family.WorkloadFamily):
         replica = labels.get(REPLICA_INDEX, labels[REPLICA_NAME]) if REPLICA_NAME in labels else ""
         group = subgroup_name(labels.get(RAY_GROUP, ""))
         return MemberPlace(group, group, replica=replica)
+
+    def replica(self, given: family.ReplicaInput) -> tuple[family.Replica, int]:
+        """Return a worker with its other hosts. A RayService rolls out by a second cluster, which is the revision."""
+        cluster, place, described = given.owner, given.place, given.description
+        service = cluster._replace(kind=RAY_SERVICE, name=described.service) if described.service else cluster
+        hosts = next((one.hosts for one in described.parts if one.name == place.part and place.replica), 1)
+        name = f"{place.part}-{place.replica}" if hosts > 1 else given.meta.name
+        is_head = given.meta.labels.get(NODE_TYPE) in self.vital[NODE_TYPE]
+        return family.Replica(service, family.WHOLE if is_head else name, cluster.name), hosts
 
 
 def _replicas(group: WorkloadPart) -> int:

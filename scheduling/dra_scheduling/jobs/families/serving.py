@@ -2,6 +2,7 @@
 
 from typing import ClassVar
 
+from dra_scheduling.jobs.families import family
 from dra_scheduling.jobs.families.family import INFERENCE, GroupedBy, Kinds, Lifetime, OwnerKind, WorkloadFamily
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 
@@ -30,6 +31,12 @@ class Serving(WorkloadFamily):
     )
     lifetimes: ClassVar[dict[tuple[str, str], Lifetime]] = {(one.group, one.kind): Lifetime.SERVICE for one in kinds}
     service_marks = dict.fromkeys(("component", "app.kubernetes.io/component"), "singleuser-server")
+
+    def replica(self, given: family.ReplicaInput) -> tuple[family.Replica, int]:
+        """Return a replica of Knative's Service, which has a Deployment for each revision, or else of the owner."""
+        if name := given.meta.labels.get(KNATIVE_SERVICE_LABEL):
+            given = given._replace(owner=given.owner._replace(kind=KNATIVE_SERVICE.kind, name=name))
+        return super().replica(given)
 
     def parent(self, meta: ObjectMeta) -> OwnerReference | None:
         """Return the Service of a revision's Deployment. This saves the watches of Revisions and Configurations."""

@@ -15,3 +15,9 @@ def has_been_ready(pod: Pod) -> bool:
         return status.phase in {"Running", "Succeeded"}
     started = seconds_of(status.start_time)
     return ready.status == "True" or 0 < started < seconds_of(ready.last_transition_time) - FIRST_STATUS_SECONDS
+
+
+def is_up(pod: Pod) -> bool:
+    """Whether a bound pod is ready now. One that runs without the condition counts as ready."""
+    said = (one.status == "True" for one in pod.status.conditions if one.type == POD_READY)
+    return next(said, pod.status.phase == "Running")

@@ -14,6 +14,7 @@ from dra_scheduling.model.expiry import expiring
 MIN_MEMBER_ANNOTATION = "kai.scheduler/batch-min-member"
 MIN_SCALE_ANNOTATION = "autoscaling.knative.dev/min-scale"
 SKIP_KEY = "kai.scheduler/skip-podgrouper"
+SERVES_LABEL = "dra-scheduler.dev/serves"
 # The field that each key sets. Of two keys for one field the later one wins.
 LABEL_FIELDS = {
     QUEUE_LABEL: "queue",
@@ -21,6 +22,7 @@ LABEL_FIELDS = {
     "priorityClassName": "priority_class",
     "ray.io/priority-class-name": "priority_class",
     PREEMPTIBILITY_LABEL: "preemptibility",
+    SERVES_LABEL: "serves",
     SKIP_KEY: "skip",
 }
 ANNOTATION_FIELDS = {
@@ -37,7 +39,7 @@ ANNOTATION_FIELDS = {
     "kai.scheduler/staleness-grace-period": "staleness_grace",
     SKIP_KEY: "skip",
 }
-RELAYED_LABELS = (QUEUE_LABEL, "project", "priorityClassName", PREEMPTIBILITY_LABEL)
+RELAYED_LABELS = (QUEUE_LABEL, "project", "priorityClassName", PREEMPTIBILITY_LABEL, SERVES_LABEL)
 _LABELS, _ANNOTATIONS = frozenset(LABEL_FIELDS), frozenset(ANNOTATION_FIELDS)
 _NO_GANG = frozenset({"", "0", "1"})
 
@@ -60,6 +62,7 @@ class OwnerTerms(msgspec.Struct, frozen=True):
     preemption_delay: str = ""
     staleness_grace: str = ""
     skip: str = ""
+    serves: str = ""
 
     @staticmethod
     def of(meta: ObjectMeta) -> "OwnerTerms":
@@ -86,7 +89,7 @@ class OwnerTerms(msgspec.Struct, frozen=True):
 
     @property
     def relayed_labels(self) -> dict[str, str]:
-        """The labels that set queue, class and preemptibility like these terms."""
+        """The labels that say the same as these terms, of those that a relay carries."""
         return {key: value for key in RELAYED_LABELS if (value := getattr(self, LABEL_FIELDS[key]))}
 
     @property
@@ -128,6 +131,8 @@ def _terms_of(*values: str | None) -> OwnerTerms:
     found = {field: value for field, value in zip(fields, values, strict=True) if value is not None}
     if found.get("preemptibility") not in {podgroups.PREEMPTIBLE, podgroups.NON_PREEMPTIBLE}:
         found.pop("preemptibility", None)
+    if found.get("serves") not in {"true", "false"}:
+        found.pop("serves", None)
     # A label passes no admission, so it must not grant the priority of the control plane.
     if found.get("priority_class", "").startswith("system-"):
         del found["priority_class"]

@@ -78,7 +78,9 @@ class Description(Value, frozen=True):
     """The whole group has a domain of this node label."""
     layout: LeaderLayout | None = None
     ends: bool | None = None
-    """Whether it is a job or a service, where its kind can be either."""
+    """Whether it is a job or a service, where its kind can be either or a label says so."""
+    service: str = ""
+    """The name of the service that the workload is one revision of."""
 
 
 NO_DESCRIPTION = Description()

@@ -1,0 +1,47 @@
+"""Whether a pod serves, and which replica it is part of: by a label, else by its workload's family."""
+
+from dra_scheduling.jobs.families.family import Lifetime, MemberPlace, Replica, ReplicaInput, ServiceKey
+from dra_scheduling.jobs.job import LONE_POD, Job
+from dra_scheduling.jobs.members.membership import Membership
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
+from dra_scheduling.jobs.owners.owner_index import Lineage
+from dra_scheduling.jobs.owners.owner_kinds import family_of, labelled_family, lifetime_by_kind
+from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.metadata.guest_pods import is_guest
+from dra_scheduling.model.metadata.workload_descriptions import Description
+from dra_scheduling.model.pods import Pod
+
+
+def lifetime_of(pod: Pod, lineage: Lineage, description: Description) -> Lifetime | None:
+    """Return whether the pod ends by itself, None if nothing says so."""
+    if description.ends is not None:
+        return Lifetime.JOB if description.ends else Lifetime.SERVICE
+    if said := _label(pod, lineage):
+        return Lifetime.SERVICE if said == "true" else Lifetime.JOB
+    return lifetime_by_kind(pod.metadata, lineage.top)
+
+
+def takes_requests(pod: Pod, lineage: Lineage, description: Description) -> bool:
+    """Whether the pod is part of a service. Node agents and placeholders, of negative priority, only never end."""
+    if lifetime_of(pod, lineage, description) is not Lifetime.SERVICE or pod.is_finished or is_guest(pod):
+        return False
+    is_said = description.ends is False or bool(_label(pod, lineage))
+    return not lineage.kind.is_node_agent and (is_said or pod.spec.priority >= 0)
+
+
+def replica_for(
+    pod: Pod, lineage: Lineage, description: Description, member: Membership | None, job: Job | None
+) -> tuple[Replica, int]:
+    """Return the replica of a pod that `takes_requests`, and how many pods that needs."""
+    meta = pod.metadata
+    group, place = (member.job, member.place) if member else (None, MemberPlace())
+    # Not the top: the Deployments of one operator are different parts, of which each has to stay up.
+    owner = lineage.subject or group or OwnerReference(kind=LONE_POD, name=meta.name)
+    service = ServiceKey(meta.namespace, owner.kind, owner.name)
+    minimum = max(job.root.lacking({}), 1) if job else 1
+    family = labelled_family(meta) or family_of(lineage.top or OwnerReference())
+    return family.replica(ReplicaInput(meta, service, place, description, group.name if group else "", minimum))
+
+
+def _label(pod: Pod, lineage: Lineage) -> str:
+    return lineage.terms.serves or OwnerTerms.of(pod.metadata).serves

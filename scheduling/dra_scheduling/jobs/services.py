@@ -1,0 +1,87 @@
+"""Services and their replicas. A workload's family says what one replica is."""
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.jobs.families.family import WHOLE, Replica, ServiceKey
+from dra_scheduling.jobs.members.readiness import is_up
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+
+__all__ = ["WHOLE", "Replica", "ServiceIndex", "ServiceKey"]
+
+
+class _Member(NamedTuple):
+    replica: Replica
+    needed: int
+    is_ready: bool
+    state: tuple[str, str, bool]
+    """What else the watchers hear of: its UID, its node, and whether it is terminating."""
+
+
+class ServiceIndex:
+    """The unfinished pods of each replica, as the API shows them. Trials and promised evictions do not count."""
+
+    def __init__(self) -> None:
+        self._members: dict[ObjectKey, _Member] = {}
+        self._replicas: dict[ServiceKey, dict[Replica, set[ObjectKey]]] = {}
+        self._ready: dict[ServiceKey, list[Replica]] = {}
+        self.watchers: list[Callable[[ServiceKey], object]] = []
+        """Each is called with a service whose pods have changed, which may be before the placements see that."""
+
+    def __bool__(self) -> bool:
+        return bool(self._members)
+
+    def __iter__(self) -> Iterator[ServiceKey]:
+        return iter(self._replicas)
+
+    def replica_of(self, pod: Pod) -> Replica | None:
+        """Return the replica that a known pod is part of, None if it does not serve."""
+        member = self._members.get(pod.key) if self._members else None
+        return member.replica if member else None
+
+    def replicas(self, service: ServiceKey) -> Mapping[Replica, set[ObjectKey]]:
+        """Return the pods of each replica, pending and terminating ones too."""
+        return self._replicas.get(service, {})
+
+    def ready(self, service: ServiceKey) -> list[Replica]:
+        """Return the replicas that take requests, in order. A head counts only while it has no workers."""
+        if service not in self._ready and (replicas := self.replicas(service)):
+            up = set(filter(self.is_ready, replicas))
+            headless = {one.revision for one in replicas if one.name == WHOLE and one not in up}
+            with_workers = {one.revision for one in replicas if one.name != WHOLE}
+            found = (one for one in up if one.revision not in (with_workers if one.name == WHOLE else headless))
+            self._ready[service] = sorted(found)
+        return self._ready.get(service, [])
+
+    def is_ready(self, replica: Replica) -> bool:
+        """Whether as many of its pods as it needs are ready, and not terminating."""
+        members = [self._members[key] for key in self.replicas(replica.service).get(replica, ())]
+        return sum(one.is_ready for one in members) >= max((one.needed for one in members), default=1)
+
+    def set_pod(self, pod: Pod, replica: Replica, needed: int) -> None:
+        """Take over a pod of a replica that works with `needed` pods."""
+        meta, node = pod.metadata, pod.spec.node_name
+        is_ready = bool(node) and not meta.is_deleting and is_up(pod)
+        self._set(pod.key, _Member(replica, needed, is_ready, (meta.uid, node, meta.is_deleting)))
+
+    def remove_pod(self, key: ObjectKey) -> None:
+        """Forget a pod, if it is known."""
+        if key in self._members:
+            self._set(key, None)
+
+    def _set(self, key: ObjectKey, member: _Member | None) -> None:
+        before = exchange(self._members, key, member)
+        if before == member:
+            return
+        if before:
+            move_member(self._replicas[before.replica.service], key, before.replica, None)
+        if member:
+            move_member(self._replicas.setdefault(member.replica.service, {}), key, None, member.replica)
+        for service in dict.fromkeys(one.replica.service for one in (before, member) if one):
+            self._ready.pop(service, None)
+            if not self._replicas[service]:
+                del self._replicas[service]
+            for watcher in self.watchers:
+                watcher(service)
