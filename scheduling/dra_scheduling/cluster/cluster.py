@@ -208,7 +208,8 @@ class Cluster:
         names, self.contested = self.scheduler_names, ContestedRoom()
         self.inbound = InboundPods(names, yield_seconds, self.pools, self.classes) if yield_seconds else None
         """The unbound pods of other schedulers, where we yield to them."""
-        self._rulebook = Rulebook(rules, view._replace(rejections=self.rejections, contested=self.contested), profile)
+        view = view._replace(rejections=self.rejections, contested=self.contested, services=self.jobs.services)
+        self._rulebook = Rulebook(rules, view, profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.node_signatures = self._new_node_signatures()
         self.runs = Runs(self.node_signatures)

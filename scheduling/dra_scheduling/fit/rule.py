@@ -25,6 +25,7 @@ from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import RuleScore
 from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.jobs.ready_backoff import FailedStarts
+from dra_scheduling.jobs.services import ServiceIndex
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort
@@ -83,6 +84,7 @@ class RuleView(NamedTuple):
     failed_starts: FailedStarts | None = None
     rejections: KubeletRejections | None = None
     contested: ContestedRoom | None = None
+    services: ServiceIndex | None = None
 
 
 class OnlyRequests:

@@ -39,6 +39,7 @@ from dra_scheduling.fit.plugins.other_schedulers import OtherSchedulers
 from dra_scheduling.fit.plugins.pod_topology_spread import PodTopologySpread
 from dra_scheduling.fit.plugins.queue_limits import QueueLimitsRule, QueueModels
 from dra_scheduling.fit.plugins.rejecting_nodes import RejectingNodes
+from dra_scheduling.fit.plugins.replica_spread import ReplicaSpread
 from dra_scheduling.fit.plugins.reservation import Reservation
 from dra_scheduling.fit.plugins.taint_toleration import TaintToleration
 from dra_scheduling.fit.plugins.unready_nodes import UnreadyNodes
@@ -79,6 +80,7 @@ RULES: tuple[Rule[Any], ...] = (
     Reservation(),
     OtherSchedulers(),
     PodTopologySpread(),
+    ReplicaSpread(),
     InterPodAffinity(),
     AllocatedClaims(),
     ExtendedResources(),

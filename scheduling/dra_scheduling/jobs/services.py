@@ -41,6 +41,11 @@ class ServiceIndex:
         member = self._members.get(pod.key) if self._members else None
         return member.replica if member else None
 
+    def is_whole_replica(self, pod: Pod) -> bool:
+        """Whether a known pod is a replica by itself."""
+        member = self._members.get(pod.key) if self._members else None
+        return member is not None and member.needed == 1
+
     def replicas(self, service: ServiceKey) -> Mapping[Replica, set[ObjectKey]]:
         """Return the pods of each replica, pending and terminating ones too."""
         return self._replicas.get(service, {})

@@ -26,6 +26,15 @@ cases:
   pod: {labels: *web, wants: [r]}
   chooses: b
   then: [{pod: {wants: null}, chooses: a}]
+- name: in pack, a replica spreads over nodes in use, and leaves an unused one whole
+  settings: *pack
+  objects: *service
+  slices: [{pool: a, node: a, devices: [d0, d1, d2]}, {pool: b, node: b, devices: [d0, d1]}]
+  pod: {labels: {app: web, dra-scheduler.dev/serves: "true"}, wants: [r]}
+  chooses: b
+  then:
+  - {claims: {other: {has: [a/d0]}}, chooses: a}
+  - {pod: {labels: {app: web, dra-scheduler.dev/serves: "false"}}, chooses: b}
 - name: in pack, images go after the packing of devices and before that of cpu
   settings: *pack
   nodes: *pulled

@@ -110,6 +110,12 @@ class DeviceWaste:
         self._shares[name] = pools, found
         return found
 
+    def is_in_use(self, state: NodeState, resources: Iterable[str]) -> bool:
+        """Whether any device of the node's own pools is taken, or any of these resources of its device plugins."""
+        if any(state.free.get(name, 0) < state.allocatable.get(name, 0) for name in resources):
+            return True
+        return any(one.free(one.pool.free_devices(self._ledger)) < one.total for one in self.shares_on(state))
+
     def forget_node(self, name: str) -> None:
         """Let go of what was measured on a node."""
         for shares in self._shares.pop(name, ((), ()))[1]:

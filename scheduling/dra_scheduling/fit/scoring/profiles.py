@@ -48,6 +48,8 @@ class RuleScore(msgspec.Struct, frozen=True, kw_only=True):
     """Whether it is what the pod is charged. In tiers, it then comes just before the packing of devices."""
     is_first: bool = False
     """Whether it comes before all other tiers."""
+    precedes_spread: bool = False
+    """Whether it follows the waste of devices, with the default spread right behind it. Weights leave it out."""
 
     def as_tier(self) -> Term:
         """Return the count as a term whose smallest value is the best."""
@@ -146,14 +148,17 @@ class Tiers(msgspec.Struct, frozen=True):
 
     def with_scores(self, scores: Mapping[str, RuleScore]) -> "Tiers":
         """Return the profile with one more tier for each score."""
+        spread = [(name, score.as_tier()) for name, score in scores.items() if score.precedes_spread]
+        scores = {name: score for name, score in scores.items() if not score.precedes_spread}
         own = [(name, score.as_tier()) for name, score in scores.items() if not (score.is_default or score.is_charge)]
         defaults = [(name, score.as_tier()) for name, score in scores.items() if score.is_default]
         charges = [(name, score.as_tier()) for name, score in scores.items() if score.is_charge]
-        fixed = [[*charges, term] if term[0] == DEVICE_WASTE else [term] for term in self.terms.items()]
+        fixed = [[*charges, term, *spread] if term[0] == DEVICE_WASTE else [term] for term in self.terms.items()]
         first = [one for one in own if scores[one[0]].is_first]
         groups = (first, *self.with_tiers(fixed, [one for one in own if one not in first], defaults))
         tiers = {name: term if self.weights.get(name, 1) else _switched_off for group in groups for name, term in group}
         before, after = self.before_rules + len(own), self.after_defaults + len(defaults)
+        after = next(([*reversed(tiers)].index(name) for name, _ in spread if name in tiers), after)
         return replace(self, terms=tiers, before_rules=before, after_defaults=after)
 
     def with_points(self, key: Score, points: DomainPoints) -> Score:
@@ -197,6 +202,7 @@ class Weights(msgspec.Struct, frozen=True):
         added = (
             WeightedTerm(plugin=name, weight=score.weight, term=score.count, normalization=score.normalization)
             for name, score in scores.items()
+            if not score.precedes_spread
         )
         weighted = (replace(one, weight=self.weights.get(one.plugin, one.weight)) for one in (*added, *self.terms))
         return replace(self, terms=tuple(weighted))
