@@ -88,6 +88,12 @@ CASES = {
         steps=[Step(100, "scale", "ray", 2), Step(101, "lose", "n0")],
         nodes=(ev.NodeSet("n0", 2), ev.NodeSet("n1", 3)),
     ),
+    "overlapping partitions do not keep a card from a job that awaits an older pod": plan(
+        Wish("old", "Pod"),
+        Wish("halves", "Stream", gpus=0.5, size=17, has_claims=True, is_mig=True, run_time=300, every=200),
+        LARGE._replace(gpus=3, size=1),
+        nodes=WITH_MIG[1:],
+    ),
     "a job does not starve at its limit": plan(
         SMALL._replace(queue="a"), LARGE._replace(queue="a", size=1), queues=LIMITED
     ),

@@ -70,6 +70,8 @@ class FreeRoom(NamedTuple):
     assignments: tuple[Assignment, ...] = ()
     is_counted: bool = True
     """Whether counting alone finds this room."""
+    draining: Mapping[str, Sequence[str]] = {}
+    """By node, further devices that are kept whole, because they may be free before those of the `assignments`."""
 
     @property
     def ends(self) -> list[PodEnd]:

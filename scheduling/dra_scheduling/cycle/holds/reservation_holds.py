@@ -46,12 +46,18 @@ def store_claims(
         terms = replace(terms, lent_until=min(terms.lent_until or end, end) if terms.is_end_known else end)
         terms = replace(terms, is_end_known=True, takes_back=False)
     book.end(*(hold for node, hold in before.items() if node not in claims.nodes.pods))
-    holds = holds_for(key, claims.nodes, terms, before, record.passers)
+    holds = list(holds_for(key, claims.nodes, terms, before, record.passers))
     book.put(*(hold for hold in holds if hold != before.get(hold.node)))
     _store_quota(cluster, record, claims, terms)
     if former is not None and is_more_open(terms, former):
         book.wake(ClusterEvent.NODE)
+    if any(_whole_devices(hold) < _whole_devices(before.get(hold.node, hold)) for hold in holds):
+        book.wake(ClusterEvent.DEVICES)
     return terms
+
+
+def _whole_devices(hold: Hold) -> int:
+    return sum(not shares for shares in hold.reservation.devices.values()) if hold.reservation else 0
 
 
 def _terms(cluster: Cluster, preemptor: Preemptor, claims: JobClaims) -> ReservationTerms:
@@ -121,6 +127,8 @@ def holds_for(
             awaited = old.awaited
         old = old if room.pods[node] else ReservedRoom(is_emptied=True)
         taken = _taken_by(placed[node], terms) if node in placed or old is None else old
+        if node in room.draining:
+            taken = replace(taken, devices=taken.devices | {name: {} for name in room.draining[node]})
         reserved = replace(taken, terms=terms, awaited=awaited, passers=passers if node == first else ())
         yield Hold(kind=RESERVATION, id=node, node=node, reason=f"for {key}", beneficiary=job, reservation=reserved)
 

@@ -16,6 +16,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
+from dra_scheduling.cycle.holds.draining_devices import devices_to_drain
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
 from dra_scheduling.cycle.holds.reservation_holds import is_in_the_way, store_claims
 from dra_scheduling.cycle.holds.reservation_record import JobClaims, ReservationRecord, ReservationState
@@ -430,7 +431,9 @@ class Reservations(LoopPart):
             found = choice.until_reclaim(found, first.reclaims_at)
         if isinstance(found, NoRoom):
             return found
-        self._reserve(first, preemptor, found, current)
+        draining = devices_to_drain(self._cluster, preemptor, times, found.nodes)
+        claims = found._replace(nodes=found.nodes._replace(draining=draining)) if draining else found
+        self._reserve(first, preemptor, claims, current)
         return None
 
     def _closed(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> set[str]:
@@ -498,7 +501,7 @@ class Reservations(LoopPart):
             pod=first.uid,
             state=before.after_review(must_evict=last is not None and _must_evict(last, preemptor, claims, now)),
             progress=last.progress if last and stays else now,
-            counted=dict(claims.fit.pods) if claims.fit.is_counted else {},
+            counted=dict(claims.fit.pods) if claims.fit.is_counted and not claims.nodes.draining else {},
             needs_new_nodes=is_short or claims.may_launch,
             passers=last.passers if last else (),
         )
