@@ -27,7 +27,7 @@ from dra_scheduling.jobs.members.membership import (
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import LONGEST_LINEAGE, OwnerIndex
 from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS, default_class, family_of, group_and_kind, owner_kind
-from dra_scheduling.jobs.priority_classes import class_name
+from dra_scheduling.jobs.priority_classes import DEFAULT_CLASSES, NAMED_CLASS_ANNOTATION, class_name
 from dra_scheduling.jobs.run_time_annotations import NO_TIMES, RELAYED_TIMES, TimeTerms, deadline_terms, time_terms
 from dra_scheduling.jobs.sources.kai_podgroups import SEGMENTS_ANNOTATION, job_of_group, spec_of
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
@@ -43,7 +43,7 @@ from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, key_of, read_as, write_value
 
 NEVER_STALE = "-1s"
-DERIVED_ANNOTATIONS = (SEGMENTS_ANNOTATION, DESCRIPTION_ANNOTATION, *RELAYED_TIMES)
+DERIVED_ANNOTATIONS = (SEGMENTS_ANNOTATION, DESCRIPTION_ANNOTATION, NAMED_CLASS_ANNOTATION, *RELAYED_TIMES)
 _EDITED = 2
 LONGEST_DESCRIPTION = 200_000
 """The annotations of an object may have 256 KiB together."""
@@ -307,7 +307,7 @@ class PodGrouper:
             shape = self._shape(key, owner, chain[0], terms)
             owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
         named = class_name(first, terms, default) or first.spec.priority_class_name
-        return self.in_shard(_pod_group(key, owner, shape, replace(terms, priority_class=named), _times_of(chain)))
+        return self.in_shard(_pod_group(key, owner, shape, terms, _times_of(chain), named))
 
     def _shard_labels(self, key: JobKey) -> dict[str, str]:
         """Return the shard label of the topmost custom workload that has one."""
@@ -371,13 +371,17 @@ def _text_of(description: Description) -> str | None:
     raise UngroupableError(f"the description of its {len(bare.parts)} parts does not fit into an annotation")
 
 
-def _pod_group(key: JobKey, owner: OwnerReference, shape: GangShape, terms: OwnerTerms, times: TimeTerms) -> PodGroup:
+def _pod_group(
+    key: JobKey, owner: OwnerReference, shape: GangShape, terms: OwnerTerms, times: TimeTerms, priority_class: str
+) -> PodGroup:
     for text in (terms.preemption_delay, terms.staleness_grace):
         if text and duration_of(text) is None:
             raise UngroupableError(f'an annotation has "{text[:40]}" in place of a duration such as 90s')
     annotations = times.relayed | ({SEGMENTS_ANNOTATION: ",".join(map(str, shape.segments))} if shape.segments else {})
     if (description := _text_of(shape.description)) is not None:
         annotations[DESCRIPTION_ANNOTATION] = description
+    if terms.priority_class in DEFAULT_CLASSES:
+        annotations[NAMED_CLASS_ANNOTATION] = terms.priority_class
     metadata = ObjectMeta(
         name=key.name,
         namespace=key.namespace,
@@ -390,7 +394,7 @@ def _pod_group(key: JobKey, owner: OwnerReference, shape: GangShape, terms: Owne
     spec = replace(
         spec_of(shape, terms.constraint),
         queue=terms.queue_name or DEFAULT_QUEUE,
-        priority_class_name=terms.priority_class,
+        priority_class_name=priority_class,
         preemptibility=terms.preemptibility,
         preemption_delay=terms.preemption_delay,
         staleness_grace_period=terms.staleness_grace or (NEVER_STALE if is_never_stale else ""),

@@ -140,6 +140,8 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     priority: int = 0
     priority_class: str | None = None
     """If not None, the index fills in `priority`: from this class, or if there is none, the highest of the members."""
+    names_priority: bool = False
+    """Whether a user has chosen `priority`. It is not chosen by our default classes, nor by a `globalDefault` one."""
     preemptibility: str = ""
     preemption_policy: str = ""
     """That of the group, or of the PriorityClass or pod that its priority comes from."""

@@ -739,7 +739,7 @@ class JobIndex:
         if self._has_queues:
             self._regroup(self._pods(self._placements.pods))
         for key, job in self._described.items():
-            if job.priority_class == name:
+            if job.priority_class in {name, None}:
                 self._settle(key)
 
     def _settle(self, key: JobKey) -> None:
@@ -803,9 +803,9 @@ class JobIndex:
             watcher(pods)
 
 
-def _precedence(job: Job) -> tuple[Rank, str, str, str, float]:
+def _precedence(job: Job) -> tuple[Rank, str, str, str, float, bool]:
     """Order the definitions of members that disagree, so that their order of arrival does not matter."""
-    return (job.rank, job.queue, job.preemptibility, job.preemption_policy, job.preemption_delay)
+    return (job.rank, job.queue, job.preemptibility, job.preemption_policy, job.preemption_delay, job.names_priority)
 
 
 keep_old_names(__name__)

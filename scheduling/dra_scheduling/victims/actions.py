@@ -20,7 +20,7 @@ from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.reclaim_delay import reclaim_delay
-from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, SystemPreempt
+from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, preemption_rights
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
@@ -267,8 +267,8 @@ def rights_of(
 
     With the `least` that the job asks for, those are left out that can have no victims, and would only say why.
     """
-    if preemptor.is_system:
-        yield SystemPreempt(occupants, preemptor)
+    if preemptor.is_system or preemptor.job.admitted_by:
+        yield preemption_rights(occupants, preemptor)
         return
     has_queue = bool(occupants.cluster.queues) and not preemptor.job.is_guest
     if has_queue:

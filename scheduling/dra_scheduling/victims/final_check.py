@@ -31,7 +31,7 @@ from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.reclaim import GUESSED, Reclaim, ReclaimAndPreempt
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
-from dra_scheduling.victims.rights import FOREIGN, Preempt, Rights, SystemPreempt
+from dra_scheduling.victims.rights import FOREIGN, Rights, preemption_rights
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
 
@@ -171,8 +171,9 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     victims = [one for one in occupants.of(one.pod for one in found.pods) if not one.is_leaving]
     if not victims:
         return
-    if manager := cluster.jobs.job_of(preemptor.pods[0]).admitted_by:
-        yield f"{preemptor.job.key} is admitted by {manager}, and evicts nobody"
+    manager = cluster.jobs.job_of(preemptor.pods[0]).admitted_by
+    if manager and (manager != preemptor.job.manager or found.reason in {RECLAIM, CONSOLIDATE}):
+        yield f"{preemptor.job.key} is admitted by {manager}, and only preempts pods of negative priority"
     if preemptor.job.is_guest and found.reason in {RECLAIM, CONSOLIDATE}:
         yield f"{preemptor.job.key} is a guest, and only preempts"
     rights = _rights(eviction, victims).at(found.assignments)
@@ -295,7 +296,7 @@ def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
     if reason == CONSOLIDATE:
         return Consolidate(occupants, preemptor)
     if reason != RECLAIM:
-        return (SystemPreempt if preemptor.is_system else Preempt)(occupants, preemptor)
+        return preemption_rights(occupants, preemptor)
     if eviction.found.moves:
         return ReclaimAndMove(occupants, preemptor, Reclaim(occupants, preemptor)).moving(eviction.found.moves)
     own = [one for one in victims if one.job.queue == preemptor.job.queue]

@@ -21,6 +21,8 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.node_counts import DEVICES
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
+from dra_scheduling.jobs.priority_classes import names_priority
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import EXACT_COUNT, AllocationResult, ResourceClaim
@@ -60,6 +62,7 @@ class VictimAttributes(NamedTuple):
     manager: str = ""
     immunity: str = ""
     is_cpu_pod: bool = False
+    names_priority: bool = False
 
 
 class Occupant:
@@ -84,6 +87,7 @@ class Occupant:
             job.manager,
             job.immunity,
             is_cpu_pod(pod),
+            job.names_priority,
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
@@ -444,7 +448,12 @@ def _job_of(cluster: Cluster, hold: Hold) -> Job:
     # A group without pods has forgotten the queue, the priority and the manager that it had from them.
     priority = max(job.priority, charge.priority)
     manager = job.manager or (cluster.jobs.manager_of(hold.pod) if hold.pod else "")
-    return replace(cluster.jobs.whole(job), queue=charge.queue, priority=priority, manager=manager)
+    is_named = job.names_priority or bool(
+        hold.pod and names_priority(hold.pod, OwnerTerms.of(hold.pod.metadata), cluster.jobs.priority_classes)
+    )
+    return replace(
+        cluster.jobs.whole(job), queue=charge.queue, priority=priority, names_priority=is_named, manager=manager
+    )
 
 
 def _is_infrastructure(pod: Pod) -> bool:

@@ -57,7 +57,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         """A value that is equal for jobs whose searches give the same result."""
         job, pod = self.job, self.pods[0]
         own = job.key if job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage else None
-        policy = self.prohibition, self.is_system
+        policy = self.prohibition, self.is_system, job.manager
         return own, self.classes, self.count, job.queue, job.priority, job.preemptibility, policy
 
     @property
@@ -69,8 +69,6 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     def prohibition(self) -> str:
         """Why the job never evicts, empty if it may. Only a PodGroup of Kubernetes overrides its pods' policy."""
         job = self.job
-        if job.admitted_by:
-            return f"left to {job.manager}"
         if self.is_suspect:
             return f"not tried, because {SUSPECT}"
         overrides = job.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP} and job.preemption_policy

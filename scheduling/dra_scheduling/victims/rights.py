@@ -6,6 +6,7 @@ from typing import ClassVar
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.jobs.job import GUESTS, Job
+from dra_scheduling.jobs.priority_classes import has_default_class
 from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
@@ -83,7 +84,7 @@ class Rights:
 
     def _exemption(self, attributes: VictimAttributes) -> str:
         """Return why such pods stay, whichever queue they are in; empty if they need not."""
-        if attributes.manager == GUESTS and self._cluster.queues and not self._job.is_guest:
+        if attributes.manager == GUESTS and self._cluster.queues and not self._job.manager:
             return GUEST
         # Without queues, a priority of 100 is as good as any other, as in kube-scheduler.
         if not attributes.is_preemptible and (attributes.is_preemptibility_set or self._cluster.queues):
@@ -118,7 +119,27 @@ class Preempt(Rights):
         return "of other queues" if is_of_other and self._cluster.queues else self._by_priority(attributes)
 
     def _by_priority(self, attributes: VictimAttributes) -> int | str:
-        return 0 if attributes.priority < self._job.priority else "of equal or higher priority"
+        if attributes.priority >= self._job.priority:
+            return "of equal or higher priority"
+        is_peer = not (attributes.names_priority or self._cluster.queues) and has_default_class(self._job)
+        return "without a named priority, like this job" if is_peer else 0
+
+
+class AdmittedPreempt(Preempt):
+    """The right of a job that Kueue has admitted: to evict placeholders, which Kueue does not see, in any queue."""
+
+    def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
+        super().__init__(occupants, preemptor)
+        if not any(one.priority < 0 and not one.immunity for one in self.verdicts):
+            self.refusal = f"left to {self._job.manager}"
+
+    @property
+    def is_relevant(self) -> bool:
+        """Whether any pod has a lower priority, so that a user could expect an eviction."""
+        return self.may_apply(self._occupants, self._job)
+
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
+        return self._by_priority(attributes) if attributes.priority < 0 else "of priority 0 or higher"
 
 
 class SystemPreempt(Preempt):
@@ -144,6 +165,12 @@ class AwaitLeaving(Rights):
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:  # noqa: ARG002 - nobody is evicted
         return "not terminating"
+
+
+def preemption_rights(occupants: Occupants, preemptor: Preemptor) -> Preempt:
+    """Return the rights that the job has by its priority."""
+    kind = AdmittedPreempt if preemptor.job.admitted_by else SystemPreempt if preemptor.is_system else Preempt
+    return kind(occupants, preemptor)
 
 
 keep_old_names(__name__)

@@ -58,6 +58,33 @@ def test_pods_wait_for_their_workload_its_admission_and_room_for_all(restarts, q
     assert site.run().keys() == {*"abcd"}
 
 
+@with_restarts
+@with_queues
+@pytest.mark.parametrize(
+    ("marks", "priority", "own", "goes"),
+    [
+        (TEAM, -5, {}, True),
+        (TEAM, 1, {"priority": 1000}, False),
+        (TEAM, -5, {"priority": -5}, False),
+        (admitted_as("low"), -5, {}, False),
+        (merged(TEAM, {"labels": {"kai.scheduler/preemptibility": "non-preemptible"}}), -5, {}, False),
+    ],
+    ids=["placeholder", "not negative", "not lower", "Kueue's own", "non-preemptible"],
+)
+def test_only_placeholders_go_for_an_admitted_job(restarts, queues, marks, priority, own, goes):
+    site = ForeignSite(2, queues=queues, restarts=restarts)
+    site.save(kueue_workload("low", {"main": 1}, priority=priority))
+    site.pods("spare", TEAM, priority=-9)
+    site.pods("other", marks, priority=priority)
+    assert len(site.run()) == 2
+
+    site.save(kueue_workload("w", {"main": 2}, **own))
+    site.pods("a b", MARKS)
+    site.run()
+    assert site.victims == ({"spare", "other"} if goes else set())
+    assert [site.cluster.placements.promise_of(f"uid-{name}") is not None for name in "ab"] == [goes] * 2
+
+
 @pytest.mark.parametrize(
     ("pod_set", "finished", "needed"),
     [

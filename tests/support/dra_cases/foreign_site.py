@@ -3,11 +3,13 @@
 from msgspec.structs import replace
 
 from dra_builders.shorthand import merged
+from dra_cli.emulation.gang_labels import add_workload
 from dra_histories.checker.events import NodeSet
 from dra_histories.manifests import GPU, classes, manifest, node_objects, queue_object
 from dra_loop.loop import Loop
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
@@ -37,6 +39,15 @@ class ForeignSite(Loop):
         spec = {"schedulerName": "dra-scheduler", "containers": [container], **spec}
         for one in names.split():
             self.save(manifest("v1", "Pod", one, metadata, spec=spec), ownerReferences=owners if owner else [])
+
+    def derive_groups(self, *workloads):
+        """Write the PodGroups of the present pods, as the role does. `workloads` are the custom ones."""
+        grouper = PodGrouper(frozenset({"dra-scheduler"}))
+        for raw in workloads:
+            add_workload(grouper, raw)
+        for one in self.objects:
+            grouper.apply(one)
+        self.put(*filter(None, map(grouper.group, grouper.groups)))
 
     def run(self, seconds=20):
         """Carry out the binds of these seconds, and return the node of each pod that runs."""

@@ -15,6 +15,7 @@ from dra_scheduling.cycle.holds.reservation_record import NO_NODES, JobClaims, R
 from dra_scheduling.fit.plugins.reservation import amount_left_over
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.priority_classes import preempts_all_lower
 from dra_scheduling.model.crds.holds import (
     QUOTA,
     RESERVATION,
@@ -41,6 +42,7 @@ def store_claims(
     # No eviction frees the limits of a NodePool.
     lends = record.state is not ReservationState.NOT_LENDING and not any(one.node_claims for one in claims.node_pools)
     takes_back = lends and reserved.may_evict and ineligible(preemptor, now) is None
+    takes_back = takes_back and preempts_all_lower(preemptor.job, has_queues=bool(cluster.queues))
     terms = replace(_terms(cluster, preemptor, claims), takes_back=takes_back)
     if (end := claims.reclaims_at) is not None:
         terms = replace(terms, lent_until=min(terms.lent_until or end, end) if terms.is_end_known else end)

@@ -22,7 +22,7 @@ from dra_scheduling.jobs.job import (
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.jobs.owners.owner_kinds import family_of, is_cleanup, is_vital, labelled_family, owner_kind
-from dra_scheduling.jobs.priority_classes import class_name
+from dra_scheduling.jobs.priority_classes import class_name, names_priority
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.kueue import POD_SET_LABEL, WORKLOAD_ANNOTATION
@@ -234,6 +234,7 @@ def lone_job(pod: Pod, lineage: Lineage, classes: Mapping[str, PriorityClass]) -
         created=meta.creation_timestamp,
         queue=terms.queue_name or podgroups.DEFAULT_QUEUE,
         priority=pod.spec.priority if named is None else named.value,
+        names_priority=names_priority(pod, terms, classes),
         preemptibility=terms.preemptibility,
         preemption_policy=pod.spec.preemption_policy if named is None else named.preemption_policy,
         preemption_delay=terms.delay_seconds,

@@ -11,7 +11,10 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families.family import GangShape
 from dra_scheduling.jobs.job import ONE_POD, Job, JobKey, MemberGroup, Segments
+from dra_scheduling.jobs.members.membership import GROUP_PREFIX
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_kinds import family_of, owner_kind
+from dra_scheduling.jobs.priority_classes import DEFAULT_CLASSES, NAMED_CLASS_ANNOTATION
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.podgroups import PodGroup, PodGroupSpec, SubGroup, TopologyConstraint
 from dra_scheduling.model.metadata.format_versions import format_problems, json_problem
@@ -42,6 +45,7 @@ def job_of_group(group: PodGroup) -> Job:
         created=meta.creation_timestamp,
         queue=spec.queue or podgroups.DEFAULT_QUEUE,
         priority_class=spec.priority_class_name,
+        names_priority=_names_class(group),
         preemptibility=spec.preemptibility,
         root=tree_of(spec) if problem is None else ONE_POD,
         segments=_segments(group),
@@ -74,6 +78,14 @@ def spec_of(shape: GangShape, constraint: TopologyConstraint) -> PodGroupSpec:
         sub_groups=shape.subgroups,
         topology_constraint=shape.constraint if shape.constraint.is_set else constraint,
     )
+
+
+def _names_class(group: PodGroup) -> bool:
+    """Whether a user has chosen the group's class. Our grouper and KAI's fill in a default."""
+    meta, name = group.metadata, group.spec.priority_class_name
+    is_derived = group.is_managed or (meta.owner_references and meta.name.startswith(GROUP_PREFIX))
+    named = meta.annotations.get(NAMED_CLASS_ANNOTATION), OwnerTerms.of(meta).priority_class
+    return not is_derived or name not in DEFAULT_CLASSES or name in named
 
 
 def _segments(group: PodGroup) -> Segments | None:

@@ -171,6 +171,7 @@ def job_of_kubernetes_group(group: KubernetesGroup, workload: OwnerTerms) -> Job
         queue=terms.queue_name,
         priority=spec.priority or 0,
         priority_class=spec.priority_class_name if spec.priority is None or spec.priority >= SYSTEM_PRIORITY else None,
+        names_priority=True,
         preemptibility=terms.preemptibility,
         preemption_policy=spec.preemption_policy,
         root=MemberGroup(

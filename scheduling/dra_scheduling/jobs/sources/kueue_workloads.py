@@ -244,6 +244,7 @@ class KueueWorkloads:
         return replace(
             job,
             priority=job.priority if workload.spec.priority is None else workload.spec.priority,
+            names_priority=job.names_priority or bool(workload.spec.priority),
             root=root,
             deadline=_deadline(workload),
             claims_remark=(_CHOSEN_IN_SHORT, CHOSEN_NODES) if _assigned(workload) else (),

@@ -26,6 +26,7 @@ def job_of_other_group(group: OtherPodGroup) -> Job:
         created=meta.creation_timestamp,
         queue=terms.queue_name,
         priority_class=terms.priority_class,
+        names_priority=True,
         preemptibility=terms.preemptibility,
         root=MemberGroup(minimum=max(group.spec.min_member, 1), constraint=terms.constraint),
         preemption_delay=terms.delay_seconds,
