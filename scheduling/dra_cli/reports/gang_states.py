@@ -39,7 +39,7 @@ MOVING, OTHER_SCHEDULER = "Moving", "OtherScheduler"
 SHOWN = 5
 
 
-class SubgroupState(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
+class SubgroupState(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, rename="camel"):
     """A group or one of its subgroups. `required` and `preferred` are levels of a topology."""
 
     name: str
@@ -50,6 +50,7 @@ class SubgroupState(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     required: str
     preferred: str
     sub_groups: tuple["SubgroupState", ...]
+    total: int = 0
 
 
 class GangState(msgspec.Struct, frozen=True, kw_only=True):
@@ -188,6 +189,7 @@ def _tree(group: MemberGroup, pods: Counter[str], nodes: Mapping[str, list[str]]
     return SubgroupState(
         name=group.name,
         minimum=group.minimum,
+        total=group.total,
         pods=sum(pods[leaf.name] for leaf in group.leaves()),
         placed=len(used),
         nodes=tuple(sorted(set(used))),

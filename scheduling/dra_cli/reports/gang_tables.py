@@ -45,6 +45,8 @@ def gang_tables(states: Sequence[GangState]) -> tuple[Table, Table]:
 
 
 def _minimum(group: SubgroupState) -> str:
+    if group.total:
+        return f"{group.total} pods in all"
     return f"{group.minimum} of {len(group.sub_groups)} subgroups" if group.sub_groups else str(group.minimum)
 
 

@@ -22,7 +22,7 @@ from dra_scheduling.gangs.gang_proofs import room_shortage, spread_shortage, sum
 from dra_scheduling.gangs.member_view import MemberView
 from dra_scheduling.gangs.model_limits import exceeds_model_limits
 from dra_scheduling.gangs.partial_gang import PartialGang
-from dra_scheduling.gangs.shortfall import Shortfall
+from dra_scheduling.gangs.shortfall import Shortfall, TaskFloor
 from dra_scheduling.state.gang_refusals import Obstacle, ObstacleKind
 from dra_scheduling.topology.node_sets import NodeMask
 
@@ -55,6 +55,8 @@ class _Select(NamedTuple):
     scope: NodeScope
     start: int
     needed: int
+    owed: int = 0
+    """What the task of the kind at `start` lacks after its earlier kinds."""
 
 
 class _Place(NamedTuple):
@@ -141,15 +143,18 @@ class GangSearch:
 
     def _select_pods(self, goal: _Select, rest: Goals) -> Iterator[Goals]:
         gang, (kind, pods) = self._gang, goal.group.members[goal.start]
-        least = max(goal.needed - sum(len(one.pods) for one in goal.group.members[goal.start + 1 :]), 0)
+        floor, *later_floors = goal.group.floors[goal.start :] or (TaskFloor(),)
+        owed, later_pods = goal.owed + floor.lacking, sum(len(one.pods) for one in goal.group.members[goal.start + 1 :])
+        least = max(goal.needed - later_pods, owed - floor.later_pods, 0)
         view = gang.view(kind, pods[0])
-        most = 0 if view is None else min(len(pods), goal.needed)
+        most = 0 if view is None else min(len(pods), goal.needed - sum(one.lacking for one in later_floors))
         if view is not None and (room := view.room(goal.scope.nodes, most)).pods < most:
             gang.miss(too_little_room(view, room, most), kind, goal.scope.domain)
             most = room.pods
         for count in range(most, least - 1, -1):
             these = (_Place(goal.group, goal.scope, goal.start, range(count)),) if count else ()
-            others = (goal._replace(start=goal.start + 1, needed=goal.needed - count),) if count < goal.needed else ()
+            left = goal.needed - count
+            others = (goal._replace(start=goal.start + 1, needed=left, owed=max(owed - count, 0)),) if left else ()
             yield (*these, *others, *rest)
 
     def _place_in_any_order(self, goal: _Place, rest: Goals) -> Iterator[Goals]:

@@ -41,11 +41,18 @@ class EqualMembers(NamedTuple):
     pods: tuple[Pod, ...]
 
 
+class TaskFloor(NamedTuple):
+    """For one entry of `members`: what its task lacks if it is the task's first, and the task's pods in later ones."""
+
+    lacking: int = 0
+    later_pods: int = 0
+
+
 class Shortfall(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     """A group that needs `needed` of its `children`, or if it is a leaf, of the pods in `members`.
 
     Every way to get there places at least `size` pods, and `demand` of each kind. `pending` counts all that wait.
-    `anchors` are the nodes of members that are placed already.
+    `anchors` are the nodes of members that are placed already. With `floors`, the members are of several tasks.
     """
 
     name: str
@@ -53,6 +60,7 @@ class Shortfall(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     needed: int
     children: tuple["Shortfall", ...] = ()
     members: tuple[EqualMembers, ...] = ()
+    floors: tuple[TaskFloor, ...] = ()
     size: int
     demand: Mapping[MemberKind, int]
     pending: Mapping[MemberKind, int]
@@ -66,7 +74,7 @@ class Shortfall(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     def with_first(self, kind: MemberKind) -> "Shortfall":
         """Return the same shortfall with the members of one kind, and their subgroups, in front."""
         children = sorted((child.with_first(kind) for child in self.children), key=lambda one: kind not in one.pending)
-        members = sorted(self.members, key=lambda one: one.kind is not kind)
+        members = self.members if self.floors else sorted(self.members, key=lambda one: one.kind is not kind)
         return msgspec.structs.replace(self, children=tuple(children), members=tuple(members))
 
     def walk(self) -> Iterator["Shortfall"]:
@@ -159,7 +167,7 @@ class NextStep:
         # Without the present number: each new pod would rewrite the condition of all others.
         which = f"subgroup {group.name}" if group.name else "it"
         message = self.job.key.sentence(
-            f"waits for pods: {which} needs {group.minimum}, and fewer are ready to be scheduled"
+            f"waits for pods: {which} needs {group.total or group.minimum}, and fewer are ready to be scheduled"
         )
         if others := self._awaited_schedulers():
             message += (
@@ -214,6 +222,8 @@ class NextStep:
         """Return the shortfall of a group on the path or below the unit; None if it has too few pods."""
         if not group.children:
             return self._lacking_pods(group)
+        if group.lacking_anywhere(self._counts):
+            return self._lacking_total(group)
         if group.is_satisfied(self._counts):
             candidates, needed = [self._path[self._path.index(group) + 1]], 1
         else:
@@ -233,6 +243,33 @@ class NextStep:
             demand={kind: sum(sorted(child.demand.get(kind, 0) for child in children)[:needed]) for kind in pending},
             pending=pending,
             anchors=frozenset[str]().union(*(self._anchors.get(leaf.name, ()) for leaf in group.leaves())),
+        )
+
+    def _lacking_total(self, group: MemberGroup) -> Shortfall:
+        """Return the pods of all tasks as one leaf. `_incomplete` has shown that there are enough."""
+        members, floors = list[EqualMembers](), list[TaskFloor]()
+        pending, of_tasks = Counter[MemberKind](), Counter[MemberKind]()
+        for task in group.children:
+            kinds, lacking = self._members.get(task.name, {}), task.lacking(self._counts)
+            left = count = sum(map(len, kinds.values()))
+            for kind, pods in kinds.items():
+                members.append(EqualMembers(kind, tuple(pods)))
+                floors.append(TaskFloor(lacking if left == count else 0, left - len(pods)))
+                left -= len(pods)
+                pending[kind] += len(pods)
+                of_tasks[kind] += max(lacking - (count - len(pods)), 0)
+        needed = group.lacking(self._counts)
+        spare = pending.total() - needed
+        return Shortfall(
+            name=group.name,
+            levels=self._levels.get(group.name),
+            needed=needed,
+            members=tuple(members),
+            floors=tuple(floors),
+            size=needed,
+            demand={kind: max(count - spare, of_tasks[kind]) for kind, count in pending.items()},
+            pending=pending,
+            anchors=frozenset[str]().union(*self._anchors.values()),
         )
 
     def _lacking_pods(self, leaf: MemberGroup) -> Shortfall | None:

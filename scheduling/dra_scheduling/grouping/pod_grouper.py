@@ -26,7 +26,14 @@ from dra_scheduling.jobs.members.membership import (
 )
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import LONGEST_LINEAGE, OwnerIndex
-from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS, default_class, family_of, group_and_kind, owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import (
+    WATCHED_OWNERS,
+    default_class,
+    family_of,
+    group_and_kind,
+    is_never_stale,
+    owner_kind,
+)
 from dra_scheduling.jobs.priority_classes import DEFAULT_CLASSES, NAMED_CLASS_ANNOTATION, class_name
 from dra_scheduling.jobs.run_time_annotations import NO_TIMES, RELAYED_TIMES, TimeTerms, deadline_terms, time_terms
 from dra_scheduling.jobs.sources.kai_podgroups import SEGMENTS_ANNOTATION, job_of_group, spec_of
@@ -306,6 +313,8 @@ class PodGrouper:
             terms = OwnerTerms(priority_class=chain[0].spec.priority_class_name).over(terms).over(_inherited(of_pod))
             shape = self._shape(key, owner, chain[0], terms)
             owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
+        if not terms.staleness_grace and is_never_stale(wanted.top or owner, terms.serves):
+            terms = replace(terms, staleness_grace=NEVER_STALE)
         named = class_name(first, terms, default) or first.spec.priority_class_name
         return self.in_shard(_pod_group(key, owner, shape, terms, _times_of(chain), named))
 
@@ -389,14 +398,12 @@ def _pod_group(
         annotations=annotations,
         owner_references=(OwnerReference(owner.api_version, owner.kind, owner.name, owner.uid),),
     )
-    # A Knative revision below its scale still serves requests.
-    is_never_stale = terms.min_scale or owner_kind(owner).ends_broken_gangs
     spec = replace(
         spec_of(shape, terms.constraint),
         queue=terms.queue_name or DEFAULT_QUEUE,
         priority_class_name=priority_class,
         preemptibility=terms.preemptibility,
         preemption_delay=terms.preemption_delay,
-        staleness_grace_period=terms.staleness_grace or (NEVER_STALE if is_never_stale else ""),
+        staleness_grace_period=terms.staleness_grace,
     )
     return PodGroup(metadata, spec)

@@ -17,6 +17,8 @@ KUEUE_WORKLOAD = "Workload.kueue.x-k8s.io"
 NON_PREEMPTIBLE_PRIORITY = 100
 NEVER_STALE = -1.0
 OTHER_TASKS = "(others)"
+ALL_TASKS = "(all)"
+"""The name under which the `total` of a gang is recorded beside the minimums of its subgroups."""
 GUESTS = "guests"
 """The `manager` of guests' jobs."""
 GUEST_QUEUE = f"~{GUESTS}"
@@ -71,6 +73,8 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
     constraint: TopologyConstraint = TopologyConstraint()
     is_whole: bool = False
     """Whether all pods below it are evicted together, in a job whose pods otherwise go singly."""
+    total: int = 0
+    """The pods that it needs in all. Only a root has it whose children are required leaves without constraints."""
 
     def walk(self) -> Iterator["MemberGroup"]:
         """Yield this group and all below it, parents first."""
@@ -93,7 +97,17 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
         """Return the fewest further pods that meet the minimum, given the number of pods by name of leaf."""
         if not self.children:
             return max(self.minimum - counts.get(self.name, 0), 0)
-        return sum(sorted(child.lacking(counts) for child in self.children)[: self.minimum])
+        of_children = sum(sorted(child.lacking(counts) for child in self.children)[: self.minimum])
+        return max(of_children, self._below_total(counts)) if self.total else of_children
+
+    def lacking_anywhere(self, counts: Mapping[str, int]) -> int:
+        """Return how many pods of any leaf the `total` lacks once each leaf has its minimum."""
+        return (
+            max(self._below_total(counts) - sum(one.lacking(counts) for one in self.children), 0) if self.total else 0
+        )
+
+    def _below_total(self, counts: Mapping[str, int]) -> int:
+        return self.total - sum(counts.get(child.name, 0) for child in self.children)
 
     def weakened(self, counts: Mapping[str, int], lost: Mapping[str, int]) -> list["MemberGroup"]:
         """Return the groups that lack more of their minimum after a loss of pods. Both count by name of leaf."""
@@ -108,6 +122,8 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
         """Whether the minimum is met, given the number of pods by name of leaf."""
         if not self.children:
             return counts.get(self.name, 0) >= self.minimum
+        if self.total and self._below_total(counts) > 0:
+            return False
         return sum(child.is_satisfied(counts) for child in self.children) >= self.minimum
 
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.jobs.families.family import MemberPlace, WorkloadFamily, whole_number
-from dra_scheduling.jobs.job import Job, MemberGroup, replica_leaf
+from dra_scheduling.jobs.job import NEVER_STALE, Job, MemberGroup, replica_leaf
 from dra_scheduling.jobs.members.member_counts import MemberCounts
 from dra_scheduling.jobs.sources.kai_podgroups import spec_of, tree_of
 from dra_scheduling.model.crds.podgroups import TopologyConstraint
@@ -51,6 +51,7 @@ class Stages:
     def __init__(self, job: Job, description: Description, family: WorkloadFamily) -> None:
         self.description, self.family = description, family
         self.parts = {one.name: one for one in description.parts}
+        self.works_below_minimum = family.works_below_minimum and description.ends is False
         self._sizes = {one.name: max(one.lacking({}), 1) for one in job.root.children}
 
     def signature(self, members: MemberCounts, place: MemberPlace) -> Hashable:
@@ -73,6 +74,8 @@ class Stages:
         if shape is not None:
             job = replace(job, root=tree_of(spec_of(shape, job.root.constraint)), segments=shape.segments)
         job = replace(job, may_grow=self.description.may_grow)
+        if self.works_below_minimum and job.staleness_grace is None:
+            job = replace(job, staleness_grace=NEVER_STALE)
         return (
             _Resolution(self, job, members, self._states(members)).stage() if job.root.children else JobStage(job, job)
         )
@@ -111,6 +114,7 @@ class _Resolution:
 
     def __init__(self, stages: Stages, job: Job, members: MemberCounts, states: dict[str, PartState]) -> None:
         self._description, self._parts = stages.description, stages.parts
+        self._stages = stages
         self._job, self._members, self._states = job, members, states
         last = self._description.started_by
         self._has_started = self._state(last) in {PartState.PRESENT, PartState.FINISHED} if last else members.bound > 0
@@ -122,10 +126,20 @@ class _Resolution:
         now, whole = self._trees(root, "")
         absent = sum(self._state(one.name) is not PartState.PRESENT for one in root.children)
         minimum = len(root.children) if needs is None else min(needs + absent, len(root.children))
+        if self._stages.works_below_minimum:
+            now = whole = replace(now, children=tuple(map(self._serving, now.children)))
         now, whole = replace(now, minimum=minimum), replace(whole, minimum=minimum)
         whole = _within(whole, self._description.exclusive_level)
         job = replace(self._job, root=now, replicated=frozenset(self._replicated))
         return JobStage(job, job if whole == now else replace(job, root=whole), tuple(self._late))
+
+    def _serving(self, group: MemberGroup) -> MemberGroup:
+        """Return a service's subgroup as optional. It starts whole for one domain, or with unmarked replicas."""
+        has_domain = any(one.constraint.required_topology_level for one in (self._job.root, group))
+        is_unmarked = not group.children and group.name in self._parts and self._parts[group.name].hosts > 1
+        if group.name == self._stages.family.head or (not self._has_started and (has_domain or is_unmarked)):
+            return group
+        return replace(group, minimum=0)
 
     def _state(self, name: str) -> PartState:
         return self._states.get(name, PartState.PRESENT)

@@ -108,7 +108,7 @@ class Losses:
         leaves -= {jobs.leaf_of(job, pod) for pod in awaiting}
         root = self._reached.applied_to(job.root, job.replicated)
         left = Counter(jobs.leaf_of(job, pod) for pod in unfinished if pod.key not in late)
-        best = {one.name: left[one.name] if one.name in leaves else one.minimum for one in root.leaves()}
+        best = {one.name: left[one.name] if one.name in leaves else one.minimum + root.total for one in root.leaves()}
         return {one.name for one in root.walk() if not one.is_satisfied(best)}
 
 
@@ -141,6 +141,8 @@ def progress(jobs: JobIndex, job: Job, part: str, pods: Sequence[Pod]) -> str:
     """Return how far these pods take a part of the job, such as `2 of 3 pods` or `1 of 2 subgroups`."""
     group = next(one for one in job.root.walk() if one.name == part)
     counts = Counter(jobs.leaf_of(job, pod) for pod in pods)
+    if len(pods) < group.total:
+        return f"{len(pods)} of {group.total} pods"
     if not group.children:
         return f"{counts[part]} of {group.minimum} pods"
     return f"{sum(child.is_satisfied(counts) for child in group.children)} of {group.minimum} subgroups"

@@ -166,6 +166,10 @@ def _cheapest_minimum(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> list[P
     leaf = cluster.jobs.leaf_of(job, pods[0])
     above = (group for group in job.root.walk() if any(one.name == leaf for one in group.leaves()))
     found = next((cheapest(group) for group in above if not group.is_satisfied(counts)), None)
+    if found and (more := job.root.lacking_anywhere(counts)):
+        taken = {pod.key for pod in found[1]}
+        others = sorted((one for some in by_leaf.values() for one in some), key=lambda one: one[0])
+        return found[1] + [pod for _, (pod,) in others if pod.key not in taken][:more]
     return found[1] if found else []
 
 

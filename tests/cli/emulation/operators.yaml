@@ -64,12 +64,10 @@ a Knative Service:
       metadata: {annotations: {autoscaling.knative.dev/min-scale: "2"}}
       spec: {containerConcurrency: 4, containers: [{image: i, resources: *two}]}
   pods: {w-00001-deployment-0: 2, w-00001-deployment-1: 2}
-  gangs: [2]
 an InferenceService:
   of: &serve serving.kserve.io/v1beta1 InferenceService
   spec: {predictor: {minReplicas: 2, model: {runtime: r, resources: *two}}, transformer: {containers: [*one], nodeSelector: {a: b}}}
   runtime: {ServingRuntime: {nodeSelector: {a: b}, containers: [{<<: *one, name: kserve-container}]}}
   pods: {w-predictor-0: 2, w-predictor-1: 2, w-transformer-0: 1}
   selector: {a: b}
-  gangs: [2]
 a predictor of several nodes: {of: *serve, spec: {predictor: {model: {}, workerSpec: {}}}, says: with a workerSpec}

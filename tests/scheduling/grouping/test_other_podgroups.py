@@ -178,7 +178,6 @@ def test_the_only_pod_of_such_an_owner_is_replaced_too(api, restarts, kind):
     [
         ({"subGroupPolicy": [{"name": "part"}]}, "use subGroups"),
         ({"networkTopology": {"highestTierAllowed": 1}}, "kai.scheduler/topology-required-placement"),
-        ({"minTaskMember": {"worker": 1}}, "make the two equal"),
     ],
 )
 def test_what_cannot_be_honoured_is_refused_with_a_remedy(spec, remedy):

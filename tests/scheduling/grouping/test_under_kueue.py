@@ -33,6 +33,10 @@ with_restarts = pytest.mark.parametrize("restarts", [False, True])
 with_queues = pytest.mark.parametrize("queues", [(), [QueueSet("team", 4)]], ids=["no queues", "queues"])
 
 
+def minimum_of(count):
+    return {"annotations": {"kai.scheduler/batch-min-member": str(count)}}
+
+
 def owned_by(kind, name):
     return [{"apiVersion": "apps/v1", "kind": kind, "name": name, "uid": f"uid-{name}"}]
 
@@ -122,7 +126,7 @@ def test_the_minimum_is_what_is_admitted_and_has_not_finished(pod_set, finished,
 def test_no_pod_is_awaited_that_its_job_will_not_create(restarts, completions, status, reclaimed, needed):
     for created, bound in ((needed - 1, 0), (needed, needed)):
         site = ForeignSite(8, restarts=restarts)
-        job = manifest("batch/v1", "Job", "j", spec={"parallelism": 4, "completions": completions})
+        job = manifest("batch/v1", "Job", "j", minimum_of(4), spec={"parallelism": 4, "completions": completions})
         site.save(job)
         site.save(kueue_workload("w", {"main": 4}, status={"reclaimablePods": [{"name": "main", "count": reclaimed}]}))
         site.pods(" ".join("abcd"[:created]), MARKS, owner="Job/j")
@@ -130,6 +134,31 @@ def test_no_pod_is_awaited_that_its_job_will_not_create(restarts, completions, s
         site.save(job | {"status": status})
 
         assert len(site.run()) == bound
+
+
+@with_restarts
+@pytest.mark.parametrize(
+    ("completions", "metadata", "pod_set", "marks", "bound"),
+    [
+        (40, {}, {}, {}, 2),
+        (40, minimum_of(2), {}, {}, 2),
+        (40, minimum_of(3), {}, {}, 0),
+        (40, {}, {}, in_group(VOLCANO_API, "g"), 0),
+        (6, {}, {"count": 6, "minCount": 3, "admitted": {"count": 4}}, {}, 0),
+        (4, {}, {}, {}, 0),
+    ],
+    ids=["sweep", "its minimum fits", "its minimum does not", "in a group", "partial admission", "all at once"],
+)
+def test_the_pods_of_a_sweep_start_alone_unless_it_names_a_minimum(
+    restarts, completions, metadata, pod_set, marks, bound
+):
+    site = ForeignSite(2, restarts=restarts)
+    site.save(kueue_workload("w", {"main": pod_set or 4}))
+    site.pods("a b c d", merged(MARKS, marks), owner="Job/j")
+    assert site.run() == {}
+
+    site.save(manifest("batch/v1", "Job", "j", metadata, spec={"parallelism": 4, "completions": completions}))
+    assert len(site.run()) == bound
 
 
 def test_a_success_that_only_the_job_has_counted_is_not_counted_twice():

@@ -24,8 +24,7 @@ an annotated StatefulSet: {of: apps/v1 StatefulSet, notes: {batch-min-member: "3
 the Deployment of a Knative revision:
   of: apps/v1 Deployment
   spec: {replicas: 3, template: {metadata: {annotations: {autoscaling.knative.dev/min-scale: "2"}}, spec: *podspec}}
-  groups: [2/3]
-  has: {priorityClassName: inference, stalenessGracePeriod: -1s}
+  groups: []
 an unknown kind with annotated pods:
   of: example.com/v1 Thing
   spec: {replicas: 2, template: {metadata: {annotations: {kai.scheduler/batch-min-member: "2"}}, spec: *podspec}}

@@ -141,6 +141,8 @@ def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) 
 
 def _minimum(group: MemberGroup) -> str:
     below = in_short([f"{child.name}: {_minimum(child)}" for child in group.children], SHOWN)
+    if group.total:
+        return f"{group.total} pods, among them ({below})"
     return f"{group.minimum} of ({below})" if below else str(group.minimum)
 
 

@@ -27,7 +27,7 @@ from dra_scheduling.cycle.holds.held_moves import is_moving
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.lost_places import former_of, has_grown, hosts_left_behind, is_alive, member_name, standing_in
 from dra_scheduling.jobs.families.built_in import LONGEST_BACKOFF_SECONDS, is_uncounted_loss
-from dra_scheduling.jobs.job import Job, MemberGroup
+from dra_scheduling.jobs.job import ALL_TASKS, Job, MemberGroup
 from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
 from dra_scheduling.jobs.staleness import stale_parts
@@ -114,7 +114,8 @@ def find_relocation(
     broken = [one for one in job.root.walk() if one.name in parts]
     # A move jumps the queue, and a gang must not grow that way.
     minimums = reached.minimums if reached else {}
-    if not broken or any(one.minimum > minimums.get(one.name, one.minimum) for one in job.root.walk()):
+    has_grown = job.root.total > minimums.get(ALL_TASKS, job.root.total)
+    if not broken or has_grown or any(one.minimum > minimums.get(one.name, one.minimum) for one in job.root.walk()):
         return None
     leaving = [pod for pod in jobs.members(job) if pod.metadata.is_deleting and pod.spec.node_name]
     leaves = {leaf.name for one in broken for leaf in one.leaves()}

@@ -332,7 +332,7 @@ class HeldReplacements(LoopPart):
         minimum = {leaf.name: leaf.minimum for leaf in job.root.leaves()}
         for pod in sorted(failed, key=lambda one: one.metadata.creation_timestamp, reverse=True):
             leaf = jobs.leaf_of(job, pod)
-            if counts[leaf] < minimum.get(leaf, 0):
+            if counts[leaf] < minimum.get(leaf, 0) or job.root.lacking_anywhere(counts):
                 counts[leaf] += 1
                 if (hold := found_place(self._cluster, job, pod)) is None:
                     self._lose_place(hold := left_place(self._cluster, job, pod))
@@ -378,7 +378,7 @@ class HeldReplacements(LoopPart):
         for hold in self._within_replicas(job, latest_first):
             if hold.subgroup not in minimum:
                 renamed.append(hold)
-            elif counts[hold.subgroup] < minimum[hold.subgroup]:
+            elif counts[hold.subgroup] < minimum[hold.subgroup] or root.lacking_anywhere(counts):
                 counts[hold.subgroup] += 1
                 yield hold
         yield from renamed[: root.lacking(counts)]

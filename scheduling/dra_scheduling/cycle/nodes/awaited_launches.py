@@ -225,10 +225,12 @@ def _needed(cluster: Cluster, gang: ShortGang, served: Collection[str]) -> Itera
     """Yield the members whose subgroup still lacks one, besides the `served` UIDs and those assumed meanwhile."""
     jobs, job = cluster.jobs, gang.job
     wanted = Counter({leaf.name: leaf.minimum for leaf in job.root.leaves()})
-    wanted.subtract(jobs.leaf_of(job, pod) for pod in gang.pods if pod.metadata.uid in served)
+    of_served = Counter(jobs.leaf_of(job, pod) for pod in gang.pods if pod.metadata.uid in served)
     # A launcher or head fits any node, and would keep a whole one from the pods that it was bought for.
     pods = [pod for pod in gang.pods if asks_for_devices(pod, cluster.opt_in.terms)] or gang.pods
     for pod in (one for one in pods if one.metadata.uid not in served):
-        leaf = jobs.leaf_of(job, pod)
-        if jobs.tally(job).counts[leaf] < wanted[leaf] and not cluster.placements.plan_of(pod.metadata.uid):
+        leaf, counts = jobs.leaf_of(job, pod), jobs.tally(job).counts
+        is_lacking = counts[leaf] + of_served[leaf] < wanted[leaf]
+        is_lacking = is_lacking or bool(job.root.total and job.root.lacking_anywhere(counts + of_served))
+        if is_lacking and not cluster.placements.plan_of(pod.metadata.uid):
             yield pod

@@ -104,6 +104,11 @@ def pods_at_start(job: BatchJob) -> int:
     return spec.parallelism if spec.completions is None else min(spec.parallelism, spec.completions)
 
 
+def is_sweep(job: BatchJob) -> bool:
+    """Whether the Job's pods never all run at once, and so cannot need each other."""
+    return (job.spec.completions or 0) > job.spec.parallelism
+
+
 def is_uncounted_loss(pod: Pod) -> bool:
     """Whether the pod is lost, and the status of its Job may not show that yet. The Job's finalizer goes after that."""
     if pod.is_finished:

@@ -171,6 +171,10 @@ class WorkloadFamily:
     """The rules for one family of workloads. The defaults are those of an owner of which nothing is known."""
 
     kinds: Kinds = ()
+    works_below_minimum: ClassVar[bool] = False
+    """Whether a gang of the family that serves has many replicas, which do not need each other."""
+    head: ClassVar[str] = ""
+    """The subgroup that all those replicas need."""
     label: ClassVar[str] = ""
     """Marks the pods of a family that their owners do not give away."""
     vital: ClassVar[Mapping[str, frozenset[str]]] = {}
@@ -198,7 +202,7 @@ class WorkloadFamily:
 
     def place(self, meta: ObjectMeta, terms: OwnerTerms) -> MemberPlace | None:  # noqa: ARG002 - a default
         """Return the place of a pod, None if it is no member of the gang."""
-        return MemberPlace(run=Run(size=whole_number(terms.min_member or terms.min_scale)))
+        return MemberPlace(run=Run(size=whole_number(terms.minimum)))
 
     def place_of_job(self, meta: ObjectMeta) -> MemberPlace | None:  # noqa: ARG002 - a default
         """Return the place of the pods of a Job that the workload controls, None if they are no members."""
@@ -241,9 +245,7 @@ def services(group: str, *kinds: str) -> dict[tuple[str, str], Lifetime]:
 
 def annotated_shape(terms: OwnerTerms) -> GangShape:
     """Return the shape that annotations give to any other owner. Raises `UngroupableError`."""
-    return GangShape(
-        annotated(terms.min_member, MIN_MEMBER_ANNOTATION, annotated(terms.min_scale, MIN_SCALE_ANNOTATION, 1))
-    )
+    return GangShape(annotated(terms.minimum, MIN_MEMBER_ANNOTATION if terms.min_member else MIN_SCALE_ANNOTATION, 1))
 
 
 def subgroup_name(text: str) -> str:

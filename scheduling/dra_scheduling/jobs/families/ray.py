@@ -30,6 +30,8 @@ class Ray(family.WorkloadFamily):
     )
     vital: ClassVar[Mapping[str, frozenset[str]]] = {NODE_TYPE: frozenset({"head"})}
     cleanup_marks: ClassVar[dict[str, str]] = {NODE_TYPE: REDIS_CLEANUP}
+    works_below_minimum = True
+    head = RAY_HEAD
     application_label = RAY_CLUSTER
     lifetimes = family.services("ray.io", RAY_SERVICE) | {("ray.io", "RayCluster"): family.Lifetime.UNKNOWN}
 

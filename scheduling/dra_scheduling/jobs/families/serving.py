@@ -13,7 +13,7 @@ KNATIVE_SERVICE = OwnerKind(
 
 
 class Serving(WorkloadFamily):
-    """Inference services, which are gangs only by Knative's annotation `min-scale`."""
+    """Inference services, of which each pod is a replica."""
 
     kinds: Kinds = (
         OwnerKind("serving.knative.dev", "Revision", GroupedBy.POD, priority_class=INFERENCE),
@@ -30,6 +30,7 @@ class Serving(WorkloadFamily):
         ),
     )
     lifetimes: ClassVar[dict[tuple[str, str], Lifetime]] = {(one.group, one.kind): Lifetime.SERVICE for one in kinds}
+    works_below_minimum = True
     service_marks = dict.fromkeys(("component", "app.kubernetes.io/component"), "singleuser-server")
 
     def replica(self, given: family.ReplicaInput) -> tuple[family.Replica, int]:

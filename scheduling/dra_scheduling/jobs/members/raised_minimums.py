@@ -10,7 +10,7 @@ from typing import NamedTuple, Protocol
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import old_arguments
-from dra_scheduling.jobs.job import Job, JobKey, MemberGroup
+from dra_scheduling.jobs.job import ALL_TASKS, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.member_tally import MemberTally
 from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 
@@ -80,7 +80,8 @@ def _as_reached(group: MemberGroup, reached: Mapping[str, int], late: Container[
         return group
     children = tuple(_as_reached(one, reached, late) for one in group.children)
     kept = sum(one.is_satisfied({}) or _has_run(one, reached) for one in children) if children else before
-    return replace(group, minimum=min(group.minimum, before, kept), children=children)
+    total = min(group.total, reached.get(ALL_TASKS, 0))
+    return replace(group, minimum=min(group.minimum, before, kept), total=total, children=children)
 
 
 def _has_run(group: MemberGroup, reached: Mapping[str, int]) -> bool:

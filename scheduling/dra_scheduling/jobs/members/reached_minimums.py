@@ -9,7 +9,7 @@ from itertools import accumulate
 
 from msgspec.structs import replace
 
-from dra_scheduling.jobs.job import Job, MemberGroup
+from dra_scheduling.jobs.job import ALL_TASKS, Job, MemberGroup
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.membership import GroupSource
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
@@ -55,7 +55,8 @@ class ReachedMinimums(Value, frozen=True):
         if group.children and group.name not in replicated:
             # A subgroup that was taken out of the spec is not lost. A replica has its leaf only while it has pods.
             minimum = min(minimum, len(children))
-        return replace(group, minimum=minimum, children=children)
+        total = 0 if self.completed else min(group.total, self.minimums.get(ALL_TASKS, 0))
+        return replace(group, minimum=minimum, total=total, children=children)
 
 
 def running_members(jobs: JobIndex, job: Job) -> list[Pod]:
@@ -92,10 +93,12 @@ def reached_minimums(jobs: JobIndex, job: Job, known: ReachedMinimums | None) ->
     if "" in minimums and (replicas := _replicas_of_owner(jobs, job, pods[0])) is not None:
         # The pods that a scale-down takes away are not lost.
         minimums[""] = min(minimums[""], replicas)
+    is_short = counts.total() < job.root.total
     # The pod that completed may have been deleted since.
-    lasting = (name for name in (before.completed if before else ()) if name not in met)
+    lasting = (name for name in (before.completed if before else ()) if name not in met or is_short)
+    total = {ALL_TASKS: minimums.get(ALL_TASKS, 0) if is_short else job.root.total} if job.root.total else {}
     return ReachedMinimums(
-        {name: minimums[name] for name in groups if name in minimums},
+        {name: minimums[name] for name in groups if name in minimums} | total,
         tuple(sorted(groups.keys() & {*done, *lasting})),
     )
 
@@ -129,6 +132,8 @@ def _members(group: MemberGroup, counts: Mapping[str, int]) -> int:
 def _first_seen(job: Job, counts: Mapping[str, int]) -> Iterator[tuple[str, int]]:
     """Yield what was reached, as far as the members show. If the minimum may have grown, nothing counts as lost."""
     replicas = {leaf.name for one in job.root.walk() if one.name in job.replicated for leaf in one.children}
+    if total := job.root.total:
+        yield ALL_TASKS, min(total, _members(job.root, counts)) if job.may_grow else total
     for one in job.root.walk():
         there = sum(bool(_members(child, counts)) for child in one.children) or _members(one, counts)
         if not job.may_grow or (there and one.name in replicas):

@@ -99,9 +99,14 @@ class OwnerTerms(msgspec.Struct, frozen=True):
         return found if found.is_set else NO_CONSTRAINT
 
     @property
+    def minimum(self) -> str:
+        """How many pods need each other. Knative's scale counts replicas, which serve alone."""
+        return self.min_member or (self.min_scale if self.serves == "false" else "")
+
+    @property
     def asks_for_gang(self) -> bool:
         """Whether there is a constraint, or a minimum above 1 or one that cannot be read."""
-        return (self.min_member or self.min_scale) not in _NO_GANG or bool(self.required_level or self.preferred_level)
+        return self.minimum not in _NO_GANG or bool(self.required_level or self.preferred_level)
 
     @property
     def delay_seconds(self) -> float:

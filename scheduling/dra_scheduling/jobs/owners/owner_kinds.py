@@ -97,6 +97,12 @@ def lifetime_by_kind(meta: ObjectMeta, top: OwnerReference | None) -> Lifetime |
     return Lifetime.JOB if application_of(meta) else None
 
 
+def is_never_stale(owner: OwnerReference, serves: str) -> bool:
+    """Whether an owner's gang may stay below its minimum by default. `serves` is the value of that label."""
+    is_service = serves == "true" if serves else _LIFETIMES.get(group_and_kind(owner)) is Lifetime.SERVICE
+    return owner_kind(owner).ends_broken_gangs or (is_service and family_of(owner).works_below_minimum)
+
+
 def parent_of(meta: ObjectMeta) -> OwnerReference | None:
     """Return the owner that is next in the lineage of an object."""
     owner = meta.controller

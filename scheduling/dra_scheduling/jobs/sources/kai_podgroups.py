@@ -13,7 +13,7 @@ from dra_scheduling.jobs.families.family import GangShape
 from dra_scheduling.jobs.job import ONE_POD, Job, JobKey, MemberGroup, Segments
 from dra_scheduling.jobs.members.membership import GROUP_PREFIX
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
-from dra_scheduling.jobs.owners.owner_kinds import family_of, owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import family_of, is_never_stale
 from dra_scheduling.jobs.priority_classes import DEFAULT_CLASSES, NAMED_CLASS_ANNOTATION
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.podgroups import PodGroup, PodGroupSpec, SubGroup, TopologyConstraint
@@ -37,8 +37,9 @@ def job_of_group(group: PodGroup) -> Job:
         problem = f"the annotation {DESCRIPTION_ANNOTATION} cannot be read: {unread}"
     problem = next((f"{path}: {why}" for path, why in format_problems(meta.annotations)), problem)
     grace = duration_of(spec.staleness_grace_period)
-    # Such an owner may write the group itself, and older CRDs have no field for the period.
-    is_left_to_owner = grace is None and any(owner_kind(one).ends_broken_gangs for one in meta.owner_references)
+    # The owner or KAI may have written the group, and older CRDs have no field for the period.
+    serves = OwnerTerms.of(meta).serves
+    is_left_to_owner = grace is None and any(is_never_stale(one, serves) for one in meta.owner_references)
     return Job(
         key=key,
         uid=meta.uid,

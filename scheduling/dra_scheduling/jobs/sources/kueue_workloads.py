@@ -13,11 +13,18 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import count_member, exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.jobs.families.built_in import JOB, unreplaced_pods
-from dra_scheduling.jobs.families.family import GroupedBy
+from dra_scheduling.jobs.families.built_in import JOB, is_sweep, unreplaced_pods
+from dra_scheduling.jobs.families.family import GroupedBy, whole_number
 from dra_scheduling.jobs.job import KUEUE_WORKLOAD, NEVER_STALE, Job, JobKey, LaterMembers, MemberGroup
 from dra_scheduling.jobs.members.admitted_pods import AdmittedPods, PodSetKey
-from dra_scheduling.jobs.members.membership import UNNAMED, GroupSource, Membership, is_under_kueue, unread_group
+from dra_scheduling.jobs.members.membership import (
+    UNNAMED,
+    GroupSource,
+    Membership,
+    is_under_kueue,
+    named_membership,
+    unread_group,
+)
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.jobs.owners.owner_kinds import owner_kind
@@ -53,6 +60,8 @@ class _Member(NamedTuple):
     request: TopologyRequest
     constraint: TopologyConstraint
     batch_job: str
+    minimum: int
+    """How many pods of a sweep start together; 0 for all."""
 
 
 class KueueWorkloads:
@@ -75,6 +84,7 @@ class KueueWorkloads:
         self._parallel: set[ObjectKey] = set()
         self._unreplaced: dict[ObjectKey, int] = {}
         """By Job. Before 0.18.5 and 0.19.1, Kueue goes on counting the indexes that have failed for good."""
+        self._sweeps: dict[ObjectKey, bool] = {}
         self._of_batch_job: dict[ObjectKey, set[tuple[JobKey, _Member]]] = {}
         self._admitted = AdmittedPods(is_placed)
         self._may_start: set[ObjectKey] = set()
@@ -146,9 +156,10 @@ class KueueWorkloads:
         return {job for job, some in self._members.items() if any(one.stateful_set == key.name for one in some)}
 
     def set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> set[JobKey]:
-        """Note how many pods a Job no longer replaces; return the jobs to settle."""
+        """Note how many pods a Job no longer replaces, and whether it is a sweep; return the jobs to settle."""
         count = (unreplaced_pods(job) or None) if job else None
-        if exchange(self._unreplaced, key, count) == count:
+        sweep = (is_sweep(job) or None) if job else None
+        if (exchange(self._unreplaced, key, count), exchange(self._sweeps, key, sweep)) == (count, sweep):
             return set()
         return {one for one, _ in self._of_batch_job.get(key, ())}
 
@@ -171,14 +182,17 @@ class KueueWorkloads:
         )
         if not name and _runs_in_queue(pod) and not self._is_unread:
             return self._set_member(pod.key, None)
+        terms = lineage.terms.over(OwnerTerms.of(meta))
+        names_group = pod.spec.scheduling_group.pod_group_name or named_membership(meta)
         member = _Member(
             name,
             meta.labels[POD_SET_LABEL],
             kueue.GROUP_NAME_KEY in meta.labels or kueue.GROUP_NAME_KEY in meta.annotations,
             owner.name if owner and owner.kind == "StatefulSet" else "",
             _request_of(meta),
-            lineage.terms.over(OwnerTerms.of(meta)).constraint,
+            terms.constraint,
             owner.name if owner and owner_kind(owner) is JOB else "",
+            0 if names_group else whole_number(terms.min_member or "1"),
         )
         return self._set_member(pod.key, (job, member))
 
@@ -209,6 +223,8 @@ class KueueWorkloads:
         counts = _counts(workload, unreplaced)
         if any(not self._starts_together(workload, one) for one in members):
             counts = {"": 1}
+        elif least := self._minimum_of_sweep(workload, members):
+            counts = {name: min(count, least) for name, count in counts.items()}
         elif len(counts) > 1 and not any(one.is_plain for one in members):
             # An unknown controller may create a set only once another one runs.
             present = {one.pod_set for one in members}
@@ -307,6 +323,13 @@ class KueueWorkloads:
             return True
         is_owner = any(one.name == member.stateful_set for one in workload.metadata.owner_references)
         return is_owner and ObjectKey(workload.metadata.namespace, member.stateful_set) in self._parallel
+
+    def _minimum_of_sweep(self, workload: KueueWorkload, members: Collection[_Member]) -> int:
+        """Return 0 unless the Workload is one sweep. A partial admission makes any Job look like one."""
+        if [one.min_count for one in workload.spec.pod_sets] != [None]:
+            return 0
+        namespace = workload.metadata.namespace
+        return min((one.minimum * (ObjectKey(namespace, one.batch_job) in self._sweeps) for one in members), default=0)
 
     def _set_aliases(self, pod: ObjectKey, aliases: Sequence[ObjectKey] | None) -> None:
         for alias in exchange(self._aliases, pod, aliases) or ():

@@ -41,26 +41,23 @@ def _of_volcano(job: Job, spec: VolcanoSpec) -> Job:
     queue = job.queue or ("" if spec.queue == VOLCANO_DEFAULT_QUEUE else spec.queue)
     job = replace(job, queue=queue, priority_class=spec.priority_class_name or job.priority_class)
     tasks = {name: count for name, count in sorted(spec.min_task_member.items()) if count > 0}
-    if problem := _unsupported(spec, sum(tasks.values())):
+    if problem := _unsupported(spec):
         return replace(job, fault=invalid_group(job.key, problem))
     # Volcano, too, ignores the minimums of tasks if together they are above that of the group.
     if not tasks or sum(tasks.values()) > spec.min_member:
         return job
     leaves = tuple(MemberGroup(name=name, minimum=count) for name, count in (tasks | {OTHER_TASKS: 0}).items())
-    return replace(job, root=replace(job.root, minimum=len(leaves), children=leaves), tasks=frozenset(tasks))
+    total = spec.min_member if spec.min_member > sum(tasks.values()) else 0
+    root = replace(job.root, minimum=len(leaves), children=leaves, total=total)
+    return replace(job, root=root, tasks=frozenset(tasks))
 
 
-def _unsupported(spec: VolcanoSpec, of_tasks: int) -> str:
+def _unsupported(spec: VolcanoSpec) -> str:
     if spec.sub_group_policy:
         return "spec.subGroupPolicy is not supported; remove it, or use subGroups in a PodGroup of scheduling.run.ai"
     if spec.network_topology is not None and spec.network_topology.mode != "soft":
         return (
             "a hard spec.networkTopology is not supported; "
             f"remove it, and name a node label in the group's annotation {REQUIRED_PLACEMENT}"
-        )
-    if 0 < of_tasks < spec.min_member:
-        return (
-            f"spec.minMember ({spec.min_member}) is above the sum of spec.minTaskMember ({of_tasks}), "
-            "which is not supported; make the two equal, or remove minTaskMember"
         )
     return ""

@@ -255,6 +255,9 @@ class GangPlan:
         for child in children:
             if not group.is_satisfied(self._counts) and not child.is_satisfied(self._counts):
                 self._satisfy(child, self._settled(group, where))
+        for child in children:
+            if more := group.lacking_anywhere(self._counts):
+                self._place_members(child, self._settled(group, where), self._counts[child.name] + more)
         if not group.children:
             self._place_members(group, where, group.minimum)
         return group.is_satisfied(self._counts)

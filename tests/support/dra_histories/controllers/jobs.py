@@ -141,7 +141,8 @@ class BatchJob(Workload):
             minimum = wish.size - wish.surplus
             self.needs(self.name, {"": len(self._job.open_indexes(minimum)) or 1}, admitted={"": minimum})
             if wish.source == VOLCANO:
-                spec = {"minMember": minimum, "minTaskMember": {"work": minimum}, "queue": wish.queue or "default"}
+                tasks = {"work": 1 if wish.size % 2 else minimum}
+                spec = {"minMember": minimum, "minTaskMember": tasks, "queue": wish.queue or "default"}
                 spec["priorityClassName"] = wish.priority
                 self.save("scheduling.volcano.sh/v1beta1", "PodGroup", self.name, None, stale, spec=spec)
                 annotations = {"scheduling.k8s.io/group-name": self.name, "volcano.sh/task-spec": "work"}
