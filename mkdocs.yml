@@ -30,6 +30,7 @@ nav:
       - use/failures.md
       - use/waiting.md
       - use/workloads.md
+      - use/serving.md
       - use/preemption.md
       - use/capacity-planning.md
       - use/kueue.md
