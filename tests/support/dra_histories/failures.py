@@ -62,7 +62,7 @@ def _smaller(plan: Plan) -> Iterator[Plan]:
     ):
         values = getattr(plan, field)
         for value in values:
-            for name, default in value._field_defaults.items():
+            for name, default in _defaults(plan, value).items():
                 if (
                     (name not in fixed or _is_free(value, name))
                     and getattr(value, name) != default
@@ -70,6 +70,11 @@ def _smaller(plan: Plan) -> Iterator[Plan]:
                 ):
                     plainer = value._replace(**{name: default})
                     yield plan._replace(**{field: tuple(plainer if one is value else one for one in values)})
+
+
+def _defaults(plan: Plan, value) -> dict:
+    has_no_class = isinstance(value, Wish) and not plan.default_classes
+    return value._field_defaults | ({"priority": ""} if has_no_class else {})
 
 
 def _defines_its_models(plan: Plan) -> bool:

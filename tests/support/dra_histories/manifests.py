@@ -3,7 +3,7 @@
 from math import ceil, inf
 
 from dra_histories.checker.events import BY_LABEL, BY_SELECTOR, NODE_CPUS, ModelTerms, NodeSet, QueueSet
-from dra_histories.plans import PRIORITIES, SYSTEM_CLASS, SYSTEM_PRIORITY
+from dra_histories.plans import INFERENCE, PLACEHOLDER, PRIORITIES, SYSTEM_CLASS, SYSTEM_PRIORITY, TRAIN
 
 GPU, DRIVER, NAMESPACE = "nvidia.com/gpu", "gpu.nvidia.com", "default"
 FAULT = "gpu.nvidia.com/xid"
@@ -13,7 +13,7 @@ MIG, UNREACHABLE = "mig.nvidia.com", "node.kubernetes.io/unreachable"
 CARD_GIB = 80
 FRACTION = "gpu-fraction"
 SHAREABLE = {"allowMultipleAllocations": True, "capacity": {"memory": {"value": "80Gi"}}}
-VALUES = PRIORITIES | {SYSTEM_CLASS: SYSTEM_PRIORITY}
+VALUES = PRIORITIES | {SYSTEM_CLASS: SYSTEM_PRIORITY, INFERENCE: 125, PLACEHOLDER: -10, "": 0}
 
 
 def manifest(api_version: str, kind: str, name: str, metadata=None, **fields) -> dict:
@@ -30,11 +30,12 @@ def reference(owner: dict) -> dict:
     }
 
 
-def classes() -> list[dict]:
+def classes(defaults: tuple[str, ...] = (TRAIN,)) -> list[dict]:
+    names = [one for one in VALUES if one in defaults or one not in {"", TRAIN, INFERENCE, PLACEHOLDER}]
     selector = {"cel": {"expression": f'device.driver == "{DRIVER}"'}}
     return [
         manifest(RESOURCES, "DeviceClass", DRIVER, spec={"selectors": [selector], "extendedResourceName": GPU}),
-        *(manifest("scheduling.k8s.io/v1", "PriorityClass", name, value=value) for name, value in VALUES.items()),
+        *(manifest("scheduling.k8s.io/v1", "PriorityClass", name, value=VALUES[name]) for name in names),
     ]
 
 

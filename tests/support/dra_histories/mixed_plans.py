@@ -11,6 +11,7 @@ from dra_histories.guest_plans import FIRST_GUESTS, with_guests
 from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
 from dra_histories.plans import Plan, Step, Wish, leaves_of, random_plan, random_queues, random_steps, random_wish
 from dra_histories.rival_plans import FIRST_SHARED, crowded_plan, with_rival
+from dra_histories.service_plans import FIRST_SERVICES, serving_plan, with_placeholders, with_services
 from dra_histories.slow_plans import FIRST_SLOW, slow_plan
 from dra_soak.cluster_objects import MACHINE_GPUS
 
@@ -24,6 +25,8 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 
 def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
+    if seed >= FIRST_SERVICES:
+        return _beside_services(seed)
     if seed >= FIRST_AGED:
         return aged_plan(seed)
     if seed >= FIRST_MODELS:
@@ -45,6 +48,15 @@ def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
     if seed >= FIRST_FOREIGN:
         return with_foreign_jobs(mixed_plan(seed) if seed % 3 else random_plan(seed), seed)
     return mixed_plan(seed) if seed >= FIRST_MIXED else random_plan(seed)
+
+
+def _beside_services(seed: int) -> Plan:
+    bases = serving_plan, random_plan, serving_plan, _mixed_in_hours, serving_plan, random_plan, aged_plan, slow_plan
+    plan = bases[seed % 8](seed)
+    plan = with_services(plan if seed % 5 else with_models(plan, seed), seed)
+    if seed % 7 == 0:
+        return with_placeholders(with_guests(with_foreign_jobs(plan, seed), seed), seed)
+    return plan if seed % 11 else with_failed_starts(plan, seed)
 
 
 def aged_plan(seed: int) -> Plan:

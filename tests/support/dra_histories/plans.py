@@ -8,6 +8,7 @@ from typing import NamedTuple
 from dra_histories.checker.events import NodeSet, QueueSet
 
 PRIORITIES = {"low": 10, "train": 50, "high": 75, "build": 100}
+TRAIN, INFERENCE, PLACEHOLDER = "train", "inference", "placeholder"
 SYSTEM_CLASS, SYSTEM_PRIORITY = "system-cluster-critical", 2_000_000_000
 KINDS = {"Pod": 3, "System": 1, "Deployment": 3, "Job": 2, "Gang": 4, "Ray": 3, "MPI": 2, "JobSet": 4, "LWS": 3}
 VERBS = {
@@ -34,7 +35,8 @@ class Wish(NamedTuple):
     name: str
     kind: str
     queue: str = ""
-    priority: str = "train"
+    priority: str = TRAIN
+    """Empty if it names none."""
     gpus: float = 1
     """Of each worker. Less than 1 is a share, or with `is_mig` a partition."""
     size: int = 1
@@ -78,6 +80,16 @@ class Wish(NamedTuple):
     model: str = ""
     """The only GPU model that it takes: by a selector of its claims if it has some, or else of its nodes."""
     cpus: int = 0
+    surge: int = 0
+    unavailable: int = 0
+    """Without this or a `surge`, it is never rolled out."""
+    is_semi: bool = False
+    """It is labelled `semi-preemptible`."""
+    serves_label: str = ""
+    further_completions: int = 0
+    """A Job has so many more than its parallelism."""
+    beyond_tasks: int = 0
+    """The minimum of Volcano's PodGroup is so far above that of its task."""
 
 
 class Step(NamedTuple):
@@ -126,6 +138,8 @@ class Plan(NamedTuple):
     cloud: Cloud | None = None
     autoscaler: str = ""
     """The scheduler's setting, unless it is the default."""
+    default_classes: tuple[str, ...] = (TRAIN,)
+    """Those that exist of the PriorityClasses for pods that name none."""
 
 
 def random_plan(seed: int) -> Plan:

@@ -6,12 +6,13 @@ from dra_histories.as_manifests import AsManifests
 from dra_histories.autoscaler import Autoscaler
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import card
+from dra_histories.controllers.deployments import Deployment
 from dra_histories.controllers.jobs import BatchJob
 from dra_histories.controllers.jobset import JobSet
 from dra_histories.controllers.lws import LeaderWorkerSet
 from dra_histories.controllers.mpi import MpiJob
-from dra_histories.controllers.pods import Deployment, LonePod, Notebook, Stream
-from dra_histories.controllers.ray import RayCluster
+from dra_histories.controllers.pods import LonePod, Notebook, Stream
+from dra_histories.controllers.ray import RayCluster, RayService
 from dra_histories.controllers.spark import SparkApplication
 from dra_histories.controllers.workload import Workload
 from dra_histories.manifests import mig_classes, queue_object
@@ -30,6 +31,7 @@ CONTROLLERS = {
     "Job": BatchJob,
     "Gang": BatchJob,
     "Ray": RayCluster,
+    "RayService": RayService,
     "MPI": MpiJob,
     "JobSet": JobSet,
     "LWS": LeaderWorkerSet,
@@ -47,7 +49,7 @@ MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 
 
 def play(plan: Plan) -> ev.History:
-    world = World(settings_of(plan))
+    world = World(settings_of(plan), plan.default_classes)
     for raw in mig_classes() if any(one.has_mig for one in plan.nodes) else ():
         world.save(raw)
     if plan.machines:
@@ -137,7 +139,17 @@ class Outside:
             self._world.lose_node(node)
         else:
             self._lost.discard(node.name)
-            self._world.set_node(node._replace(is_cordoned=step.verb in {"cordon", "die"}, is_dead=step.verb == "die"))
+            is_cordoned = step.verb in {"cordon", "drain", "die"}
+            self._world.set_node(node._replace(is_cordoned=is_cordoned, is_dead=step.verb == "die"))
+        if step.verb == "drain":
+            self._drain(node.name)
+
+    def _drain(self, node: str) -> None:
+        """Evict the node's pods once, as far as their budgets allow."""
+        for pod in [one for one in self._world.pods.values() if one.node == node and one.is_active]:
+            if sum(one.is_ready for one in pod.owner.pods if one is not pod) >= pod.owner.wish.budget:
+                pod.is_disrupted = True
+                self._world.delete(pod)
 
     def _taint(self, step: Step, workload: Workload) -> None:
         world, running = self._world, {one.made.pod for one in workload.pods if one.is_active}
@@ -168,6 +180,11 @@ class Outside:
         world.note(ev.Acted(step.verb, workload.name))
         if step.verb == "scale":
             workload.scale(step.number)
+            if workload.is_rolling:
+                workload.note_rollout()
+            workload.sync()
+        elif step.verb in {"roll", "misroll"}:
+            workload.roll(is_broken=step.verb == "misroll")
             workload.sync()
         elif step.verb == "finish":
             workload.finished_at = world.now

@@ -23,7 +23,7 @@ from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.wire import key_of, read, write
 
 START = seconds_of("2026-01-01T00:00:00Z")
-CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "MPIJob"}
+CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "RayService", "MPIJob"}
 
 
 @dataclass(eq=False)
@@ -40,6 +40,8 @@ class LivePod:
     is_disrupted: bool = False
     left_at: float = inf
     phase: str = ""
+    is_broken: bool = False
+    """It never gets ready."""
 
     @property
     def is_active(self) -> bool:
@@ -47,8 +49,8 @@ class LivePod:
 
 
 class World:
-    def __init__(self, settings: dict) -> None:
-        self._settings = settings
+    def __init__(self, settings: dict, default_classes: tuple[str, ...]) -> None:
+        self._settings, self.default_classes = settings, default_classes
         self.machine: ev.NodeSet | None = None
         """What the nodes of the NodePool are like."""
         self._dead: set[str] = set()
@@ -65,7 +67,7 @@ class World:
         self.failed_starts = FailedStarts(self)
         self.listeners: list[Callable] = []
         """Each is called with an object that is about to be stored or removed."""
-        self.stage = Stage(map(read, classes()), (), START, self, self._settings)
+        self.stage = Stage(map(read, classes(default_classes)), (), START, self, self._settings)
 
     @property
     def now(self) -> float:
@@ -256,16 +258,17 @@ class World:
             return value
         wish = pod.owner.wish
         if value.spec.node_name and not pod.node:
-            pod.node, pod.is_ready = value.spec.node_name, not wish.warm_up
+            pod.node = value.spec.node_name
+            is_struck = self.failed_starts.strike(pod)
+            pod.is_ready = not (wish.warm_up or pod.is_broken or is_struck)
             allocations = filter(None, (one.status.allocation for one in self.stage.api.claims_of(value)))
             devices = tuple(result.device for one in allocations for result in one.devices.results)
-            self.note(ev.Bound(pod.made.pod, pod.node, devices))
-            if self.failed_starts.strike(pod):
+            self.note(ev.Bound(pod.made.pod, pod.node, devices, pod.is_ready))
+            if is_struck:
                 bound = PodCondition("PodScheduled", "True", last_transition_time=value.status.start_time)
                 value = replace(
                     value, status=replace(value.status, phase="Pending", start_time="", conditions=(bound,))
                 )
-                pod.is_ready = False
             elif wish.warm_up:
                 self.after(wish.warm_up, lambda: self.get_ready(pod))
             pod.owner.wake()
@@ -283,8 +286,10 @@ class World:
             self.note(ev.Nominated(name, node))
 
     def get_ready(self, pod: LivePod) -> None:
-        if pod.is_active:
+        if pod.is_active and not pod.is_broken:
             pod.is_ready = True
+            if pod.owner.serves:
+                self.note(ev.Ready(pod.made.pod))
             self.stage.api.put(_with_ready(self._object(pod), is_ready=True))
             pod.owner.wake()
 

@@ -15,6 +15,7 @@ from dra_histories.plans import (
     KUBERNETES,
     KUEUE,
     OWN_CLAIM,
+    TRAIN,
     VOLCANO,
     Plan,
     Rival,
@@ -26,6 +27,7 @@ from dra_histories.plans import (
     random_wish,
 )
 from dra_histories.rival_plans import FIRST_SHARED, with_rival
+from dra_histories.service_plans import FIRST_SERVICES, serving_plan, with_placeholders, with_services
 from dra_soak.network import WATCH_FAULTS, WRITE_FAULTS
 from dra_soak.storage.storage_plans import StoragePlan, provisioner_faults, random_storage
 
@@ -119,6 +121,7 @@ class SoakPlan(NamedTuple):
     impatient: tuple[str, ...] = ()
     """The workloads whose terminating pods are deleted by force."""
     node_group: NodeGroup | None = None
+    default_classes: tuple[str, ...] = (TRAIN,)
 
     @property
     def is_sharded(self) -> bool:
@@ -144,11 +147,19 @@ def soak_plan(seed: int) -> SoakPlan:
     return with_rival(_alone(seed), seed) if is_shared else _alone(seed)
 
 
-def _alone(seed: int) -> SoakPlan:
+def _work(seed: int) -> SoakPlan:
+    if seed >= FIRST_SERVICES:
+        base = _waves(seed) if seed % 4 == 3 else (mixed_plan if seed % 4 == 1 else serving_plan)(seed)
+        plan = with_services(base if seed % 5 else with_models(base, seed), seed)
+        plan = plan if seed % 7 else with_placeholders(with_guests(plan, seed), seed)
+        return plan if seed % 4 == 3 else _history(seed, plan)._replace(default_classes=plan.default_classes)
     history = contested_plan if seed >= FIRST_MODELS and seed % 3 == 1 else mixed_plan
     plan = _history(seed, history(seed)) if seed >= FIRST_MIXED and seed % 3 else _waves(seed)
-    if seed >= FIRST_MODELS:
-        plan = with_models(plan, seed)
+    return with_models(plan, seed) if seed >= FIRST_MODELS else plan
+
+
+def _alone(seed: int) -> SoakPlan:
+    plan = _work(seed)
     if seed < FIRST_FULL or plan.is_sharded:
         return plan
     dice, known = Random(f"full {seed}"), plan.steps

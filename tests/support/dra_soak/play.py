@@ -78,8 +78,10 @@ class _Game:
         server = MemoryServer(self._loop.wall_time, lambda: f"{ids.getrandbits(48):012x}")
         for source in sorted({one.source for one in plan.wishes} & KINDS_OF_SOURCES.keys()):
             server.serve(KINDS_OF_SOURCES[source])
+        if any(one.kind == "RayService" for one in plan.wishes):
+            server.serve(custom_kind("ray.io/v1", "RayService", has_status=True))
         stored = Stored(server, self._loop.wall_time)
-        self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing)
+        self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing, plan.default_classes)
         self._checker = SoakChecker(self._world, self._counts, dict(plan.settings))
         if plan.is_mixed:
             self._checker.judge_waits(plan.machines, plan.refused, plan.storage)

@@ -10,6 +10,7 @@ from dra_apiserver.object_store import key_of
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
 from dra_histories.manifests import DRIVER, RACK, classes, node_objects
+from dra_histories.plans import TRAIN
 from dra_histories.world import LivePod
 from dra_soak.claim_controller import ClaimController
 from dra_soak.cluster_objects import MACHINE, fabric, shared_claim
@@ -27,9 +28,16 @@ ORPHAN_SECONDS = 20.0
 class SoakWorld:
     """`evicted` is called for a pod that the operator has begun to end, before the history has that."""
 
-    def __init__(self, loop: VirtualLoop, stored: Stored, dice: Random, sharing: tuple[str, ...] = ()) -> None:
+    def __init__(
+        self,
+        loop: VirtualLoop,
+        stored: Stored,
+        dice: Random,
+        sharing: tuple[str, ...] = (),
+        default_classes: tuple[str, ...] = (TRAIN,),
+    ) -> None:
         self.stored, self._dice, self._sharing = stored, dice, sharing
-        self._loop = loop
+        self._loop, self.default_classes = loop, default_classes
         self.history: ev.History = []
         self.books = Books()
         self.pods: dict[str, LivePod] = {}
@@ -49,7 +57,7 @@ class SoakWorld:
         stored.listen("Pod", self._pod_changed)
         stored.listen("Node", self._node_changed)
         ClaimController(stored, self.soon)
-        for raw in (*classes(), *fabric()):
+        for raw in (*classes(default_classes), *fabric()):
             self.save(raw)
 
     @property
@@ -215,6 +223,8 @@ class SoakWorld:
             self._bound(pod, new)
         elif pod.is_active and not pod.is_ready and _is_ready(new):
             pod.is_ready = True
+            if pod.owner.serves:
+                self.note(ev.Ready(pod.made.pod))
             pod.owner.wake()
 
     def _bound(self, pod: LivePod, raw: dict) -> None:
@@ -251,7 +261,7 @@ class SoakWorld:
 
     def _run(self, pod: LivePod, is_ready: bool) -> None:  # noqa: FBT001  a timer's argument
         if pod.is_active and not pod.is_ready and pod.node in self._nodes and (raw := self._object(pod)):
-            self.stored.report(raw, started(raw, self.stored.timestamp(), is_ready=is_ready))
+            self.stored.report(raw, started(raw, self.stored.timestamp(), is_ready=is_ready and not pod.is_broken))
 
 
 def _is_ready(pod: dict) -> bool:

@@ -9,6 +9,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
 from dra_histories.checker.packing import usable_room
 from dra_histories.checker.room import serves, sizes_of
+from dra_histories.checker.services import may_be_safe, may_surge, safe_pods
 
 
 class Ask(NamedTuple):
@@ -19,6 +20,8 @@ class Ask(NamedTuple):
     driver: Member | None = None
     account: str | None = None
     """If set, only the GPUs of this account are looked at."""
+    is_borrowing: bool = False
+    """It needs no quota for idle room, even if its job is not preemptible."""
 
     @property
     def job(self) -> ev.Submitted:
@@ -40,6 +43,22 @@ def ask_of(books: Books, gang: Gang) -> Ask | None:
         return Ask(gang, [children[0].made.gpus], running[0])
     sizes = _further_sizes(gang, pending) if running else [] if children else sizes_of(gang)
     return Ask(gang, sizes) if sizes else None
+
+
+def is_new_replica(books: Books, gang: Gang) -> bool:
+    """Whether a rollout waits for the gang."""
+    rollout = books.rollouts.get(gang.workload.workload)
+    return rollout is not None and all(one.made.revision == rollout.revision for one in gang.members)
+
+
+def on_idle_room(books: Books, ask: Ask, staying: Collection[Member]) -> Ask:
+    """Return the ask as a borrower's, for a marked gang's surplus or a rollout whose result is within the quota."""
+    job = ask.job
+    if not (may_surge(books, job) and is_new_replica(books, ask.gang)):
+        return ask._replace(is_borrowing=job.is_semi and has(ask.gang.running, ask.gang.needs.minimum))
+    others = safe_pods(books, (one for one in staying if one.gang.workload is not job))
+    room = min(one.quota - gpus(books.below(one, others)) for one in books.path(job.queue))
+    return ask._replace(is_borrowing=books.rollouts[job.workload].gpus <= room)
 
 
 def _further_sizes(gang: Gang, pending: list[Member]) -> list[float]:
@@ -101,12 +120,15 @@ def _domains(books: Books, ask: Ask, staying: Collection[Member]) -> Iterable[li
 
 def is_allowed(books: Books, ask: Ask, staying: Collection[Member], beside: Ask | None = None) -> bool:
     """Whether limits, and the quotas of non-preemptible jobs, allow the job beside these pods and another job."""
-    safe = [one for one in staying if not books.is_preemptible(one.gang.workload)]
+    safe = [] if books.is_preemptible(ask.job) else safe_pods(books, staying)
     for queue in books.path(ask.job.queue):
         amount = sum(ask.sizes) + (sum(beside.sizes) if beside and queue in books.path(beside.job.queue) else 0)
         if gpus(books.below(queue, staying)) + amount > queue.limit:
             return False
-        if not books.is_preemptible(ask.job) and gpus(books.below(queue, safe)) + amount > queue.quota:
+        if (
+            not (books.is_preemptible(ask.job) or ask.is_borrowing)
+            and gpus(books.below(queue, safe)) + amount > queue.quota
+        ):
             return False
     return not books.is_detached(ask.job)
 
@@ -132,7 +154,7 @@ def victims_of(books: Books, ask: Ask, running: list[Member]) -> list[Member]:
         victim, pods = gang.workload, gang.running
         path = books.path(victim.queue)
         is_young = books.now < max(one.bound_at for one in pods) + min_runtime(books, victim, job)
-        if victim.budget or is_young or not books.is_preemptible(victim) or not gang.is_whole:
+        if victim.budget or is_young or may_be_safe(books, gang) or not gang.is_whole:
             continue
         left = [one for one in running if one not in found and one not in pods]
         is_borrowed = victim.queue != job.queue and all(

@@ -30,6 +30,7 @@ class Member:
     created_at: float = 0.0
     assumed_at: float = inf
     is_overdue: bool = False
+    is_ready: bool = False
 
     @property
     def runs(self) -> bool:
@@ -129,6 +130,7 @@ class Books:
         self.pods: dict[str, Member] = {}
         self.known: dict[str, Member] = {}
         """Also the pods that are gone: victims may make room for their replacements."""
+        self.rollouts: dict[str, ev.Rolls] = {}
         self.down_until = -inf
         self.spared_until: dict[str, float] = {}
         """By workload, when its eviction back-off ends."""
@@ -170,6 +172,12 @@ class Books:
                 gang.members.append(self.pods[event.pod])
             case ev.Bound():
                 self._bind(self.pods[event.pod], event)
+            case ev.Ready():
+                self.pods[event.pod].is_ready = True
+            case ev.Rolls():
+                self.rollouts[event.workload] = event
+            case ev.Rolled():
+                del self.rollouts[event.workload]
             case ev.Assumed():
                 self.pods[event.pod].assumed_at, self.pods[event.pod].is_overdue = self.now, event.is_overdue
             case ev.Nominated():
@@ -251,7 +259,7 @@ class Books:
         if reached and not pod.gang.running and -inf < pod.nomination[0] < time and self._is_unseen(time):
             # To the scheduler the gang has never been without a member.
             pod.gang.reached = reached
-        pod.node, pod.devices, pod.bound_at = event.node, event.devices, self.now
+        pod.node, pod.devices, pod.bound_at, pod.is_ready = event.node, event.devices, self.now, event.is_ready
         for gang in {one.gang for one in self.pods.values() if not one.node} - {pod.gang}:
             gang.was_overtaken |= gang.workload.queue == pod.gang.workload.queue
         if holder := self.reserving.get(pod.node):
@@ -381,16 +389,19 @@ class Books:
         return bool(job.cpus) and not gpus(one for one in self.known.values() if one.gang.workload is job)
 
     def is_preemptible(self, workload: ev.Submitted) -> bool:
+        """Whether it starts without quota. A replica may be safe all the same, and a gang's surplus may not."""
+        if workload.is_semi:
+            return workload.serves
         return not (workload.is_system or workload.is_kueues or workload.is_rivals) and (
             not self.queues or workload.is_guest or workload.priority < NON_PREEMPTIBLE
         )
 
     def outranks(self, one: ev.Submitted, other: ev.Submitted) -> bool:
         """Whether the one may preempt the other, whatever their queues hold."""
+        if one.is_kueues:
+            return other.priority < min(one.priority, 0) and self.is_preemptible(other)
         is_allowed = one.is_system or (one.queue == other.queue and self.is_preemptible(other))
-        return (
-            is_allowed and one.priority > other.priority and not (one.is_kueues or other.is_kueues or other.is_rivals)
-        )
+        return is_allowed and one.priority > other.priority and not (other.is_kueues or other.is_rivals)
 
     def peers(self, pod: Member) -> list[Member]:
         """Return the pods that its scheduler has bound to its node."""

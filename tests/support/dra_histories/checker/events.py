@@ -116,6 +116,11 @@ class Submitted(NamedTuple):
     """The only GPU model that it can use."""
     cpus: int = 0
     """Of each pod, if they matter. They come in tens, so a node always has some left for the other pods."""
+    serves: bool = False
+    """It answers requests while a replica is ready. That is the minimum of one of its gangs."""
+    names_priority: bool = True
+    is_semi: bool = False
+    """It is labelled `semi-preemptible`."""
 
 
 SMALL_SECONDS = 600
@@ -146,12 +151,34 @@ class Created(NamedTuple):
     replica: str = ""
     hosts: int = 1
     parent: str = ""
+    revision: int = 0
 
 
 class Bound(NamedTuple):
     pod: str
     node: str
     devices: tuple[str, ...] = ()
+    is_ready: bool = False
+
+
+class Ready(NamedTuple):
+    """A pod of a service has got ready, later than it was bound."""
+
+    pod: str
+
+
+class Rolls(NamedTuple):
+    """A rollout is under way, after which the workload has so many `gpus`, all in pods of this revision."""
+
+    workload: str
+    revision: int
+    gpus: float
+
+
+class Rolled(NamedTuple):
+    """All replicas are new and ready, and the others are deleted."""
+
+    workload: str
 
 
 class Assumed(NamedTuple):
@@ -267,6 +294,9 @@ Event = (
     | Needs
     | Created
     | Bound
+    | Ready
+    | Rolls
+    | Rolled
     | Assumed
     | Nominated
     | Evicted

@@ -36,6 +36,8 @@ INVARIANTS = {
     "phantom": "pods that can never start take no share from a job that could",
     "failure": "no move or repair uses up a workload's last retry while another way exists",
     "launch": "a gang outlasts the boot of its replacement node, and leaders do not block each other",
+    "outage": "a service within its quota keeps a ready replica, unless priorities that a user named demand otherwise",
+    "rollout": "a rollout that has room ends",
 }
 UNREST = "rest", "the cluster is still changing"
 PART_SECONDS = 300.0

@@ -8,6 +8,7 @@ from dra_histories.checker.asks import Ask, fits, is_allowed, is_in_quota, may_s
 from dra_histories.checker.books import Books, Member, gpus
 from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.room import contested_nodes
+from dra_histories.checker.services import is_safe_in_quota
 
 MARGIN_SECONDS = 300.0
 """A job that ends so long before the awaited pods surely delays nobody."""
@@ -44,6 +45,7 @@ class KeptRoom:
         if may_spare(books, holder.gang, sum(holder.sizes)):
             return True
         is_protected = job.budget or min_runtime(books, job, holder.job) or books.is_spared(job.workload)
+        is_protected = is_protected or is_safe_in_quota(books, job)
         if (books.outranks(holder.job, job) or self._stays_reclaimable(holder)) and not is_protected:
             return False
         staying = [one for one in self._staying if one.runs and (books.is_endless(one) or self._outlasts(one))]

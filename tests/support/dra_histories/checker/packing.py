@@ -5,6 +5,7 @@ from math import ceil, inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Member, gpus
+from dra_histories.checker.services import safe_pods
 
 
 def usable_room(
@@ -33,8 +34,7 @@ def model_room(books: Books, job: ev.Submitted, model: str, staying: Collection[
         held = books.below(queue, staying, model)
         room = min(room, queue.terms(model).limit - gpus(held))
         if books.account_of(model) and not books.is_preemptible(job):
-            safe = (one for one in held if not books.is_preemptible(one.gang.workload))
-            room = min(room, books.quota(queue, model) - gpus(safe))
+            room = min(room, books.quota(queue, model) - gpus(safe_pods(books, held)))
     return room
 
 

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 
 from dra_histories.checker.books import Books, Gang, Member, gpus
+from dra_histories.checker.services import is_safe_in_quota
 
 BOUND_SECONDS, RESTART_SECONDS, COSTLY_SECONDS = 1800.0, 300.0, 3 * 3600.0
 MARGIN_SECONDS = 300.0
@@ -26,7 +27,7 @@ def must_spare(books: Books, gang: Gang, victims: Iterable[Member]) -> bool:
     job = gang.workload
     pods = [one for one in books.known.values() if one.gang.workload is job]
     is_new = not any(one.node for one in pods) and not (gang.needs.later or job.child_gpus)
-    if not is_new or job.is_system or not books.is_preemptible(job):
+    if not is_new or job.is_system or not books.is_preemptible(job) or is_safe_in_quota(books, job):
         return False
     is_early = books.now + MARGIN_SECONDS < min(one.created_at for one in pods) + BOUND_SECONDS
     return is_early and _lost(victims, books.now - MARGIN_SECONDS) > COSTLY_SECONDS * max(gpus(pods), len(pods))

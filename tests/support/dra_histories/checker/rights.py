@@ -7,9 +7,11 @@ from math import inf
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
 from dra_histories.checker.launches import LAUNCH_SECONDS
+from dra_histories.checker.outages import outages
 from dra_histories.checker.reclaim_delays import must_spare
 from dra_histories.checker.rivals import collisions
 from dra_histories.checker.room import packs, serves
+from dra_histories.checker.services import is_safe, is_safe_in_quota, may_surge
 
 GRACE_SECONDS = 60.0
 DELAY_SECONDS = 3600.0
@@ -29,6 +31,7 @@ class Evictions:
 
     def faults(self) -> Iterator[tuple[str, str]]:
         """Yield the invariants that are broken, each with a sentence."""
+        yield from outages(self._books, self._victims)
         for pod in (one for one in self._faulty if one.gang.workload.is_guest or not self._books.is_faulty(one)):
             why = "it is a guest" if pod.gang.workload.is_guest else "its GPUs have none"
             yield "right", f"{pod.made.pod} is evicted for a fault, though {why}"
@@ -42,7 +45,7 @@ class Evictions:
                 yield "right", f"{name} gives way, though it has started or collides with nobody"
         for pod, eviction in self._victims.items():
             by = self._books.known.get(eviction.preemptor)
-            if pod.gang.workload.is_kueues or (by and by.gang.workload.is_kueues):
+            if pod.gang.workload.is_kueues or (by and by.gang.workload.is_kueues and pod.gang.workload.priority >= 0):
                 yield "right", f"{eviction.pod} is evicted ({eviction.reason}), though that is for Kueue to decide"
             is_stale = eviction.reason in {ev.STALE, ev.GANG_MOVED}
             found = self._stale(pod, eviction.reason) if is_stale else self._for_job(pod, eviction)
@@ -90,20 +93,24 @@ class Evictions:
             yield "right", f"for the replacement of {eviction.preemptor}, whose gang needs none"
         if preemptor.gang is pod.gang:
             yield "right", "for its own gang"
-        elif not job.is_system and not books.is_preemptible(victim):
+        elif not job.is_system and is_safe(books, pod.gang, preemptor.gang) and not self._is_marked_surplus(pod):
             yield "right", "though it is not preemptible"
         elif (victim.is_guest or job.is_guest) and (eviction.reason == ev.MOVED or not books.outranks(job, victim)):
             yield "right", f"for {eviction.preemptor}, though guests only preempt and are only preempted"
         elif eviction.reason == ev.MOVED:
             if victim.priority > job.priority:
                 yield "right", f"for {eviction.preemptor}, whose priority is lower"
-        elif job.is_system or job.queue == victim.queue:
-            if not books.outranks(job, victim):
+        elif job.is_system or job.is_kueues or job.queue == victim.queue:
+            if not _may_preempt(books, job, victim):
                 yield "right", f"for {eviction.preemptor}, whose priority is not higher"
         else:
             yield from self._reclaimed(pod, preemptor)
         if not job.is_system and self._is_too_young(pod.gang, job):
             yield "right", "within the min-runtime of its queue"
+
+    def _is_marked_surplus(self, pod: Member) -> bool:
+        gang = pod.gang
+        return gang.workload.is_semi and not gang.workload.serves and has(self._left(gang), gang.floor)
 
     def _reclaimed(self, pod: Member, preemptor: Member) -> Iterator[tuple[str, str]]:
         books, victim, job = self._books, pod.gang.workload, preemptor.gang.workload
@@ -142,7 +149,7 @@ class Evictions:
         eviction = self._victims[pod]
         if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED}:
             return False
-        return not self._books.outranks(self._books.known[eviction.preemptor].gang.workload, pod.gang.workload)
+        return not _may_preempt(self._books, self._books.known[eviction.preemptor].gang.workload, pod.gang.workload)
 
     def _is_too_young(self, gang: Gang, job: ev.Submitted) -> bool:
         if not gang.is_whole or ((left := self._left(gang)) and has(left, gang.floor)):
@@ -193,10 +200,18 @@ def _sizes(pods: list[Member], part: str) -> list[float]:
     return sorted(one.made.gpus for one in pods if one.made.part == part)
 
 
+def _may_preempt(books: Books, job: ev.Submitted, victim: ev.Submitted) -> bool:
+    """Whether the job goes before those of the victim's pods that are not safe."""
+    if job.queue != victim.queue or job.queue not in books.queues:
+        return books.outranks(job, victim._replace(is_semi=False))
+    wins_ties = is_safe_in_quota(books, job) and not job.names_priority and job is not victim
+    return job.priority + wins_ties > victim.priority
+
+
 def _may_take(books: Books, job: ev.Submitted, gang: Gang) -> bool:
     """Whether the job may preempt, reclaim or move the gang once that is old enough."""
     victim = gang.workload
-    if job.is_kueues or not books.is_preemptible(victim):
+    if job.is_kueues or not (books.is_preemptible(victim) or victim.is_semi or may_surge(books, victim)):
         return False
     if job.is_guest or victim.is_guest:
         return books.outranks(job, victim)
@@ -206,7 +221,7 @@ def _may_take(books: Books, job: ev.Submitted, gang: Gang) -> bool:
         for one in side
         for account in books.accounts_of(gang.running)
     )
-    if books.outranks(job, victim) or borrows or books.has_only_cpus(victim):
+    if _may_preempt(books, job, victim) or borrows or books.has_only_cpus(victim):
         return True
     running = [one for one in books.pods.values() if one.runs]
     nodes = (one for one in books.nodes.values() if not one.is_cordoned)

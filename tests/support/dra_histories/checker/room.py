@@ -9,6 +9,7 @@ from dra_histories.checker.events import IN_QUEUES, NODE_CPUS
 from dra_histories.checker.packing import model_room, usable_room
 from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.rivals import collision_fault, collisions
+from dra_histories.checker.services import safe_pods
 
 CanMount = Callable[[Gang, int, dict[str, int]], bool]
 """Whether so many waiting pods of a gang find their volumes where they fit, given the free GPUs of each node."""
@@ -160,7 +161,7 @@ def packs(sizes: list[int], free: list[int]) -> bool:
 
 def _may(books: Books, gang: Gang, amount: float, ahead: set[Gang]) -> bool:
     """Whether its queues have room, beside what they reserve for the gangs `ahead`."""
-    safe = [one for one in books.pods.values() if one.runs and not books.is_preemptible(one.gang.workload)]
+    safe = safe_pods(books, (one for one in books.pods.values() if one.runs))
     for queue in books.path(gang.workload.queue):
         rivals = [one for one in ahead if queue in books.path(one.workload.queue)]
         if books.used(queue) + amount + sum(sum(sizes_of(one)) for one in rivals) > queue.limit:

@@ -4,7 +4,7 @@ from functools import cached_property
 from math import ceil, inf
 from typing import NamedTuple
 
-from dra_histories.checker.asks import Ask, ask_of, can_start, may_start
+from dra_histories.checker.asks import Ask, ask_of, can_start, is_new_replica, may_start, on_idle_room
 from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.exemptions import exemptions
 from dra_histories.checker.kept_room import KeptRoom, goes_first, kept_models, takes_queue_room
@@ -93,15 +93,18 @@ class Verdicts:
     def _beside(self, ask: Ask, staying: list[Member], closed: dict[str, float]) -> Verdict:
         books, name = self._books, ask.gang.name
         holders = {node: one for node, one in self._holders.items() if one is not ask}
-        if not can_start(books, ask, staying, closed):
+        borrower = on_idle_room(books, ask, staying)
+        if not can_start(books, borrower, staying, closed):
             return self._on_victims(ask, staying, closed, holders)
-        room = KeptRoom(books, ask, staying, holders)
+        room = KeptRoom(books, borrower, staying, holders)
         if holder := room.deadlocked():
             return Verdict(
                 "deadlock", f"{holder.gang.name} waits for {ask.driver.made.pod}, and keeps its children out"
             )
         if not room.is_in_vain(closed):
             return Verdict(RIGHT, "it could delay a job that goes first")
+        if is_new_replica(books, ask.gang):
+            return Verdict("rollout", f"the rollout of {ask.job.workload} waits for {name}, which has room")
         whom = ", ".join(sorted({one.gang.name for one in holders.values()})) or "nobody"
         return Verdict("waste", f"{name} waits beside room that is kept for {whom} in vain")
 

@@ -7,6 +7,7 @@ from math import ceil, floor
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, can_start, is_in_quota, min_runtime, victims_of
 from dra_histories.checker.books import Books, Gang, Member, gpus
+from dra_histories.checker.services import is_safe, may_be_safe
 from dra_histories.checker.shares import Parts
 
 MOST_JOBS = 4
@@ -74,7 +75,8 @@ class Victims:
 
     def _is_exposed(self, gang: Gang) -> bool:
         books, victim, pods = self._books, gang.workload, gang.running
-        if not books.is_preemptible(victim) and not books.outranks(self._ask.job, victim):
+        is_kept = may_be_safe(books, gang) if self._is_sure else is_safe(books, gang, self._ask.gang)
+        if is_kept and not (self._ask.job.is_system and books.outranks(self._ask.job, victim)):
             return False
         if books.is_spared(victim.workload) and victim.workload in books.looping():
             return False

@@ -17,6 +17,7 @@ LOOK_SECONDS = 100.0
 PATIENCE = {
     "deadlock": 300.0,
     "waste": 300.0,
+    "rollout": 300.0,
     "invert": 150.0,
     "strand": 150.0,
     "share": 300.0,

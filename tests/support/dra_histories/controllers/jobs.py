@@ -3,7 +3,7 @@
 from collections import Counter
 
 from dra_histories.checker import events as ev
-from dra_histories.controllers.workload import Workload
+from dra_histories.controllers.workload import SEMI, Workload
 from dra_histories.manifests import GROUPS, RACK, VALUES
 from dra_histories.plans import COSCHEDULING, KUBERNETES, VOLCANO
 from dra_histories.world import LivePod
@@ -20,6 +20,7 @@ FAIL_INDEX = {"action": "FailIndex", "onExitCodes": {"operator": "In", "values":
 def job_spec(workload: Workload, size: int, template: dict) -> dict:
     wish = workload.wish
     spec = {"parallelism": size, "completions": size, "completionMode": "Indexed", "backoffLimit": wish.retries}
+    spec["completions"] += wish.further_completions
     spec |= {"podReplacementPolicy": "Failed" if wish.ignores_disruptions else "TerminatingOrFailed"}
     if wish.is_sweep:
         policy = {"rules": [*IGNORE_DISRUPTIONS["rules"], FAIL_INDEX]}
@@ -156,10 +157,13 @@ class BatchJob(Workload):
             elif wish.has_pod_group:
                 spec = {"minMember": minimum, "queue": wish.queue, "priorityClassName": wish.priority}
                 spec |= {"topologyConstraint": {"requiredTopologyLevel": RACK}} if wish.in_one_rack else {}
+                spec |= {"preemptibility": SEMI} if wish.is_semi else {}
                 self.save("scheduling.run.ai/v2alpha2", "PodGroup", self.name, spec=spec)
                 annotations = {"pod-group-name": self.name}
             elif not self.kueue:
                 metadata = {"annotations": {"kai.scheduler/batch-min-member": str(minimum)}}
+        elif self.kueue:
+            self.needs(self.name, {"": 1}, admitted={"": size})
         template = self.template(wish.gpus, "Never", labels, annotations)
         template["spec"] |= {"schedulingGroup": {"podGroupName": self.name}} if wish.source == KUBERNETES else {}
         self._job.sync(job_spec(self, size, template), None, metadata)

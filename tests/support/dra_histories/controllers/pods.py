@@ -1,4 +1,4 @@
-"""Lone pods, notebooks, streams of small jobs, and Deployments."""
+"""Lone pods, notebooks, and streams of small jobs."""
 
 from dra_histories.checker import events as ev
 from dra_histories.controllers.workload import Workload
@@ -10,8 +10,7 @@ class LonePod(Workload):
 
     def sync(self) -> None:
         if self._pod is None:
-            labels = dict(self.labels)
-            labels |= {"kai.scheduler/queue": self.wish.queue} if self.wish.queue else {}
+            labels = dict(self.labels) | self.top_labels
             made = ev.Created(self.name, self.name, self.name, self.wish.gpus)
             self._pod, _ = self.create(made, self.template(self.wish.gpus, "Never", labels), None)
         elif not self._pod.is_active:
@@ -46,19 +45,3 @@ class Stream(Workload):
             self.world.note(ev.Acted("submit", name))
             self._last = LonePod(self.world, self.wish._replace(name=name, kind="Pod", size=1))
             self._last.sync()
-
-
-class Deployment(Workload):
-    """A ReplicaSet replaces a pod as soon as it terminates, and gives up pending pods first, then young ones."""
-
-    def sync(self) -> None:
-        wish, template = self.wish, self.template(self.wish.gpus)
-        spec = {"replicas": wish.size, "selector": {"matchLabels": {"app": self.name}}, "template": template}
-        deployment = self.save("apps/v1", "Deployment", self.name, spec=spec)
-        replica_set = self.save("apps/v1", "ReplicaSet", f"{self.name}-rs", deployment, spec=spec)
-        active = sorted((one for one in self.pods if one.is_active), key=lambda one: not one.node)
-        for pod in active[wish.size :]:
-            self.world.delete(pod)
-        for _ in range(wish.size - len(active)):
-            name = f"{self.name}-{next(self.serial)}"
-            self.create(ev.Created(name, self.name, name, wish.gpus), template, replica_set)

@@ -10,13 +10,12 @@ class RayCluster(Workload):
     def sync(self) -> None:
         wish = self.wish
         least = wish.size - wish.surplus
-        self.needs(self.name, {"head": 1, "worker": least * wish.copies})
         group = {"groupName": "gpu", "replicas": wish.size, "minReplicas": least, "maxReplicas": 10}
         group |= {"numOfHosts": wish.copies, "template": self.template(wish.gpus)}
         spec = {"headGroupSpec": {"template": self.template(wish.head_gpus)}, "workerGroupSpecs": [group]}
-        owner = self.save("ray.io/v1", "RayCluster", self.name, spec=spec | {"enableInTreeAutoscaling": not least})
+        owner = self._save_cluster(spec | {"enableInTreeAutoscaling": not least}, least)
         if all(one.made.part != "head" for one in self.pods):
-            labels = {"ray.io/cluster": self.name, "ray.io/group": "headgroup", "ray.io/node-type": "head"}
+            labels = self._labels() | {"ray.io/group": "headgroup", "ray.io/node-type": "head"}
             made = ev.Created(f"{self.name}-head-{next(self.serial)}", self.name, self.name, wish.head_gpus, "head")
             self.create(made, self.template(wish.head_gpus, labels=labels), owner)
         replicas: dict[str, list] = {}
@@ -31,13 +30,32 @@ class RayCluster(Workload):
         for index in () if broken else free[: max(wish.size - len(replicas), 0)]:
             self._create_replica(index, owner)
 
+    def _save_cluster(self, spec: dict, least: int) -> dict:
+        self.needs(self.name, {"head": 1, "worker": least * self.wish.copies})
+        return self.save("ray.io/v1", "RayCluster", self.name, spec=spec)
+
+    def _labels(self) -> dict[str, str]:
+        return {"ray.io/cluster": self.name}
+
     def _create_replica(self, index: int, owner: dict) -> None:
         wish, replica = self.wish, f"gpu-{next(self.serial)}"
         for host in range(wish.copies):
-            labels = {"ray.io/cluster": self.name, "ray.io/group": "gpu", "ray.io/node-type": "worker"}
+            labels = self._labels() | {"ray.io/group": "gpu", "ray.io/node-type": "worker"}
             labels["ray.io/worker-group-replica-index"] = str(index)
             if wish.copies > 1:
                 labels |= {"ray.io/worker-group-replica-name": replica, "ray.io/replica-host-index": str(host)}
             name = f"{self.name}-{replica}-{host}"
             made = ev.Created(name, self.name, self.name, wish.gpus, "worker", replica, wish.copies)
             self.create(made, self.template(wish.gpus, labels=labels), owner, index)
+
+
+class RayService(RayCluster):
+    """Its cluster has a copy of its labels. One worker is enough to serve."""
+
+    def _save_cluster(self, spec: dict, least: int) -> dict:
+        self.needs(self.name, {"head": 1, "worker": min(least, 1) * self.wish.copies})
+        service = self.save("ray.io/v1", "RayService", self.name, spec={"rayClusterConfig": spec})
+        return self.save("ray.io/v1", "RayCluster", f"{self.name}-c", service, {"labels": self.top_labels}, spec=spec)
+
+    def _labels(self) -> dict[str, str]:
+        return {"ray.io/cluster": f"{self.name}-c", "ray.io/serve": "true"}

@@ -17,11 +17,13 @@ from dra_histories.manifests import (
     manifest,
     reference,
 )
-from dra_histories.plans import ANNOTATION, GUEST, KUBERNETES, KUEUE, RIVAL, Wish
+from dra_histories.plans import ANNOTATION, GUEST, INFERENCE, KUBERNETES, KUEUE, RIVAL, TRAIN, Wish
 from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
 
 RUN_TIME = "dra-scheduler.dev/expected-run-time"
+SERVICES = {"Deployment", "LWS", "RayService"}
+SEMI = "semi-preemptible"
 
 
 class Workload:
@@ -35,20 +37,23 @@ class Workload:
         self._needs: dict[str, ev.Needs] = {}
         self.is_exclusive = wish.in_one_rack and wish.kind == "LWS"
         self.kueue = Admissions(self) if wish.source == KUEUE else None
+        self.serves = wish.serves_label == "true" if wish.serves_label else wish.kind in SERVICES
+        self.revision, self._broken = 0, set[int]()
+        self.is_rolling = False
         is_guest = wish.source == GUEST
         terms = (
             "" if self.kueue else GUEST if is_guest and wish.queue else wish.queue,
-            VALUES[wish.priority],
+            VALUES[wish.priority or self._default_class()],
             wish.kind == "System",
             wish.budget,
         )
         terms += wish.has_claims, wish.in_one_rack, wish.kind == "LWS", wish.is_mig, wish.declared
         terms += (
-            wish.kind in {"Deployment", "LWS", "Notebook"},
+            wish.kind in {*SERVICES, "Notebook"},
             bool(wish.every),
             wish.gpus if wish.kind == "Spark" else 0,
         )
-        is_never_stale = bool(self.kueue) or wish.is_never_stale
+        is_never_stale = bool(self.kueue) or wish.is_never_stale or wish.kind == "RayService"
         world.note(
             ev.Submitted(
                 self.name,
@@ -59,6 +64,9 @@ class Workload:
                 is_rivals=wish.source == RIVAL,
                 model=wish.model,
                 cpus=wish.cpus,
+                serves=self.serves,
+                names_priority=bool(wish.priority),
+                is_semi=wish.is_semi and wish.source not in {KUEUE, GUEST},
             )
         )
         self._working: LivePod | None = None
@@ -74,6 +82,35 @@ class Workload:
     @property
     def is_stopped(self) -> bool:
         return self.has_ended or bool(self.kueue and self.kueue.is_taken_back)
+
+    @property
+    def top_labels(self) -> dict[str, str]:
+        """The labels of the object that its user has written."""
+        wish = self.wish
+        labels = {"kai.scheduler/queue": wish.queue, "kai.scheduler/preemptibility": SEMI * wish.is_semi}
+        labels["dra-scheduler.dev/serves"] = wish.serves_label
+        return {name: value for name, value in labels.items() if value}
+
+    @property
+    def strategy(self) -> dict[str, int]:
+        terms = {"maxSurge": self.wish.surge, "maxUnavailable": self.wish.unavailable}
+        return terms if any(terms.values()) else {}
+
+    def roll(self, *, is_broken: bool) -> None:
+        """Change its template. The pods of a broken one never get ready."""
+        if self.strategy:
+            self.revision += 1
+            self._broken |= {self.revision} if is_broken else set()
+            self.note_rollout()
+
+    def note_rollout(self) -> None:
+        wish, self.is_rolling = self.wish, True
+        self.world.note(ev.Rolls(self.name, self.revision, wish.gpus * wish.size * wish.copies))
+
+    def end_rollout(self) -> None:
+        if self.is_rolling:
+            self.is_rolling = False
+            self.world.note(ev.Rolled(self.name))
 
     def take_back(self) -> None:
         """Let Kueue evict it. No pod is created until it is admitted again."""
@@ -121,8 +158,8 @@ class Workload:
         meta = {"namespace": self.namespace, **(metadata or {})}
         if owner is not None:
             meta["ownerReferences"] = [reference(owner)]
-        elif self.wish.queue:
-            meta["labels"] = {"kai.scheduler/queue": self.wish.queue}
+        elif self.top_labels:
+            meta["labels"] = self.top_labels
         is_in_group = self.wish.source in {KUEUE, KUBERNETES} and self.wish.kind == "Gang"
         if owner is None and self.wish.in_one_rack and not (self.is_exclusive or is_in_group):
             meta["annotations"] = meta.get("annotations", {}) | {"kai.scheduler/topology-required-placement": RACK}
@@ -154,8 +191,14 @@ class Workload:
         meta["ownerReferences"] = [reference(owner)] if owner else []
         meta = self.kueue.marked(made, meta) if self.kueue else meta
         spec = {**template["spec"], "priority": VALUES[self.wish.priority]}
-        pod = LivePod(made, self, ObjectKey(self.namespace, made.pod), index)
+        pod = LivePod(made, self, ObjectKey(self.namespace, made.pod), index, is_broken=made.revision in self._broken)
         return pod, self.world.create(pod, manifest("v1", "Pod", made.pod, meta, spec=spec))
+
+    def _default_class(self) -> str:
+        wish = self.wish
+        name = INFERENCE if wish.kind == "Deployment" else TRAIN
+        is_queued = wish.queue and wish.source not in {KUEUE, GUEST, RIVAL}
+        return name if is_queued and name in self.world.default_classes else ""
 
     def _run(self) -> None:
         self._is_due = False

@@ -8,6 +8,7 @@ from math import ceil
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, card, gpus, has, loads
+from dra_histories.checker.outages import OUTAGE
 from dra_histories.checker.room import excess_faults
 from dra_histories.manifests import DRIVER
 from dra_histories.plans import RIVAL
@@ -95,7 +96,7 @@ class Safety:
             eviction, why = self._rights.judge(pod, raw["metadata"]["uid"])
         self._counts["evictions"] += 1
         if why:
-            self._broken("right", why)
+            self._broken("outage" if why.endswith(OUTAGE) else "right", why)
         return eviction
 
     def _is_drained(self, node: str) -> bool:
