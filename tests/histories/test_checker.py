@@ -218,8 +218,62 @@ QUOTA_KEPT = ev.Stopped(reserved=((ev.IN_QUEUES, ("w0",)), ("n", ("w0",))))
 QUOTA_HELD = ev.Held(QUOTA_KEPT.reserved)
 BESIDE_BORROWED = [*BESIDE_QUOTA, ev.NodeSet("o", 3), *pending("y", gpus=3, queue="b"), ev.Bound("y0", "o")]
 
+
+def replica(index, revision=0, *, is_ready=True):
+    """The events of a pod of the service s: it is created, and bound."""
+    name = f"s{index}"
+    return [ev.Created(name, "s", name, 1, revision=revision), ev.Bound(name, "n", is_ready=is_ready)]
+
+
+def service(size=1, **terms):
+    return [ev.Submitted("s", serves=True, **terms), *(one for index in range(size) for one in replica(index))]
+
+
+def rolling(queue=A, gpus=2):
+    """A non-preemptible service of two replicas, whose first new pod waits."""
+    return [queue, *service(2, queue="a", priority=100), ev.Rolls("s", 1, gpus), replica(2, 1)[0]]
+
+
+def moved(*pods):
+    return [*pending("p", gpus=4), *evicted(*pods, reason=ev.MOVED)]
+
+
+UNNAMED = {"queue": "a", "names_priority": False}
+LOADING = [*service(), *replica(1, is_ready=False)]
+SURGED = [B, *rolling(), ev.Bound("s2", "n")]
+SEMI_GANG = [A, *running("v", 3, minimum=2, queue="a", is_semi=True)]
 # A number is the time of the events after it.
-CASES = {
+SERVICE_CASES = {
+    "one replica of two is moved": ("", [*service(2), *moved("s0")]),
+    "both replicas are moved": ("outage", [*service(2), *moved("s0", "s1")]),
+    "a replica is moved while the other loads": ("outage", [*LOADING, *moved("s0")]),
+    "a replica is moved once the other is ready": ("", [*LOADING, 9, ev.Ready("s1"), *moved("s0")]),
+    "a service is preempted by the priority that it names": ("", [A, *service(queue="a"), *preempted("s0", queue="a")]),
+    "one that names none is preempted": ("outage right", [A, *service(**UNNAMED), *preempted("s0", queue="a")]),
+    "it has no quota": ("", [A._replace(quota=0), *service(**UNNAMED), *preempted("s0", queue="a")]),
+    "it loses a replica above its quota": ("", [A, B, *service(3, **UNNAMED), *reclaimed("s2")]),
+    "it loses those within its quota too": (
+        "outage",
+        [A, *service(3, **UNNAMED), *preempted("s0", "s1", "s2", queue="a")],
+    ),
+    "it pays for what training has borrowed": ("outage right", [A, B, *service(**UNNAMED), *GANG, *reclaimed("s0")]),
+    "without queues it goes for a named priority": ("", [*service(names_priority=False), *preempted("s0")]),
+    "it goes for a default class": ("outage", [*service(names_priority=False), *preempted("s0", names_priority=False)]),
+    "a rollout at the quota waits beside room": ("rollout", [*rolling(), 400, ev.Stopped()]),
+    "a rollout waits at the limit": ("", [*rolling(A._replace(limit=2)), 400, ev.Stopped()]),
+    "a rollout would end above the quota": ("", [*rolling(gpus=3), 400, ev.Stopped()]),
+    "a rollout has no idle room": ("", [*rolling(), *GANG, 400, ev.Stopped()]),
+    "the surge of a stuck rollout is reclaimed": ("", [*SURGED, *reclaimed("s2")]),
+    "a ready replica is reclaimed in its place": ("right", [*SURGED, *reclaimed("s0")]),
+    "a stuck rollout keeps another queue's quota": (
+        "invert",
+        [*SURGED, *pending("p", gpus=2, queue="b"), 400, ev.Stopped()],
+    ),
+    "a semi-preemptible gang loses its surplus": ("", [*SEMI_GANG, *preempted("v2", queue="a")]),
+    "a semi-preemptible gang loses its minimum": ("right", [*SEMI_GANG, *preempted("v0", "v1", "v2", queue="a")]),
+    "a job of Kueue preempts a placeholder": ("", [*running("v", priority=-1), *preempted("v0", is_kueues=True)]),
+}
+CASES = SERVICE_CASES | {
     "a higher priority preempts": ("", [*running("v"), *preempted("v0")]),
     "an equal priority preempts": ("right", [*running("v"), *preempted("v0", priority=0)]),
     "a non-preemptible job is preempted": (

@@ -40,8 +40,6 @@ class LivePod:
     is_disrupted: bool = False
     left_at: float = inf
     phase: str = ""
-    is_broken: bool = False
-    """It never gets ready."""
 
     @property
     def is_active(self) -> bool:
@@ -260,7 +258,7 @@ class World:
         if value.spec.node_name and not pod.node:
             pod.node = value.spec.node_name
             is_struck = self.failed_starts.strike(pod)
-            pod.is_ready = not (wish.warm_up or pod.is_broken or is_struck)
+            pod.is_ready = not (wish.warm_up or pod.made.is_broken or is_struck)
             allocations = filter(None, (one.status.allocation for one in self.stage.api.claims_of(value)))
             devices = tuple(result.device for one in allocations for result in one.devices.results)
             self.note(ev.Bound(pod.made.pod, pod.node, devices, pod.is_ready))
@@ -286,7 +284,7 @@ class World:
             self.note(ev.Nominated(name, node))
 
     def get_ready(self, pod: LivePod) -> None:
-        if pod.is_active and not pod.is_broken:
+        if pod.is_active and not pod.made.is_broken:
             pod.is_ready = True
             if pod.owner.serves:
                 self.note(ev.Ready(pod.made.pod))

@@ -261,7 +261,7 @@ class SoakWorld:
 
     def _run(self, pod: LivePod, is_ready: bool) -> None:  # noqa: FBT001  a timer's argument
         if pod.is_active and not pod.is_ready and pod.node in self._nodes and (raw := self._object(pod)):
-            self.stored.report(raw, started(raw, self.stored.timestamp(), is_ready=is_ready and not pod.is_broken))
+            self.stored.report(raw, started(raw, self.stored.timestamp(), is_ready=is_ready and not pod.made.is_broken))
 
 
 def _is_ready(pod: dict) -> bool:

@@ -85,6 +85,12 @@ class Gang:
         return bool(pods := self.running) and has(pods, self.floor)
 
     @property
+    def may_stay_in_part(self) -> bool:
+        """Whether the rest may not be evicted, or is a leader that has lost its room or never gets its workers."""
+        is_stuck = self.needs.later and [one.made.is_broken for one in self.members] == [True]
+        return bool(self.workload.budget or self.workload.is_never_stale or self.lost_room or is_stuck)
+
+    @property
     def is_in_part(self) -> bool:
         return bool(pods := self.running) and (not has(pods, self.floor) or bool(halves(pods)))
 

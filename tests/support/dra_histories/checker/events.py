@@ -152,6 +152,8 @@ class Created(NamedTuple):
     hosts: int = 1
     parent: str = ""
     revision: int = 0
+    is_broken: bool = False
+    """It never gets ready."""
 
 
 class Bound(NamedTuple):

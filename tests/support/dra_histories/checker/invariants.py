@@ -122,7 +122,7 @@ class _Reader:
         for gang, since in self._in_part.items():
             # A budget or its own back-off may forbid to evict the rest. Kueue has its own clock.
             braked = books.spared_until.get(gang.workload.workload, 0)
-            is_spared = gang.workload.budget or gang.lost_room or gang.workload.is_never_stale
+            is_spared = gang.may_stay_in_part
             start = max(since, gang.waits_until, books.down_until, braked)
             if not is_spared and books.now > max(start, self._launches.excuse_until(gang, start)) + PART_SECONDS:
                 yield "part", f"{gang.name} has run in part since {since:g}s"

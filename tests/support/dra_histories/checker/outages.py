@@ -29,7 +29,7 @@ def _is_demanded(books: Books, pod: Member, eviction: ev.Evicted) -> bool:
         return True
     if service.queue not in books.queues:
         return service.names_priority or job.names_priority or job.is_kueues
-    if is_safe(books, pod.gang, by):
+    if is_safe(books, pod.gang, by, as_only_replica=True):
         return False
     if job.queue == service.queue or books.has_only_cpus(service):
         return True

@@ -10,7 +10,8 @@ def is_up(books: Books, pods: Iterable[Member]) -> bool:
     """Whether these pods of a service include a whole replica that is ready, on sound GPUs."""
     ready = [one for one in pods if one.runs and one.is_ready and not books.is_faulty(one)]
     by_gang = ([one for one in ready if one.gang is gang] for gang in {one.gang for one in ready})
-    return any(has(its, its[0].gang.needs.minimum) for its in by_gang)
+    # Ray's head serves nothing without a worker.
+    return any(has(its, its[0].gang.needs.minimum) and {one.made.part for one in its} != {"head"} for its in by_gang)
 
 
 def is_safe_in_quota(books: Books, job: ev.Submitted) -> bool:
@@ -41,7 +42,7 @@ def may_be_safe(books: Books, gang: Gang) -> bool:
     return _fit_quota(books, gang, [*own, *before])
 
 
-def is_safe(books: Books, gang: Gang, preemptor: Gang) -> bool:
+def is_safe(books: Books, gang: Gang, preemptor: Gang, *, as_only_replica: bool = False) -> bool:
     """Whether the gang is not preemptible, or fits the quota beside all pods that might come before it."""
     job = gang.workload
     if not _depends_on_quota(books, job):
@@ -54,6 +55,9 @@ def is_safe(books: Books, gang: Gang, preemptor: Gang) -> bool:
         and not (one.gang.workload is job and _comes_before(books, gang, one.gang))
         and (one.node or one.gang is not preemptor or _is_older_service(books, preemptor, gang))
     ]
+    if as_only_replica:
+        own = sorted(gang.running, key=lambda one: -one.made.gpus)[: sum(gang.floor.values())]
+        rivals = [one for one in rivals if one.gang.workload is not job or one in own]
     return all(
         gpus(books.below(queue, rivals, account)) + books.held_for_later(queue) + books.held_for_lost(queue)
         <= books.quota(queue, account)

@@ -50,10 +50,10 @@ class RayCluster(Workload):
 
 
 class RayService(RayCluster):
-    """Its cluster has a copy of its labels. One worker is enough to serve."""
+    """Its cluster has a copy of its labels. Each worker serves by itself, so only the head is needed."""
 
-    def _save_cluster(self, spec: dict, least: int) -> dict:
-        self.needs(self.name, {"head": 1, "worker": min(least, 1) * self.wish.copies})
+    def _save_cluster(self, spec: dict, _least: int) -> dict:
+        self.needs(self.name, {"head": 1})
         service = self.save("ray.io/v1", "RayService", self.name, spec={"rayClusterConfig": spec})
         return self.save("ray.io/v1", "RayCluster", f"{self.name}-c", service, {"labels": self.top_labels}, spec=spec)
 

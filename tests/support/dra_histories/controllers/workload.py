@@ -191,7 +191,8 @@ class Workload:
         meta["ownerReferences"] = [reference(owner)] if owner else []
         meta = self.kueue.marked(made, meta) if self.kueue else meta
         spec = {**template["spec"], "priority": VALUES[self.wish.priority]}
-        pod = LivePod(made, self, ObjectKey(self.namespace, made.pod), index, is_broken=made.revision in self._broken)
+        made = made._replace(is_broken=made.revision in self._broken)
+        pod = LivePod(made, self, ObjectKey(self.namespace, made.pod), index)
         return pod, self.world.create(pod, manifest("v1", "Pod", made.pod, meta, spec=spec))
 
     def _default_class(self) -> str:

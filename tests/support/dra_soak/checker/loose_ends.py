@@ -26,8 +26,7 @@ def loose_ends(stored: Stored, books: Books, awaits_launch: Callable[[Gang], boo
     for gang in books.gangs.values():
         # A budget or its own back-off may forbid to evict the rest. `idle_jobs` judges a gang that is never stale.
         braked = books.spared_until.get(gang.workload.workload, 0)
-        is_spared = gang.workload.budget or gang.lost_room or books.now < max(gang.waits_until, braked)
-        is_spared = is_spared or gang.workload.is_never_stale or awaits_launch(gang)
+        is_spared = gang.may_stay_in_part or books.now < max(gang.waits_until, braked) or awaits_launch(gang)
         if gang.is_in_part and not is_spared and awaits_victims_until(books, gang) < books.now:
             yield "part", f"{gang.name} runs in part: {', '.join(one.made.pod for one in gang.running)}"
 
