@@ -258,7 +258,10 @@ SERVICE_CASES = {
     ),
     "it pays for what training has borrowed": ("outage right", [A, B, *service(**UNNAMED), *GANG, *reclaimed("s0")]),
     "without queues it goes for a named priority": ("", [*service(names_priority=False), *preempted("s0")]),
-    "it goes for a default class": ("outage", [*service(names_priority=False), *preempted("s0", names_priority=False)]),
+    "it goes for a default class": (
+        "outage right",
+        [*service(names_priority=False), *preempted("s0", names_priority=False)],
+    ),
     "a rollout at the quota waits beside room": ("rollout", [*rolling(), 400, ev.Stopped()]),
     "a rollout waits at the limit": ("", [*rolling(A._replace(limit=2)), 400, ev.Stopped()]),
     "a rollout would end above the quota": ("", [*rolling(gpus=3), 400, ev.Stopped()]),

@@ -88,8 +88,6 @@ class Wish(NamedTuple):
     serves_label: str = ""
     further_completions: int = 0
     """A Job has so many more than its parallelism."""
-    beyond_tasks: int = 0
-    """The minimum of Volcano's PodGroup is so far above that of its task."""
 
 
 class Step(NamedTuple):

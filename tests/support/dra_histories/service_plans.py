@@ -10,7 +10,6 @@ from dra_histories.plans import (
     PLACEHOLDER,
     TRAIN,
     VERBS,
-    VOLCANO,
     Plan,
     Step,
     Wish,
@@ -73,15 +72,14 @@ def with_services(plan: Plan, seed: int) -> Plan:
 
 
 def with_placeholders(plan: Plan, seed: int) -> Plan:
-    """Return the plan with pods of negative priority, a long sweep under Kueue, and low minimums of Volcano's tasks."""
+    """Return the plan with pods of negative priority, and a long sweep under Kueue."""
     dice = Random(f"placeholders {seed}")
     queue = dice.choice(leaves_of(plan.queues) or [""])
     spare = Wish("spare", "Deployment", queue, PLACEHOLDER, gpus=2, size=len(plan.nodes))
     sweep = Wish("sweep", "Job", queue, "low", gpus=dice.choice([1, 2]), size=3, source=KUEUE, further_completions=20)
-    wishes = (one._replace(beyond_tasks=1) if one.source == VOLCANO else one for one in plan.wishes)
     times = sorted(one.time for one in dice.choices(plan.steps, k=2))
     steps = *plan.steps, Step(times[0], "submit", spare.name), Step(times[1] + 5, "submit", sweep.name)
-    return plan._replace(wishes=(*wishes, spare, sweep), steps=tuple(sorted(steps, key=lambda one: one.time)))
+    return plan._replace(wishes=(*plan.wishes, spare, sweep), steps=tuple(sorted(steps, key=lambda one: one.time)))
 
 
 def _service(dice: Random, index: int, queues: list[str], nodes) -> Wish:

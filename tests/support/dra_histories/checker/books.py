@@ -406,6 +406,8 @@ class Books:
         """Whether the one may preempt the other, whatever their queues hold."""
         if one.is_kueues:
             return other.priority < min(one.priority, 0) and self.is_preemptible(other)
+        if not (self.queues or one.names_priority or other.names_priority):
+            return False
         is_allowed = one.is_system or (one.queue == other.queue and self.is_preemptible(other))
         return is_allowed and one.priority > other.priority and not (other.is_kueues or other.is_rivals)
 

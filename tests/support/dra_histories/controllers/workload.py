@@ -22,7 +22,8 @@ from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
 
 RUN_TIME = "dra-scheduler.dev/expected-run-time"
-SERVICES = {"Deployment", "LWS", "RayService"}
+SERVICES = {"Deployment", "LWS", "RayService", "Notebook"}
+GANGS = {"LWS", "Ray", "RayService", "MPI", "JobSet"}
 SEMI = "semi-preemptible"
 
 
@@ -37,7 +38,8 @@ class Workload:
         self._needs: dict[str, ev.Needs] = {}
         self.is_exclusive = wish.in_one_rack and wish.kind == "LWS"
         self.kueue = Admissions(self) if wish.source == KUEUE else None
-        self.serves = wish.serves_label == "true" if wish.serves_label else wish.kind in SERVICES
+        is_endless = wish.serves_label == "true" if wish.serves_label else wish.kind in SERVICES
+        self.serves = is_endless and wish.source != GUEST and VALUES[wish.priority] >= 0
         self.revision, self._broken = 0, set[int]()
         self.is_rolling = False
         is_guest = wish.source == GUEST
@@ -49,7 +51,7 @@ class Workload:
         )
         terms += wish.has_claims, wish.in_one_rack, wish.kind == "LWS", wish.is_mig, wish.declared
         terms += (
-            wish.kind in {*SERVICES, "Notebook"},
+            is_endless,
             bool(wish.every),
             wish.gpus if wish.kind == "Spark" else 0,
         )
@@ -198,8 +200,9 @@ class Workload:
     def _default_class(self) -> str:
         wish = self.wish
         name = INFERENCE if wish.kind == "Deployment" else TRAIN
-        is_queued = wish.queue and wish.source not in {KUEUE, GUEST, RIVAL}
-        return name if is_queued and name in self.world.default_classes else ""
+        is_grouped_by_us = wish.kind in GANGS or (wish.kind == "Gang" and not (wish.has_pod_group or wish.source))
+        applies = (wish.queue or is_grouped_by_us) and wish.source not in {KUEUE, GUEST, RIVAL}
+        return name if applies and name in self.world.default_classes else ""
 
     def _run(self) -> None:
         self._is_due = False
