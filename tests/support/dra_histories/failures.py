@@ -7,7 +7,7 @@ from itertools import groupby
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import violations
-from dra_histories.plans import Plan, Wish
+from dra_histories.plans import TRAIN, Plan, Wish
 from dra_histories.play import play
 
 CRASH = "crash"
@@ -73,7 +73,7 @@ def _smaller(plan: Plan) -> Iterator[Plan]:
 
 
 def _defaults(plan: Plan, value) -> dict:
-    has_no_class = isinstance(value, Wish) and not plan.default_classes
+    has_no_class = isinstance(value, Wish) and TRAIN not in plan.optional_classes
     return value._field_defaults | ({"priority": ""} if has_no_class else {})
 
 

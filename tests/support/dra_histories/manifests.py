@@ -30,8 +30,8 @@ def reference(owner: dict) -> dict:
     }
 
 
-def classes(defaults: tuple[str, ...] = (TRAIN,)) -> list[dict]:
-    names = [one for one in VALUES if one in defaults or one not in {"", TRAIN, INFERENCE, PLACEHOLDER}]
+def classes(optional: tuple[str, ...] = (TRAIN,)) -> list[dict]:
+    names = [one for one in VALUES if one in optional or one not in {"", TRAIN, INFERENCE, PLACEHOLDER}]
     selector = {"cel": {"expression": f'device.driver == "{DRIVER}"'}}
     return [
         manifest(RESOURCES, "DeviceClass", DRIVER, spec={"selectors": [selector], "extendedResourceName": GPU}),

@@ -136,8 +136,8 @@ class Plan(NamedTuple):
     cloud: Cloud | None = None
     autoscaler: str = ""
     """The scheduler's setting, unless it is the default."""
-    default_classes: tuple[str, ...] = (TRAIN,)
-    """Those that exist of the PriorityClasses for pods that name none."""
+    optional_classes: tuple[str, ...] = (TRAIN,)
+    """Those that exist of the PriorityClasses for placeholders and for pods that name none."""
 
 
 def random_plan(seed: int) -> Plan:

@@ -49,7 +49,7 @@ MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 
 
 def play(plan: Plan) -> ev.History:
-    world = World(settings_of(plan), plan.default_classes)
+    world = World(settings_of(plan), plan.optional_classes)
     for raw in mig_classes() if any(one.has_mig for one in plan.nodes) else ():
         world.save(raw)
     if plan.machines:

@@ -68,7 +68,7 @@ def with_services(plan: Plan, seed: int) -> Plan:
             time += dice.choice([10, 150, 150, 400])
             steps += _steps(dice, Step(time, verb, wish.name), wish, plan.nodes)
     steps.sort(key=lambda one: one.time)
-    return plan._replace(wishes=tuple(wishes), steps=tuple(steps), default_classes=classes)
+    return plan._replace(wishes=tuple(wishes), steps=tuple(steps), optional_classes=classes)
 
 
 def with_placeholders(plan: Plan, seed: int) -> Plan:
@@ -79,6 +79,7 @@ def with_placeholders(plan: Plan, seed: int) -> Plan:
     sweep = Wish("sweep", "Job", queue, "low", gpus=dice.choice([1, 2]), size=3, source=KUEUE, further_completions=20)
     times = sorted(one.time for one in dice.choices(plan.steps, k=2))
     steps = *plan.steps, Step(times[0], "submit", spare.name), Step(times[1] + 5, "submit", sweep.name)
+    plan = plan._replace(optional_classes=(*plan.optional_classes, PLACEHOLDER))
     return plan._replace(wishes=(*plan.wishes, spare, sweep), steps=tuple(sorted(steps, key=lambda one: one.time)))
 
 

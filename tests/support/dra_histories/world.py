@@ -47,8 +47,8 @@ class LivePod:
 
 
 class World:
-    def __init__(self, settings: dict, default_classes: tuple[str, ...]) -> None:
-        self._settings, self.default_classes = settings, default_classes
+    def __init__(self, settings: dict, optional_classes: tuple[str, ...]) -> None:
+        self._settings, self.optional_classes = settings, optional_classes
         self.machine: ev.NodeSet | None = None
         """What the nodes of the NodePool are like."""
         self._dead: set[str] = set()
@@ -65,7 +65,7 @@ class World:
         self.failed_starts = FailedStarts(self)
         self.listeners: list[Callable] = []
         """Each is called with an object that is about to be stored or removed."""
-        self.stage = Stage(map(read, classes(default_classes)), (), START, self, self._settings)
+        self.stage = Stage(map(read, classes(optional_classes)), (), START, self, self._settings)
 
     @property
     def now(self) -> float:

@@ -7,7 +7,7 @@ from dra_histories.checker.books import card
 from dra_histories.controllers.pods import LonePod
 from dra_histories.controllers.workload import Workload
 from dra_histories.manifests import mig_classes
-from dra_histories.plans import Step, Wish
+from dra_histories.plans import TRAIN, Step, Wish
 from dra_histories.play import Outside
 from dra_soak.cluster_objects import MACHINE_GPUS, instance_type, node_pool
 from dra_soak.kueue_jobs import KueueJobs
@@ -105,8 +105,9 @@ class SoakOutside(Outside):
         gpus, queue = self._gpus, "fillers" if self._queues else ""
         if queue:
             self._set_queue(ev.QueueSet(queue, quota=gpus))
+        priority = TRAIN if TRAIN in self._world.optional_classes else ""
         for index in range(gpus):
-            LonePod(self._world, Wish(f"filler{index}", "Pod", queue)).sync()
+            LonePod(self._world, Wish(f"filler{index}", "Pod", queue, priority)).sync()
 
     def _taint(self, step: Step, workload) -> None:
         # The slices of machines are those of the role `kwok`.

@@ -121,7 +121,7 @@ class SoakPlan(NamedTuple):
     impatient: tuple[str, ...] = ()
     """The workloads whose terminating pods are deleted by force."""
     node_group: NodeGroup | None = None
-    default_classes: tuple[str, ...] = (TRAIN,)
+    optional_classes: tuple[str, ...] = (TRAIN,)
 
     @property
     def is_sharded(self) -> bool:
@@ -152,7 +152,7 @@ def _work(seed: int) -> SoakPlan:
         base = _waves(seed) if seed % 4 == 3 else (mixed_plan if seed % 4 == 1 else serving_plan)(seed)
         plan = with_services(base if seed % 5 else with_models(base, seed), seed)
         plan = plan if seed % 7 else with_placeholders(with_guests(plan, seed), seed)
-        return plan if seed % 4 == 3 else _history(seed, plan)._replace(default_classes=plan.default_classes)
+        return plan if seed % 4 == 3 else _history(seed, plan)._replace(optional_classes=plan.optional_classes)
     history = contested_plan if seed >= FIRST_MODELS and seed % 3 == 1 else mixed_plan
     plan = _history(seed, history(seed)) if seed >= FIRST_MIXED and seed % 3 else _waves(seed)
     return with_models(plan, seed) if seed >= FIRST_MODELS else plan

@@ -81,7 +81,7 @@ class _Game:
         if any(one.kind == "RayService" for one in plan.wishes):
             server.serve(custom_kind("ray.io/v1", "RayService", has_status=True))
         stored = Stored(server, self._loop.wall_time)
-        self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing, plan.default_classes)
+        self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing, plan.optional_classes)
         self._checker = SoakChecker(self._world, self._counts, dict(plan.settings))
         if plan.is_mixed:
             self._checker.judge_waits(plan.machines, plan.refused, plan.storage)

@@ -34,10 +34,10 @@ class SoakWorld:
         stored: Stored,
         dice: Random,
         sharing: tuple[str, ...] = (),
-        default_classes: tuple[str, ...] = (TRAIN,),
+        optional_classes: tuple[str, ...] = (TRAIN,),
     ) -> None:
         self.stored, self._dice, self._sharing = stored, dice, sharing
-        self._loop, self.default_classes = loop, default_classes
+        self._loop, self.optional_classes = loop, optional_classes
         self.history: ev.History = []
         self.books = Books()
         self.pods: dict[str, LivePod] = {}
@@ -57,7 +57,7 @@ class SoakWorld:
         stored.listen("Pod", self._pod_changed)
         stored.listen("Node", self._node_changed)
         ClaimController(stored, self.soon)
-        for raw in (*classes(default_classes), *fabric()):
+        for raw in (*classes(optional_classes), *fabric()):
             self.save(raw)
 
     @property

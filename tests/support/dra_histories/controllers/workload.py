@@ -202,7 +202,7 @@ class Workload:
         name = INFERENCE if wish.kind == "Deployment" else TRAIN
         is_grouped_by_us = wish.kind in GANGS or (wish.kind == "Gang" and not (wish.has_pod_group or wish.source))
         applies = (wish.queue or is_grouped_by_us) and wish.source not in {KUEUE, GUEST, RIVAL}
-        return name if applies and name in self.world.default_classes else ""
+        return name if applies and name in self.world.optional_classes else ""
 
     def _run(self) -> None:
         self._is_due = False
