@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts, figure, has_devices
+from dra_scheduling.queues.amounts import GPU, INFINITE, NO_AMOUNTS, NODE_RESOURCES, Amounts, figure, has_devices
 from dra_scheduling.queues.fair_shares import ShareTable
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
@@ -36,6 +36,8 @@ class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
     returning: Mapping[str, Amounts] = {}
     optional: Amounts = {}
     """The models with quotas that it may get, while its place is unknown. Rights then hold if they do for any one."""
+    counts_siblings: bool = False
+    """Whether what its siblings borrow counts against it even within its own quota."""
 
 
 class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
@@ -57,6 +59,9 @@ class _Position(msgspec.Struct, frozen=True):
     held: Amounts
     deserved: Amounts
     entitled: Amounts
+
+    def covers(self, amounts: Amounts) -> bool:
+        return all(amount <= self.deserved[name] for name, amount in amounts.items())
 
 
 class ReclaimRights:
@@ -83,6 +88,11 @@ class ReclaimRights:
         below = {one for queue, (_, payer) in pairs.items() if queue != payer for one in self._path(queue)}
         self._held_below = {name: table.charges.staying(name) for name in below}
         self._guaranteed: dict[str, frozenset[str]] = {}
+        self._leaf: _Position | None = None
+        """The job's own queue, if an ancestor is compared in its place."""
+        if not reclaimer.counts_siblings and any(own != reclaimer.queue for own, _ in pairs.values()):
+            leaf = table.tree.leaf(reclaimer.queue)
+            self._leaf = _Position(leaf, self._held_again(leaf), table.deserved(leaf), table.entitled(leaf))
 
     @property
     def demand(self) -> Amounts:
@@ -114,7 +124,7 @@ class ReclaimRights:
         if not over:
             return _refusal("WithinQuota", f"queue {other.name} has nothing above its quota left to reclaim")
         wanted = self._wanted(own, over)
-        if all(amount <= own.deserved[name] for name, amount in wanted.items()):
+        if own.covers(wanted) or self._is_guaranteed(own, over):
             return None
         after = {name: rests.get(name, 0) for name in over if left[name] > other.entitled[name]}
         if not after:
@@ -129,7 +139,7 @@ class ReclaimRights:
         if self.refusal is not None or not has_devices(self._demand):
             return False
         own = self._pairs[queue][0]
-        return all(amount <= own.deserved[name] for name, amount in self._wanted(own).items())
+        return own.covers(self._wanted(own)) or self._is_guaranteed(own)
 
     def gives_way(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> bool:
         """Whether the victim goes despite any `protection`: it has no devices, and no written quota covers it."""
@@ -199,11 +209,25 @@ class ReclaimRights:
         devices = set(at_stake) - _OF_NODES
         return min(ways, key=lambda way: (devices.isdisjoint(way), self._table.dominant_share(way, own.deserved)))
 
+    def _is_guaranteed(self, own: _Position, at_stake: Iterable[str] = ()) -> bool:
+        """Whether the job stays within a quota that each ancestor up to `own` covers: any excess is its siblings'.
+
+        `own_quota` then keeps the victims from taking the place back.
+        """
+        leaf = self._leaf
+        if leaf is None or not leaf.covers(wanted := self._wanted(leaf, at_stake)):
+            return False
+        total, path = self._wanted(own, at_stake), self._table.tree.path(leaf.name)
+        ample = {name for name in _OF_NODES.intersection(total) if total[name] <= own.deserved[name]}
+        scarce = wanted.keys() - (ample - self._table.contended)
+        return all(scarce <= self._guaranteed_by(parent) for parent in path[1 : path.index(own.name) + 1])
+
     def _guaranteed_by(self, parent: str) -> frozenset[str]:
         """Return the resources in which the parent's quota covers those of all its children."""
         if parent not in self._guaranteed:
             own, *children = map(self._table.deserved, (parent, *self._table.tree.children(parent)))
-            covered = (name for name in self._demand if sum(one[name] for one in children) <= own[name])
+            sums = {name: min(sum(one[name] for one in children), INFINITE) for name in self._demand}
+            covered = (name for name, amount in sums.items() if amount <= own[name])
             self._guaranteed[parent] = frozenset(covered)
         return self._guaranteed[parent]
 

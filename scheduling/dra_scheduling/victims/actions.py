@@ -17,7 +17,7 @@ from dra_scheduling.victims.eviction_units import FREE, Cost
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
+from dra_scheduling.victims.reclaim import BranchReclaim, Reclaim, ReclaimAndPreempt, SparingReclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.reclaim_delay import reclaim_delay
 from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, preemption_rights
@@ -212,7 +212,14 @@ class _Searches(msgspec.Struct):
         found = self._run(rights, limit, self.attempt.searched.get(rights.title, 0))
         if isinstance(found, NoVictims) and type(rights) is Reclaim and rights.has_payers:
             return self._on_own_models(rights) or found
-        if isinstance(found, NoVictims) or type(rights) is not Reclaim or rights.is_sparing(found.units):
+        if isinstance(found, NoVictims) or type(rights) is not Reclaim:
+            return found
+        if rights.exceeds_branch(found.units, found.assignments):
+            nearer = self._run(BranchReclaim(self.occupants, self.preemptor), limit, 0)
+            if isinstance(nearer, NoVictims) or len(nearer.violating) > len(found.violating):
+                return found
+            found = nearer
+        if rights.is_sparing(found.units):
             return found
         limit = min(limit, SPARING_STEPS + 3 * self.steps)
         sparing = self._run(SparingReclaim(self.occupants, self.preemptor), limit, 0)

@@ -33,6 +33,7 @@ class Reclaim(Rights):
 
     reason = RECLAIM
     title = "reclaim"
+    _counts_siblings = False
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor, released: Amounts = NO_AMOUNTS) -> None:
         cluster, job = occupants.cluster, preemptor.job
@@ -48,6 +49,7 @@ class Reclaim(Rights):
             released=released,
             returning=_being_moved(cluster),
             optional=cluster.charges.optional_models(self._demanding),
+            counts_siblings=self._counts_siblings,
         )
         self._protections: dict[Hashable, str] = {}
         """By what a unit is charged, which most have in common."""
@@ -130,6 +132,17 @@ class Reclaim(Rights):
         """Whether `SparingReclaim` would allow these victims, too."""
         tally, paid = self._tally(self._rights), [unit for unit in units if unit.tier != FREE]
         return not any(tally.take_sparingly(charge) for charge, _ in self._charges(paid))
+
+    def exceeds_branch(self, units: Sequence[Unit], placed: Sequence[Assignment]) -> bool:
+        """Whether `BranchReclaim` would refuse these victims."""
+        paid, queue, tree = [unit for unit in units if unit.tier != FREE], self._job.queue, self._table.tree
+        queues = frozenset(unit.job.queue for unit in paid)
+        if all(tree.diverging_ancestors(queue, one)[0] == queue for one in queues):
+            return False
+        job = replace(
+            self._reclaimer, demand=self._cluster.charges.demand_at(placed), optional={}, counts_siblings=True
+        )
+        return bool(self._refused(ReclaimRights(self._table, job, queues), paid))
 
     def _rank_queues(self) -> None:
         table, demand = self._table, self._reclaimer.demand
@@ -281,7 +294,13 @@ class Reclaim(Rights):
         return [chunk for unit, chunk in chunks.items() if chunk[0] is unit]
 
 
-class SparingReclaim(Reclaim):
+class BranchReclaim(Reclaim):
+    """The right that the job's branch has as a whole. Other victims could reclaim from the job's siblings in turn."""
+
+    _counts_siblings = True
+
+
+class SparingReclaim(BranchReclaim):
     """The right to evict pods of queues above their fair share, leaving them their quota."""
 
     def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:

@@ -3,6 +3,8 @@
 import os
 from random import Random
 
+import pytest
+
 from dra_builders.queue_lines import line_world
 from dra_cases.sampling import sample_size
 from dra_cases.victim_worlds import ReplacingWorld
@@ -59,6 +61,28 @@ def test_an_own_pod_that_is_put_back_justifies_no_other_victim() -> None:
     world = ReplacingWorld(line_world("2+1+1 | a q2; b q2 | b1=2@0 a1=1p49@1 b2=1@2 | a2=2"))
 
     assert world.first_answer() == "- > -"
+
+
+DEPARTMENTS = {
+    "both hold its node": ("4+2 | d q4; d/a q4; d/b; e q0 | b1=2@0 e1=2@0 e2=1@1 | a1=4", "b1 e1 > a1"),
+    "the other keeps its quota": ("4+3+3 | d q4; d/a q4; d/b; e q3 | b1=2@0 e1=2@0 e2=3@1 b2=3@2 | a1=4", "b1 e1 > a1"),
+    "three levels": ("4+3 | t q4; t/d q4; d/a q4; d/b; t/c; e | b1=1@0 c1=1@0 e1=2@0 c2=3@1 | a1=4", "b1 c1 e1 > a1"),
+    "the sibling is elsewhere": ("4+2+2 | d q4; d/a q4; d/b; e | e1=4@0 b1=2@1 b2=2@2 | a1=4", "e1 > a1"),
+    "the sibling alone will do": ("4+4 | d q4; d/a q3; d/b q1; e | b1=4@0 e1=4@1 | a1=3", "b1 > a1"),
+    "the other is within its quota": ("4+1+1 | d q4; d/a q4; d/b; e q2 | b1=2@0 e1=2@0 | a1=4", "- > -"),
+    "its queue is": ("4+1+1 | d q4; d/a q4; d/b; r q2; r/e q2; r/f | b1=2@0 e1=2@0 f1=1@1 | a1=4", "- > -"),
+    "the sibling is": ("4+1+1+1+1 | d q6; d/a q4; d/b q2; e | b1=2@0 e1=2@0 | a1=4", "- > -"),
+    "the department does not cover it": ("4+1+1 | d q3; d/a q4; d/b; e | b1=2@0 e1=2@0 b2=1@1 | a1=4", "- > -"),
+}
+
+
+@pytest.mark.parametrize(("line", "answer"), DEPARTMENTS.values(), ids=DEPARTMENTS)
+def test_what_a_sibling_borrows_keeps_no_job_from_its_quota(line: str, answer: str) -> None:
+    world = ReplacingWorld(line_world(line))
+
+    assert world.first_answer() == answer
+    world.settle()
+    assert "a1-0" not in world.victims
 
 
 def test_random_worlds_come_to_rest() -> None:

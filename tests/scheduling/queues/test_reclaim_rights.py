@@ -49,6 +49,13 @@ def test_cpu_above_quota_costs_devices_only_if_cpu_is_short(cores: int, answer: 
     assert answers(table_of(tree, {"gpu": 4, "cpu": cores}, {"v": job}, {"r": job}), job, job) == [answer]
 
 
+def test_a_queue_does_not_pay_for_its_sibling_because_cpu_is_short() -> None:
+    job = {"gpu": 2, "cpu": 4}
+    tree = tree_of(queue("r", 2), queue("d", 2), queue("d/v", 2), queue("d/w"))
+
+    assert answers(table_of(tree, {"gpu": 4, "cpu": 8}, {"v": job, "w": job}, {"r": job}), job, job) == ["WithinQuota"]
+
+
 def test_the_pods_of_a_deleted_queue_have_no_quota() -> None:
     assert answers(table_of(tree_of(queue("r")), 2, {"v": 2}, {"r": 2}), 2, 1, 1) == ["yes", "yes"]
 

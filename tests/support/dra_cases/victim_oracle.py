@@ -174,6 +174,8 @@ class VictimOracle:
         for queue in cluster.queues_of(gone - preempted):
             own, other = next(pair for pair in zip(own_path, cluster.path(queue), strict=False) if pair[0] != pair[1])
             wanted = self._held(own, preempted) + self._demand
+            if self._is_guaranteed(own, preempted):
+                wanted = min(wanted, self._quota(own))
             paid = Pods(filter(self._has_devices, gone)) if wanted <= self._quota(own) else gone
             if queue not in cluster.queues_of(paid):
                 continue
@@ -183,6 +185,16 @@ class VictimOracle:
                 return False
         return gone == preempted or self._held(OWN, preempted) + self._demand <= self._shares[OWN]
 
+    def _is_guaranteed(self, branch: str, preempted: Pods) -> bool:
+        """Whether the job is within its queue's quota, and each parent in the branch covers its children's."""
+        path = self._cluster.path(OWN)
+        is_within = self._held(OWN, preempted) + self._demand <= self._quota(OWN)
+        return is_within and all(map(self._covers_children, path[path.index(branch) : -1]))
+
+    def _covers_children(self, parent: str) -> bool:
+        quotas = self._cluster.quotas
+        return sum(self._quota(one) for one in quotas if quotas[one]["parent"] == parent) <= self._quota(parent)
+
     def _has_devices(self, name: str) -> bool:
         """Whether the pod's job has any. Other jobs give way to one within its quota, since no queue names cpu."""
         cluster = self._cluster
@@ -190,9 +202,9 @@ class VictimOracle:
 
     def _pays_for_sibling(self, queue: str, payer: str, gone: Pods) -> bool:
         """Whether a queue below the payer loses pods within a quota that its parent's quota covers."""
-        path, quotas = self._cluster.path(queue), self._cluster.quotas
+        path = self._cluster.path(queue)
         for parent, child in pairwise(path[path.index(payer) :]):
-            if sum(self._quota(one) for one in quotas if quotas[one]["parent"] == parent) > self._quota(parent):
+            if not self._covers_children(parent):
                 return False
             lost = gone & self._below[child]
             if self._held(child, lost) + max(map(self._freed, self._jobs(lost))) <= self._quota(child):

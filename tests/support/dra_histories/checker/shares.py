@@ -66,8 +66,8 @@ def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[s
         account, *more = books.accounts_of(pod.gang.running)
         if more or not losers or not winners:
             continue
-        loser, winner = losers[-1], winners[-1]
-        if gpus(books.below(winner, staying, account)) + by.made.gpus <= books.quota(winner, account):
+        loser = losers[-1]
+        if _is_within_quota(books, winners, staying, by, account):
             continue
         both = _usable(books, pod.gang, pod.made.gpus) & _usable(books, by.gang, by.made.gpus)
         nodes = {one for one in both if books.account_of(books.nodes[one].model) == account}
@@ -79,6 +79,13 @@ def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[s
         share = fair_shares(books, [*books.pods.values(), *wishes], nodes, account)[loser.name]
         if books.charged(loser, account) + books.held_for_later(loser) + books.held_for_lost(loser) <= floor(share):
             yield "fair", f"{pod.made.pod} goes for {by.made.pod}, though queue {loser.name} is within its fair share"
+
+
+def _is_within_quota(books: Books, branch: list[ev.QueueSet], staying: list[Member], pod: Member, account: str) -> bool:
+    """Whether the pod is within the quota of its branch, or within its queue's while each parent covers that."""
+    fits = [gpus(books.below(one, staying, account)) + pod.made.gpus <= books.quota(one, account) for one in branch]
+    given = {one: sum(books.quota(child, account) for child in books.children(one.name)) for one in branch[1:]}
+    return fits[-1] or (fits[0] and all(amount <= books.quota(one, account) for one, amount in given.items()))
 
 
 def without_excess(books: Books, pods: Collection[Member]) -> list[Member]:
