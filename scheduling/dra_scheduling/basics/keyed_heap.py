@@ -49,6 +49,16 @@ class KeyedHeap(Generic[K, R]):
             heappop(heap)
         return heap[0]
 
+    def in_order(self) -> Iterator[tuple[R, K]]:
+        """Yield each rank with its key, sorted only as far as they are read. Change nothing meanwhile."""
+        heap, frontier = self._heap, [(self.peek(), 0)] if self else []
+        while frontier:
+            item, at = heappop(frontier)
+            if self._current.get(item[1]) is item:
+                yield item
+            for child in range(2 * at + 1, min(2 * at + 3, len(heap))):
+                heappush(frontier, (heap[child], child))
+
     def pop(self) -> K:
         """Remove the first key and return it."""
         self.discard(key := self.peek()[1])

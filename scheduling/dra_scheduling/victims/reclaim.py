@@ -98,9 +98,10 @@ class Reclaim(Rights):
         """Return why the unit's queue keeps it, even if all other consumers of its claims went with it."""
         pods = dict.fromkeys([*unit.occupants, *self._consumers(unit)])
         charge = self._charge((unit,), list(pods))
-        key = charge.queue, (*charge.amounts.items(),), (*charge.surplus.items(),), charge.is_cpu_job
+        doubts = self._doubts_binds((unit,))
+        key = charge.queue, (*charge.amounts.items(),), (*charge.surplus.items(),), charge.is_cpu_job, doubts
         if key not in self._protections:
-            refusal = self._take(self._tally(self._rights), charge)
+            refusal = self._take(self._tally(self._rights, (unit,)), charge)
             self._protections[key] = "" if refusal is None else self._message(refusal, charge)
         return self._protections[key]
 
@@ -130,7 +131,7 @@ class Reclaim(Rights):
 
     def is_sparing(self, units: Sequence[Unit]) -> bool:
         """Whether `SparingReclaim` would allow these victims, too."""
-        tally, paid = self._tally(self._rights), [unit for unit in units if unit.tier != FREE]
+        tally, paid = self._tally(self._rights, units), [unit for unit in units if unit.tier != FREE]
         return not any(tally.take_sparingly(charge) for charge, _ in self._charges(paid))
 
     def exceeds_branch(self, units: Sequence[Unit], placed: Sequence[Assignment]) -> bool:
@@ -189,18 +190,25 @@ class Reclaim(Rights):
         is_guessed = any(one.queue == victim.queue for one in self._guessed)
         return f"{refusal.message} (queue {victim.queue} also {GUESSED})" if is_guessed else refusal.message
 
-    def _tally(self, rights: ReclaimRights) -> VictimTally:
+    def _tally(self, rights: ReclaimRights, units: Sequence[Unit]) -> VictimTally:
         """Return an empty set of victims. A charge that is only guessed, or whose bind may fail, justifies none."""
         tally = rights.tally()
-        tally.write_off(self._guessed + self._unbound)
+        tally.write_off(self._guessed + self._unbound if self._doubts_binds(units) else self._guessed)
         return tally
+
+    def _doubts_binds(self, units: Sequence[Unit]) -> bool:
+        """Whether binds under way must end first. Mere nominees would be bound meanwhile, only to be evicted then."""
+        return bool(self._unbound) and any(
+            one.hold or one.attributes.state not in {OccupantState.NOMINATED, OccupantState.LEAVING}
+            for one in occupants_of(units)
+        )
 
     def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
         return tally.take(charge)
 
     def _refused(self, rights: ReclaimRights, units: Sequence[Unit]) -> dict[Unit, str]:
         """Judge each victim without the places that are held for other jobs' replacements, which may never come."""
-        tally, held = self._tally(rights), self._held_places(units)
+        tally, held = self._tally(rights, units), self._held_places(units)
         tally.write_off(one for places in held.values() for one in places.values())
         refused: dict[Unit, str] = {}
         for charge, chunk in self._charges(units):

@@ -26,6 +26,7 @@ def test_it_agrees_with_a_sorted_dictionary(keys) -> None:
             assert (heap.peek(), heap.pop()) == (first, first[1])
             del ranks[first[1]]
         assert ({key: rank for rank, key in heap}, len(heap)) == (ranks, len(ranks))
+        assert choice < 0.85 or list(heap.in_order()) == sorted(heap)
 
 
 def test_outdated_items_do_not_pile_up_behind_one_that_stays() -> None:

@@ -18,6 +18,7 @@ from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints
 from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job, other_members
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
 from dra_scheduling.cycle.attempts.lost_room import LostRoom
+from dra_scheduling.cycle.attempts.reclaimers_first import ReadyReclaimers, ReclaimerFirstError
 from dra_scheduling.cycle.attempts.yielding import Yielding
 from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts, ForegroundSearch
 from dra_scheduling.cycle.background.plan_search import find_plan
@@ -58,10 +59,12 @@ from dra_scheduling.state.assignments import (
 )
 from dra_scheduling.victims.actions import find_victims
 from dra_scheduling.victims.preemptor import next_step, refused_among
-from dra_scheduling.victims.settings import Prefer
+from dra_scheduling.victims.settings import EvictionMode, Prefer
 
 LEAST_STEPS = 25
 """What a pod costs at least, in search steps."""
+MOST_RECLAIMERS = 8
+"""So many jobs may go ahead of one borrower."""
 
 
 class JobAttempts:
@@ -99,6 +102,8 @@ class JobAttempts:
         """By pod UID, the refusals since the last change of the cluster."""
         self._lent = NOTHING_LENT
         """By pod UID, the held places of the job that has its attempt."""
+        self._reclaimers: ReadyReclaimers | None = None
+        """The jobs that may go ahead of it."""
         self._preemption, self._promises = preemption, preemption.promises
         self._background = BackgroundAttempts(cluster, pods.queue, searches, deadlines, self, self._promises.retries)
         self._releases = GroupReleases(cluster, forced, self._promises)
@@ -203,11 +208,14 @@ class JobAttempts:
         """Add outcomes until a limit is reached. Return the last pod's UID if its retry placed nothing, else ""."""
         queue, retried = self._pods.queue, ""
         is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
+        attempt: Callable[[Pod, dict[str, Outcome], float], int] = self._attempt
+        if self.cluster.queues.models and self._preemption.settings.mode is EvictionMode.ON:
+            attempt = partial(self._after_reclaimers, ReadyReclaimers(self.cluster, self._order, outcomes, now))
         with closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:
                 uid = pod.metadata.uid
                 if uid not in outcomes and not self._equal.passes_over(pod):
-                    steps -= max(self._attempt(pod, outcomes, now), LEAST_STEPS)
+                    steps -= max(attempt(pod, outcomes, now), LEAST_STEPS)
                     self._equal.follow_holds(now)
                     admitted += self._count_attempt(pod, outcomes.get(uid), now)
                 entry, outcome = queue.entry(pod), outcomes.get(uid)
@@ -222,6 +230,20 @@ class JobAttempts:
                 if is_late or steps <= 0:
                     return retried
         return "" if self._order.pods_left else retried
+
+    def _after_reclaimers(self, ready: ReadyReclaimers, pod: Pod, outcomes: dict[str, Outcome], now: float) -> int:
+        """Like `_attempt`, but the jobs that would reclaim the pod's place have theirs first."""
+        steps = 0
+        for _ in range(0 if self._pods.queue.is_repair(pod) else MOST_RECLAIMERS):
+            self._reclaimers = ready
+            try:
+                return steps + self._attempt(pod, outcomes, now)
+            except ReclaimerFirstError as error:
+                first = error.pod
+            finally:
+                self._reclaimers = None
+            steps += sum(self._attempt(one, outcomes, now) for one in self._order.take_early(first))
+        return steps + self._attempt(pod, outcomes, now)
 
     def _count_attempt(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:
         """Count the attempt towards a flood of its tenant; return the rate-limited pods that this makes ready."""
@@ -259,6 +281,8 @@ class JobAttempts:
         except TooLongError:
             self._pods.queue.suspend([one for one in pods if may_defer and one.metadata.uid not in outcomes], now)
             return 0
+        except ReclaimerFirstError:
+            raise
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._promises.withdraw(self._promises.held_by((pod,)))
             self.cluster.forget(pod.metadata.uid)
@@ -309,6 +333,8 @@ class JobAttempts:
         tried = promises.in_promised_subgroups(pods) if held else pods
         places = beside_promises(self.cluster, held, search or TO_THE_END, now) if held else search or TO_THE_END
         places = places if self._yielding is None else self._yielding.around(places)
+        if self._reclaimers is not None and not self._lent:
+            places = self._reclaimers.around(places)
         found, steps = allocate_job(self.cluster, tried, budget, self.hints, places)
         if held and not any(map(is_yielding, found)):
             found = promises.after_attempt(held, pods, found, now)
