@@ -101,6 +101,7 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
         "is_pod": report.key.kind == LONE_POD,
         "membership": pod and cluster.jobs.membership(pod),
         "has_queues": bool(cluster.queues) or snapshot.is_partial,
+        "protected": sum(not cluster.charges.is_preemptible(one) for one in report.pods),
         "is_priority_known": not (job and job.priority_class and PriorityClass in snapshot.unseen),
         "states": {state.value: states[state] for state in MemberState if states[state]},
         "members": members,

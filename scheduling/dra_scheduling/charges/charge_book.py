@@ -4,14 +4,23 @@ Nothing is ever booked here. Commitments and claims report what they touch, and 
 the next read. A rollback touches the same ones, so it needs no inverse, and a trial that reads no charge derives none.
 """
 
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Iterable
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.charges.device_measure import ONE_DEVICE
-from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, GuessedEntry, LastCharge, PodEntry
+from dra_scheduling.charges.entries import (
+    ClaimEntry,
+    ClaimUser,
+    EntryReader,
+    GuessedEntry,
+    IsPreemptible,
+    LastCharge,
+    PodEntry,
+    as_its_job,
+)
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, QueueSums, Stage, TouchedQueues
 from dra_scheduling.charges.restricted_nodes import BarrierSums, add_under
 from dra_scheduling.jobs.job import JobKey
@@ -27,6 +36,9 @@ class ChargeBook:
 
     def __init__(self, reader: EntryReader, journal: Journal, last: Iterable[LastCharge] = ()) -> None:
         self.reader = reader
+        self.is_preemptible: IsPreemptible = as_its_job
+        self.watcher: Callable[[Iterable[ObjectKey]], object] = lambda _pods: None
+        """Is called with the pods whose entries, or whose claims with a charge, were derived again."""
         self.sums = QueueSums()
         self.barriers = BarrierSums()
         self.in_use: dict[Account, int] = {}
@@ -40,7 +52,7 @@ class ChargeBook:
         self.changed_pods: set[ObjectKey] = set()
         """The pods whose entries or claims were derived again, until `UsableRequests` takes them."""
         self._has_queues = bool(reader.sources.tree)
-        self._pods_of: dict[ObjectKey, set[ObjectKey]] = {}
+        self.pods_of: dict[ObjectKey, set[ObjectKey]] = {}
         self.last = {one.claim: one for one in last}
         self.guesses: dict[ObjectKey, ChargeEntry] = {}
         """The entries of claims that may be too high."""
@@ -111,6 +123,7 @@ class ChargeBook:
             pods, self.touched_pods = self.touched_pods, set()
             for key in pods:
                 self._refresh_pod(key)
+            self.watcher(pods)
             self.sums.count_repeats()
         if self.touched_claims:
             claims, self.touched_claims = self.touched_claims, set()
@@ -127,13 +140,13 @@ class ChargeBook:
             tried.clear()
 
     def _refresh_pod(self, key: ObjectKey) -> None:
-        now = self.reader.of_pod(key)
+        now = self.reader.of_pod(key, self.is_preemptible)
         before = exchange(self.pods, key, now)
         if self._has_queues:
             self.changed_pods.add(key)
             old, new = (before.claims if before else {}), (now.claims if now else {})
             for claim in old.keys() ^ new.keys() if old or new else ():
-                move_member(self._pods_of, key, *((claim, None) if claim in old else (None, claim)))
+                move_member(self.pods_of, key, *((claim, None) if claim in old else (None, claim)))
         for entry, step in ((now, 1), (before, -1)):
             for claim, user in entry.claims.items() if entry else ():
                 users = self.users.setdefault(claim, {})
@@ -151,7 +164,7 @@ class ChargeBook:
         self.changed_pods.update(pods if before is None else filter(None, (before, now)))
 
     def _refresh_claim(self, key: ObjectKey) -> None:
-        if len(pods := self._pods_of.get(key, ())) > 1 or key in self.first_users:
+        if len(pods := self.pods_of.get(key, ())) > 1 or key in self.first_users:
             self._choose_first_user(key, pods)
         else:
             self.changed_pods.update(pods)
@@ -160,6 +173,8 @@ class ChargeBook:
             exchange(self.last, key, now.last if now else None)
         exchange(self.guesses, key, now.own if isinstance(now, GuessedEntry) else None)
         before = exchange(self.claims, key, now)
+        if (now and now.own.demand.expected) or (before and before.own.demand.expected):
+            self.watcher(pods)
         for one in before.inputs if before else ():
             move_member(self._by_input, key, one, None)
         for one in now.inputs if now else ():

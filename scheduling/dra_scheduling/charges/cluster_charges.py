@@ -12,14 +12,16 @@ from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.entries import ChargeSources, ClaimEntry, EntryReader, LastCharge, PodEntry
+from dra_scheduling.charges.protected_pods import ProtectedPods
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
 from dra_scheduling.charges.restricted_nodes import barrier_of, is_down
 from dra_scheduling.charges.usable_requests import UsableRequests
 from dra_scheduling.devices.indexed_slice import Reach
-from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.podgroups import SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
@@ -48,6 +50,8 @@ class ClusterCharges:
         self._usable: tuple[int, Amounts] = (-1, NO_AMOUNTS)
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
+        self.protection = ProtectedPods(sources)
+        self.protection.watchers.append(self._touch_keys)
         sources.jobs.watchers.append(self._touch_pods)
         sources.jobs.group_watchers.append(self._touch_group)
         sources.placements.pod_watchers.append(self.touch_pod)
@@ -143,6 +147,33 @@ class ClusterCharges:
         """Return the part of `staying` that may not be evicted."""
         return self._figure(queue, Figure.NON_PREEMPTIBLE)
 
+    def is_preemptible(self, pod: Pod, job: Job | None = None) -> bool:
+        """Whether the pod may run above its queue's quota, and be evicted. Its `job` saves looking that up."""
+        self.settle_protection()
+        return self.protection.is_preemptible(pod.key, job or self.sources.jobs.job_of(pod))
+
+    def would_protect(self, pods: Sequence[Pod], placed: Sequence[Assignment] = ()) -> bool:
+        """Whether these waiting pods are a replica that may borrow, but fits the quota; with `placed`, just there."""
+        if not (self.protection and pods) or (book := self.book()) is None:
+            return False
+        job = self.sources.jobs.job_of(pods[0])
+        if not any(self.protection.may_borrow(pod, job) for pod in pods):
+            return False
+        if pods[0].key in self.protection.in_quota and not self.demand(pods):
+            return True
+        return self.protection.has_room(book, job, _taken_at(book, placed) if placed else self.demand(pods))
+
+    def may_become_protected(self, pod: Pod, job: Job) -> bool:
+        """Whether a preemptible pod could be protected once other pods have ended."""
+        if not self.protection.may_borrow(pod, job):
+            return job.preemptibility == SEMI_PREEMPTIBLE
+        return job.is_gang or self.protection.has_quota(job, self.demand((pod,)) or self.held_by((pod,)))
+
+    def settle_protection(self) -> None:
+        """Bring the `protection` up to date, so that its watchers hear of all changes."""
+        if not self._journal.is_open and self.protection:
+            self.book()
+
     def requested(self, queue: str) -> Amounts:
         """Return `staying` plus what pending pods are expected to be charged, of each model that they may get."""
         found = self._figure(queue, Figure.REQUESTED)
@@ -231,8 +262,7 @@ class ClusterCharges:
         demand, book = self.demand(one.pod for one in placed), self.book()
         if book is None or not (models := book.reader.measure.models):
             return demand
-        pending = {key for one in placed for key in one.claim_keys if _is_pending(book.claims.get(key))}
-        taken = sum_of(part for one in placed for part in book.reader.of_place(one, pending))
+        taken = _taken_at(book, placed)
         return {name: one for name, one in demand.items() if name not in models} | {
             name: one for name, one in taken.items() if name in models
         }
@@ -268,6 +298,8 @@ class ClusterCharges:
         """Note that a pod, its commitment or its job has changed."""
         if self._followed is not None:
             self._followed.touch_pod(key)
+        if self._book is None and self.protection.readings:
+            self.protection.touch((key,))
 
     def touch_nodes(self, reach: Reach) -> None:
         """Note that the devices of these nodes have changed."""
@@ -310,6 +342,8 @@ class ClusterCharges:
             self._follow_tree()
         book = self._book
         if book is None or self._capacity is None:
+            if not self._journal.is_open:
+                self.protection.settle(None)
             return None
         if self._class_revision != self.sources.classes.revision:
             book.reader, self._is_demand_stale = self._new_reader(book.reader.measure), True
@@ -321,6 +355,8 @@ class ClusterCharges:
             self._is_demand_stale = False
             book.touch_pending()
         book.refresh()
+        if not self._journal.is_open:
+            self.protection.settle(book)
         return book
 
     def _figure(self, queue: str, figure: Figure) -> Amounts:
@@ -339,11 +375,17 @@ class ClusterCharges:
         for pod in pods:
             self.touch_pod(pod.key)
 
+    def _touch_keys(self, keys: Iterable[ObjectKey]) -> None:
+        for key in keys:
+            self.touch_pod(key)
+
     def _touch_hold(self, before: Hold | None, now: Hold | None) -> None:
         if (hold := now or before) is not None and hold.pod is not None:
             self.touch_pod(hold.key)
+            self.protection.touch_group(JobKey(*hold.beneficiary))
 
     def _touch_group(self, key: JobKey) -> None:
+        self.protection.touch_group(key)
         if self._followed is not None:
             self._followed.touch_input(key)
 
@@ -356,6 +398,7 @@ class ClusterCharges:
         self._tree_revision = tree.revision
         self._revision += 1 + (book.changes if book else 0)
         self.sources.claims.on_change = self._touch_claim if tree else None
+        self.protection.touch_all()
         if not tree:
             self._book = self._followed = self._capacity = self._requests = None
             return
@@ -364,6 +407,7 @@ class ClusterCharges:
             last, self._restored = book.last.values() if book else self._restored, ()
             reader = self._new_reader(DeviceMeasure(resources, self.sources.classes))
             book = self._book = ChargeBook(reader, self._journal, last)
+            book.is_preemptible, book.watcher = self.protection.is_preemptible, self.protection.touch
             self._follow_requests(book)
         self._followed = book
         book.follow_tree()
@@ -404,6 +448,11 @@ class ClusterCharges:
 def _read_of(node: Node, measure: DeviceMeasure) -> object:
     """Return what the entries of a node's pods depend on."""
     return barrier_of(node), is_down(node), measure.models_on(node.metadata.labels)
+
+
+def _taken_at(book: ChargeBook, placed: Sequence[Assignment]) -> Amounts:
+    pending = {key for one in placed for key in one.claim_keys if _is_pending(book.claims.get(key))}
+    return sum_of(part for one in placed for part in book.reader.of_place(one, pending))
 
 
 def _is_pending(claim: ClaimEntry | None) -> bool:

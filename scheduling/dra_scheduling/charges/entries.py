@@ -5,7 +5,7 @@ terminates on a node that is not Ready is not, since it may stay until the node 
 queue can be above its limit until the pod has ended. A pending pod requests in full even if no node could hold it.
 """
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import lru_cache
 from operator import attrgetter
 from types import MappingProxyType
@@ -44,6 +44,12 @@ from dra_scheduling.state.node_state import NodeState
 NOBODY = ChargeEntry(Payer("", Stage.PENDING), ChargeRange())
 """For a claim that may be charged once its group is known."""
 _pod_of = attrgetter("pod")
+IsPreemptible = Callable[[ObjectKey, Job], bool]
+
+
+def as_its_job(_key: ObjectKey, job: Job) -> bool:
+    """Whether a pod is preemptible, for readers that look at no quota."""
+    return job.is_preemptible
 
 
 class ChargeSources(OldTuple, frozen=True, gc=True):
@@ -109,12 +115,12 @@ class EntryReader(OldTuple, frozen=True, gc=True):
     measure: DeviceMeasure
     estimator: Estimator
 
-    def of_pod(self, key: ObjectKey) -> PodEntry | None:
+    def of_pod(self, key: ObjectKey, is_preemptible: IsPreemptible = as_its_job) -> PodEntry | None:
         """Return the entry of a pod, None if it neither holds nor waits for anything."""
         placements = self.sources.placements
         pod, commitment = placements.pods.get(key), placements.commitment_of(key)
         if pod is None:
-            return self._of_hold(key)
+            return self._of_hold(key, is_preemptible)
         is_ours = pod.spec.scheduler_name in self.sources.scheduler_names
         if not self._counts(pod, commitment, is_ours=is_ours):
             return None
@@ -130,7 +136,7 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         state = None if commitment is None else self.sources.nodes.get(commitment.node)
         barrier = OPEN if state is None else barrier_of(state.node)
         tolerations = effective_tolerations(pod, self.sources.pools.features) if commitment is None else ()
-        payer = Payer(queue, stage, job.is_preemptible, barrier, tolerations, manager)
+        payer = Payer(queue, stage, is_preemptible(key, job), barrier, tolerations, manager)
         if models := self.measure.models:
             scope = scope_of(pod, models.values()) if commitment is None else self.models_on(commitment.node)
             payer = payer.with_models(scope)
@@ -211,13 +217,13 @@ class EntryReader(OldTuple, frozen=True, gc=True):
             earlier
         )
 
-    def _of_hold(self, key: ObjectKey) -> PodEntry | None:
+    def _of_hold(self, key: ObjectKey, is_preemptible: IsPreemptible) -> PodEntry | None:
         """Return the entry of a held place. Like a promise, it takes over the charge of a pod that is leaving."""
         hold = self.sources.holds.get(key) if self.sources.holds else None
         if hold is None or (charge := hold.charge_beside(self.sources.placements.takes_room)) is None:
             return None
         job = Job(key=JobKey(*hold.beneficiary), priority=charge.priority, preemptibility=charge.preemptibility)
-        payer = Payer(charge.queue or OTHER_SCHEDULERS, Stage.PROMISED, job.is_preemptible)
+        payer = Payer(charge.queue or OTHER_SCHEDULERS, Stage.PROMISED, is_preemptible(key, job))
         return PodEntry(ChargeEntry(payer, ChargeRange.exactly(whole_amounts(charge.amounts))), {})
 
     def _counts(self, pod: Pod, commitment: Commitment | None, *, is_ours: bool) -> bool:

@@ -205,7 +205,8 @@ class QueueLimits:
     def has_ceiling(self, pod: Pod) -> bool:
         """Whether a limit, or a quota for non-preemptible pods, may apply to the pod."""
         job = self._sources.jobs.job_of(pod)
-        return (not job.is_preemptible or self._has_limit(job.queue)) and not (job.manager or is_system_pod(pod))
+        is_bounded = self._has_limit(job.queue) or not self._charges.is_preemptible(pod, job)
+        return is_bounded and not (job.manager or is_system_pod(pod))
 
     def has_room(self, pod: Pod, amounts: Amounts, besides: QueueSums) -> bool:
         """Whether the pod's queues could be charged these amounts, on top of their charges and of other sums."""
@@ -240,7 +241,8 @@ class QueueLimits:
             return []
         payer, names = entry.own.payer, sorted(name for name, amount in amounts.items() if amount > 0)
         judged = sorted(self._sources.tree.models.judged(amounts).keys() & names) if with_quota else []
-        return [*self._ceilings(book, payer, names), *self._quotas(book, payer.queue, judged)]
+        own = (self._seen_by(pod, one) for one in self._ceilings(book, payer, names))
+        return [*own, *self._quotas(book, payer.queue, judged)]
 
     def limits_models(self, pod: Pod) -> bool:
         """Whether the pod's queues have room for some devices of a model, but not for any number."""
@@ -253,7 +255,7 @@ class QueueLimits:
         if ceiling.reason == OVER_LIMIT:
             used -= charges.charged(queue).get(name, 0) - charges.staying(queue).get(name, 0)
         else:
-            pods = [one for one in pods if not self._sources.jobs.job_of(one).is_preemptible]
+            pods = [one for one in pods if not charges.is_preemptible(one)]
         return self._less(ceiling._replace(used=used), charges.freed_by(pods))
 
     def may_refuse_replacements(self, hold: Hold, pods: Sequence[Pod]) -> bool:
@@ -297,6 +299,12 @@ class QueueLimits:
             if key in found or claim.payer.stage is Stage.PENDING:
                 demand = ChargeRange.exactly(found[key]) if key in found else claim.demand
                 self._set_planned((ResourceClaim, key), ChargeEntry(payer, demand))
+
+    def _seen_by(self, pod: Pod, ceiling: Ceiling) -> Ceiling:
+        protection = self._charges.protection
+        if ceiling.reason != OVER_QUOTA or not protection.in_quota or pod.key in protection.in_quota:
+            return ceiling
+        return ceiling._replace(used=ceiling.used - protection.given_back_to(pod, ceiling.queue, ceiling.resource))
 
     def _less(self, ceiling: Ceiling, by_queue: Mapping[str, Amounts]) -> Ceiling:
         below = (some for leaf, some in by_queue.items() if ceiling.queue in self._sources.tree.path(leaf))
@@ -359,7 +367,7 @@ class QueueLimits:
         claims = dict(self._claims_of(book, pod))
         names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
         undecided = [] if payer.stage is Stage.PENDING else list(self._of_other_models(book, payer, asking))
-        ceilings = list(self._ceilings(book, payer, names))
+        ceilings = [self._seen_by(asking, one) for one in self._ceilings(book, payer, names)]
         if payer.queue == self._not_borrowing:
             ceilings += self._quotas(book, payer.queue, self._sources.tree.models.with_quota)
         kept = [*ceilings, *self._quotas(book, payer.queue, names)] if payer.queue in self._kept_quotas else ceilings
@@ -394,7 +402,10 @@ class QueueLimits:
                 yield then._replace(used=then.used + int(amount), reserved=hold)
 
     def _refusal(self, book: ChargeBook, pod: PodEntry, ceiling: Ceiling, least: Amounts) -> Refusal:
-        refusal = ceiling.refusal(least, "".join(self._alternatives(book, pod, ceiling.resource)))
+        remark = "".join(self._alternatives(book, pod, ceiling.resource))
+        if ceiling.reason == OVER_QUOTA and (used := self._charges.protection.used(ceiling.queue, ceiling.resource)):
+            remark += f", of which services within the quota keep {figure(ceiling.resource, used)}"
+        refusal = ceiling.refusal(least, remark)
         if ceiling.resource not in self._planned_sums.get(ceiling.queue, Figure.CHARGED):
             return refusal
         message = f"{refusal.message}, counting the pods that wait for new nodes"

@@ -102,12 +102,12 @@ class TouchedQueues:
     """Queues in the order of their last touch. Each reader keeps a mark of how far it has read."""
 
     def __init__(self) -> None:
-        self._mark = 0
+        self.mark = 0
         self._marks = OrderedDict[str, int]()
 
     def add(self, queue: str) -> None:
         """Note that an entry of the queue was derived again."""
-        self._marks[queue] = self._mark = self._mark + 1
+        self._marks[queue] = self.mark = self.mark + 1
         self._marks.move_to_end(queue)
 
     def clear(self) -> None:
@@ -120,7 +120,7 @@ class TouchedQueues:
 
     def since(self, mark: int) -> tuple[int, list[str]]:
         """Return the next mark, and the queues that were touched after this one."""
-        return self._mark, list(takewhile(lambda queue: self._marks[queue] > mark, reversed(self._marks)))
+        return self.mark, list(takewhile(lambda queue: self._marks[queue] > mark, reversed(self._marks)))
 
 
 class QueueSums:

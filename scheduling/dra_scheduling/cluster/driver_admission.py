@@ -108,7 +108,7 @@ class DriverAdmission:
         """Whether an idle driver counts for the first one of a queue or priority, whose executors may preempt."""
         other, now = self._jobs.job_of(driver), self._reserved.now
         gives_way = other.queue == job.queue and (
-            other.is_preemptible or not (other.preemptibility or self._sources.tree)
+            self._charges.is_preemptible(driver) or not (other.preemptibility or self._sources.tree)
         )
         return not gives_way and now <= start_of(driver, now) + PATIENCE_SECONDS
 
@@ -122,7 +122,8 @@ class DriverAdmission:
         left: dict[str, Amounts] = {}
         for driver in sorted(idle, key=lambda one: one.rank, reverse=True):
             other = self._jobs.job_of(driver)
-            if may_reclaim and other.is_preemptible and other.queue != job.queue and tree.refusal(other.queue) is None:
+            is_exposed = may_reclaim and charges.is_preemptible(driver, other)
+            if is_exposed and other.queue != job.queue and tree.refusal(other.queue) is None:
                 side, held = tree.diverging_ancestors(job.queue, other.queue)[1], charges.held_by((driver,))
                 used = left.get(side, charges.staying(side))
                 if any(used.get(name, 0) > tree.terms(side).allowance(name).quota for name in own if name in held):
@@ -137,7 +138,7 @@ class DriverAdmission:
             below = [one for one in idle if queue in tree.path(self._jobs.job_of(one).queue)]
             for name, amount in _room_needed(charges.demand((pod,)), charges.held_by(below), weight).items():
                 quota, limit, _ = tree.terms(queue).allowance(name)
-                if amount > (limit if job.is_preemptible else min(quota, limit)):
+                if amount > (limit if charges.is_preemptible(pod, job) else min(quota, limit)):
                     yield f"the {name} that queue {queue} may use"
 
     def _rights(self, pod: Pod, own: Amounts) -> ReservationTerms:

@@ -9,6 +9,7 @@ from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.claims import AllocationResult, DeviceAllocationResult
 from dra_scheduling.model.crds.holds import CONTROLLER, Beneficiary, Hold, HoldCharge, StoredAmounts
+from dra_scheduling.model.crds.podgroups import PREEMPTIBLE
 from dra_scheduling.model.pods import Pod, PodStatus
 from dra_scheduling.state.assignments import Assignment
 
@@ -89,4 +90,7 @@ def charge_for(cluster: Cluster, pod: Pod) -> HoldCharge:
         known = (key for key in entry.claims if key in book.claims)
         own = (book.claims[key].own for key in known if sum(book.users[key].values()) == 1)
         amounts = dict(sum_of(one.demand.expected for one in (entry.own, *own)))
-    return HoldCharge(queue=job.queue, amounts=amounts, priority=job.priority, preemptibility=job.preemptibility)
+    charges = cluster.charges
+    borrows = not job.is_preemptible and (charges.is_preemptible(pod, job) or charges.protection.may_borrow(pod, job))
+    preemptibility = PREEMPTIBLE if borrows else job.preemptibility
+    return HoldCharge(queue=job.queue, amounts=amounts, priority=job.priority, preemptibility=preemptibility)

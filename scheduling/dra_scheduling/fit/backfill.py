@@ -265,7 +265,9 @@ class ReservedNodes(OldReservedNodes):
         if not terms.takes_back:
             return inf
         job, tree = self.sources.jobs.job_of(pod), self.sources.tree
-        if job.manager or (not job.is_preemptible and (job.preemptibility or tree)):
+        if job.manager or (not self._charges.is_preemptible(pod, job) and (job.preemptibility or tree)):
+            return inf
+        if self._charges.may_become_protected(pod, job):
             return inf
         if tree and job.queue != terms.queue:
             has_right = terms.may_reclaim and self._exceeds_quota(pod, job.queue, terms)

@@ -253,7 +253,7 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def is_preemptible(self) -> bool:
-        """Whether it may run over its queue's quota and be evicted for it; by KAI's default, below priority 100."""
+        """Whether all of it may borrow; by KAI's default, below priority 100. For a pod, ask `ClusterCharges`."""
         return self.preemptibility == PREEMPTIBLE if self.preemptibility else self.priority < NON_PREEMPTIBLE_PRIORITY
 
     @property

@@ -283,6 +283,10 @@ class JobIndex:
         # The group's owner can write its time, and must not extend a min-runtime with that.
         return min(max(seconds_of(job.last_start), min(times)), max(times))
 
+    def owner_created(self, pod: Pod) -> str:
+        """Return when the pod's topmost known owner was created; empty if it has none."""
+        return self._owners.lineage(pod).created
+
     def owner_times(self, pod: Pod) -> TimeTerms:
         """Return what the owners of a pod say about its run."""
         return self._owners.times(pod)

@@ -198,7 +198,7 @@ def _asked(cluster: Cluster, pod: Pod, resolved: ResolvedClaims | Refusal) -> Pe
     if isinstance(pod_class, Refusal):
         return pod_class
     job = cluster.jobs.job_of(pod) if cluster.queues else None
-    payer = job and (job.queue, job.is_preemptible)
+    payer = job and (job.queue, cluster.charges.is_preemptible(pod, job))
     return PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features, payer)
 
 

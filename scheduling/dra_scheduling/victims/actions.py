@@ -283,7 +283,7 @@ def rights_of(
             yield Consolidate(occupants, preemptor)
         if least is None or Reclaim.may_apply(occupants, preemptor.job, least):
             yield Reclaim(occupants, preemptor)
-    if least is not None and not Preempt.may_apply(occupants, preemptor.job):
+    if least is not None and not (preemptor.outranks_equals or Preempt.may_apply(occupants, preemptor.job)):
         return
     preempt = Preempt(occupants, preemptor)
     yield preempt

@@ -27,6 +27,7 @@ from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import EXACT_COUNT, AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, Hold, HoldCharge
+from dra_scheduling.model.crds.podgroups import PREEMPTIBLE
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.nodeclaims.termination import MIRROR
@@ -63,6 +64,8 @@ class VictimAttributes(NamedTuple):
     immunity: str = ""
     is_cpu_pod: bool = False
     names_priority: bool = False
+    is_in_quota: bool = False
+    """Whether it is not preemptible only because its replica has quota."""
 
 
 class Occupant:
@@ -81,13 +84,14 @@ class Occupant:
             _state_of(cluster, pod) if hold is None else OccupantState.RUNNING,
             job.queue,
             job.priority,
-            job.is_preemptible,
+            cluster.charges.protection.is_preemptible(pod.key, job),
             bool(job.preemptibility),
             _is_infrastructure(pod),
             job.manager,
             job.immunity,
             is_cpu_pod(pod),
             job.names_priority,
+            is_in_quota=pod.key in cluster.charges.protection.in_quota,
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
@@ -262,6 +266,7 @@ class Occupants:
         cluster.placements.node_watchers.append(self._touch)
         cluster.placements.pod_watchers.append(self._pod_changed)
         cluster.jobs.watchers.append(self._jobs_changed)
+        cluster.charges.protection.watchers.append(self._protection_changed)
         cluster.jobs.time_watchers.append(self._jobs_changed)
         cluster.jobs.group_watchers.append(self._group_touched)
 
@@ -270,6 +275,7 @@ class Occupants:
 
         With `only_new`, other nodes that were never read are left for later. That is not enough for a search.
         """
+        self.cluster.charges.settle_protection()
         if now is not None and now != self.now:
             self._set_time(now)
         while self._touched_groups:
@@ -345,6 +351,13 @@ class Occupants:
         for one in self.of(pods):
             one.is_outdated = True
             self._stale.add(one.node)
+
+    def _protection_changed(self, keys: Iterable[ObjectKey]) -> None:
+        for key in keys:
+            pod = self.cluster.pod(key)
+            # A held place has its name as its UID.
+            if one := self.by_uid.get(pod.metadata.uid if pod else key.name):
+                self._jobs_changed((one.pod,))
 
     def _pod_changed(self, key: ObjectKey) -> None:
         cluster = self.cluster
@@ -445,6 +458,8 @@ def job_key_of(hold: Hold) -> JobKey:
 def _job_of(cluster: Cluster, hold: Hold) -> Job:
     key, charge = job_key_of(hold), hold.charge or HoldCharge(queue="")
     job = cluster.jobs.get(key) or Job(key=key, preemptibility=charge.preemptibility, priority=charge.priority)
+    if charge.preemptibility == PREEMPTIBLE:
+        job = replace(job, preemptibility=PREEMPTIBLE)
     # A group without pods has forgotten the queue, the priority and the manager that it had from them.
     priority = max(job.priority, charge.priority)
     manager = job.manager or (cluster.jobs.manager_of(hold.pod) if hold.pod else "")

@@ -46,6 +46,24 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether it may displace a nominee whose victims still run."""
     is_suspect: bool = False
     """Whether kubelets keep rejecting its pods, perhaps wherever they go."""
+    may_borrow: bool = False
+    """Whether the pods need no quota, whatever their job says."""
+    is_in_quota: bool = False
+    """Whether they are a replica that will be protected."""
+
+    @property
+    def is_preemptible(self) -> bool:
+        """Whether the pods can be victims once they are placed."""
+        return (self.may_borrow or self.job.is_preemptible) and not self.is_in_quota
+
+    @property
+    def outranks_equals(self) -> bool:
+        """Whether it preempts its own priority: a service has the same default as training, which cannot hit back."""
+        return self.is_in_quota and not self.job.names_priority
+
+    def outranks(self, priority: int) -> bool:
+        """Whether it may preempt pods of this priority."""
+        return priority < self.job.priority + self.outranks_equals
 
     @property
     def uid(self) -> str:
@@ -57,7 +75,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         """A value that is equal for jobs whose searches give the same result."""
         job, pod = self.job, self.pods[0]
         own = job.key if job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage else None
-        policy = self.prohibition, self.is_system, job.manager
+        policy = self.is_preemptible, self.outranks_equals, self.prohibition, self.is_system, job.manager
         return own, self.classes, self.count, job.queue, job.priority, job.preemptibility, policy
 
     @property
@@ -138,6 +156,8 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         is_undecided=isinstance(refused[0], OutOfBudget),
         minimum=minimum,
         is_suspect=any(map(cluster.rejections.is_suspect, pods)),
+        may_borrow=cluster.charges.is_preemptible(pods[0], job),
+        is_in_quota=cluster.charges.would_protect(minimum or pods[:count]),
     )
 
 

@@ -106,7 +106,7 @@ class QuotaTimes:
         ends = [
             one
             for one in self._ends
-            if (is_limit or not one.occupant.job.is_preemptible)
+            if (is_limit or not one.occupant.attributes.is_preemptible)
             and ceiling.queue in cluster.queues.path(one.occupant.job.queue)
             and cluster.charges.held_by((one.occupant.pod,)).get(ceiling.resource)
         ]

@@ -45,7 +45,7 @@ class Reclaim(Rights):
         self._reclaimer = Reclaimer(
             queue=job.queue,
             demand=demand,
-            is_preemptible=job.is_preemptible,
+            is_preemptible=preemptor.may_borrow or job.is_preemptible,
             released=released,
             returning=_being_moved(cluster),
             optional=cluster.charges.optional_models(self._demanding),
@@ -120,7 +120,7 @@ class Reclaim(Rights):
         pods, cluster = [one.pod for one in placed], self._cluster
         return (
             self._exactly(pods, cluster.charges.demand_at(placed)) if cluster.queues.models else self.for_placed(pods)
-        )
+        ).with_places(placed)
 
     def _exactly(self, pods: Sequence[Pod], demand: Amounts) -> "Reclaim":
         exact = copy(self)
@@ -337,7 +337,7 @@ class ReclaimAndPreempt(Reclaim):
         Such victims can return at once, and take the queue above its share again. The other queue could then reclaim
         a preemptible job, which would start over.
         """
-        return not self._job.is_preemptible
+        return not self._preemptor.is_preemptible
 
     def protection(self, unit: Unit) -> str:
         """Return why a unit of another queue stays."""
@@ -349,7 +349,8 @@ class ReclaimAndPreempt(Reclaim):
         others = [unit for unit in units if unit.job.queue != queue]
         released = self._freed(queue, occupants_of(unit for unit in units if unit.job.queue == queue))
         queues = frozenset(unit.job.queue for unit in others)
-        return self._refused(ReclaimRights(self._table, replace(self._reclaimer, released=released), queues), others)
+        rights = ReclaimRights(self._table, replace(self._reclaimer, released=released), queues)
+        return self._kept_from_borrower(units) or self._refused(rights, others)
 
     def makes_up_for_guess(self, units: Sequence[Unit]) -> bool:
         """Whether the queue's share calls for victims of its own, while a part of what it holds is only guessed."""
@@ -357,7 +358,7 @@ class ReclaimAndPreempt(Reclaim):
         return self._job.queue in self._cluster.charges.guessed() and bool(self.unjustified(others))
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
-        is_preempted = attributes.queue == self._job.queue and attributes.priority < self._job.priority
+        is_preempted = attributes.queue == self._job.queue and self._preemptor.outranks(attributes.priority)
         return -1 if is_preempted else super()._queue_rank(attributes)
 
 

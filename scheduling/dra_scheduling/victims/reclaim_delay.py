@@ -31,7 +31,7 @@ def delay_end(cluster: Cluster, preemptor: Preemptor, settings: EvictionSettings
     """Return until when the job spares costly victims; -inf if it does not from `now` on."""
     job, pods = preemptor.job, preemptor.pods
     is_on = settings.reclaim_delay_seconds > 0 and settings.mode is EvictionMode.ON
-    if not (is_on and cluster.queues and job.is_preemptible):
+    if not (is_on and cluster.queues and preemptor.is_preemptible):
         return -inf
     created = min([pod.metadata.creation_timestamp for pod in pods if not is_stand_in(pod)], default="")
     if job.is_gang and job.created and not cluster.jobs.tally(job).bound:

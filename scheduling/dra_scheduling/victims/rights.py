@@ -1,7 +1,8 @@
 """Whom a job may evict. This is all that preemption, reclaim and consolidation differ in."""
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import ClassVar
+from copy import copy
+from typing import ClassVar, Self
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import Refusal
@@ -18,6 +19,8 @@ FOREIGN = "held by pods of other schedulers"
 BEING_BOUND = "not bound yet"
 INFRASTRUCTURE = "node agents or system pods"
 NOT_PREEMPTIBLE = "not preemptible"
+IN_QUOTA = "serving within their queue's quota"
+EQUAL_OR_HIGHER = "of equal or higher priority"
 GUEST = "guests, which are outside the queues"
 
 
@@ -37,6 +40,8 @@ class Rights:
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
         self._occupants, self._cluster, self._job = occupants, occupants.cluster, preemptor.job
+        self._preemptor = preemptor
+        self._placed: Sequence[Assignment] = ()
         self.verdicts = {attributes: self._verdict(attributes) for attributes in occupants.attribute_counts}
         self.tiers = {attributes: tier for attributes, tier in self.verdicts.items() if isinstance(tier, Tier)}
 
@@ -76,7 +81,25 @@ class Rights:
 
     def at(self, placed: Sequence[Assignment]) -> "Rights":
         """Return the rights of the job if it gets exactly these places."""
-        return self.for_placed([one.pod for one in placed])
+        return self.for_placed([one.pod for one in placed]).with_places(placed)
+
+    def with_places(self, placed: Sequence[Assignment]) -> Self:
+        """Return the rights with a note of the job's places, if it is a replica that might borrow there."""
+        if not self._preemptor.is_in_quota:
+            return self
+        exact = copy(self)
+        exact._placed = placed  # noqa: SLF001 - its own copy
+        return exact
+
+    def _kept_from_borrower(self, units: Sequence[Unit]) -> dict[Unit, str]:
+        """Return the victims of the job's own queue and priority, if it would not be protected at its places."""
+        job, placed = self._job, self._placed
+        equals = (
+            [one for one in units if (one.job.queue, one.job.priority) == (job.queue, job.priority)] if placed else []
+        )
+        if not equals or self._cluster.charges.would_protect([one.pod for one in placed], placed):
+            return {}
+        return dict.fromkeys(equals, EQUAL_OR_HIGHER)
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         """Return the place of such pods' queue among the victims, or why their queue or priority protects them."""
@@ -88,7 +111,7 @@ class Rights:
             return GUEST
         # Without queues, a priority of 100 is as good as any other, as in kube-scheduler.
         if not attributes.is_preemptible and (attributes.is_preemptibility_set or self._cluster.queues):
-            return NOT_PREEMPTIBLE
+            return IN_QUOTA if attributes.is_in_quota else NOT_PREEMPTIBLE
         return INFRASTRUCTURE if attributes.is_infrastructure else ""
 
     def _verdict(self, attributes: VictimAttributes) -> Tier | str:
@@ -114,13 +137,17 @@ class Preempt(Rights):
         """Whether any pod has a lower priority. This costs less than making the rights."""
         return any(one.priority < job.priority for one in occupants.attribute_counts)
 
+    def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+        """Return the units that only a protected replica may preempt, if the job would be none."""
+        return self._kept_from_borrower(units)
+
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         is_of_other = attributes.queue != self._job.queue and attributes.state is not OccupantState.FOREIGN
         return "of other queues" if is_of_other and self._cluster.queues else self._by_priority(attributes)
 
     def _by_priority(self, attributes: VictimAttributes) -> int | str:
-        if attributes.priority >= self._job.priority:
-            return "of equal or higher priority"
+        if not self._preemptor.outranks(attributes.priority):
+            return EQUAL_OR_HIGHER
         is_peer = not (attributes.names_priority or self._cluster.queues) and has_default_class(self._job)
         return "without a named priority, like this job" if is_peer else 0
 

@@ -87,10 +87,8 @@ def priority_class_remarks(name: str, path: str, classes: Collection[str]) -> Re
 
 def _value_remarks(field: str, value: str, path: str, classes: Collection[str]) -> Remarks:
     match field:
-        case "preemptibility" if value not in {podgroups.PREEMPTIBLE, podgroups.NON_PREEMPTIBLE}:
-            yield warning(
-                path, f'"{value}" is ignored: expected {podgroups.PREEMPTIBLE} or {podgroups.NON_PREEMPTIBLE}'
-            )
+        case "preemptibility" if value not in podgroups.PREEMPTIBILITIES:
+            yield warning(path, f'"{value}" is ignored: expected {" or ".join(podgroups.PREEMPTIBILITIES)}')
         case "serves" if value not in {"true", "false"}:
             yield warning(path, f'"{value}" is ignored: expected "true" or "false"')
         case "preemption_delay" | "staleness_grace" if duration_of(value) is None:

@@ -74,7 +74,8 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
         queue=job.queue if cluster.queues and not job.manager else None,
         priority=job.priority,
         guest=job.is_guest,
-        preemptible=not job.admitted_by and (job.is_preemptible or not (cluster.queues or job.preemptibility)),
+        preemptible=not job.admitted_by
+        and (cluster.charges.is_preemptible(pod, job) or not (cluster.queues or job.preemptibility)),
         gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
         preemption=cluster.jobs.named(search.message) if victims is None else choice_text(victims),
         victims=victims,

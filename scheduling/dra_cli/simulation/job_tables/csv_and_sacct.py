@@ -30,7 +30,7 @@ from dra_cli.simulation.job_tables.workload_flavors import flavors_in
 from dra_cli.terminal.label_selectors import parse_selector
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE
+from dra_scheduling.model.crds.podgroups import PREEMPTIBILITIES
 
 T = TypeVar("T")
 SharesPerGpu = Sequence[tuple[str, int]]
@@ -443,8 +443,8 @@ class _RowReader:
 
 
 def _preemptibility(_field: JobField, text: str) -> str:
-    if text.lower() not in {PREEMPTIBLE, NON_PREEMPTIBLE}:
-        raise expected(f"{PREEMPTIBLE} or {NON_PREEMPTIBLE}", text)
+    if text.lower() not in PREEMPTIBILITIES:
+        raise expected(" or ".join(PREEMPTIBILITIES), text)
     return text.lower()
 
 

@@ -46,7 +46,7 @@ class OutrankedReclaims:
     ) -> str:
         """Return who would take the place of these victims from the job, as a message; empty if nobody would."""
         job = preemptor.job
-        if not self._cluster.queues or not self._may_yield(job, found):
+        if not self._cluster.queues or not self._may_yield(preemptor, found):
             return ""
         if found.reason == PREEMPT and (other := self._reclaimer(occupants, job, found, settings, now)):
             return f"preemption: {other} would reclaim the place, which is above the queue's fair share"
@@ -59,7 +59,7 @@ class OutrankedReclaims:
         Within its quota a job yields only to a recent victim, which would otherwise pass its eviction on.
         """
         cluster, job = self._cluster, preemptor.job
-        if found.reason != RECLAIM or not self._may_yield(job, found):
+        if found.reason != RECLAIM or not self._may_yield(preemptor, found):
             return None
         firsts = self._firsts(now).get(job.queue, ()) if cluster.eviction_records else ()
         pods = [pod for pod in firsts if was_victim(cluster, pod, now)]
@@ -101,10 +101,11 @@ class OutrankedReclaims:
                 return other.job.key
         return None
 
-    def _may_yield(self, job: Job, found: Victims) -> bool:
+    def _may_yield(self, preemptor: Preemptor, found: Victims) -> bool:
         """Whether running pods would go for a job that can be a victim itself, and has no members that wait for it."""
+        job = preemptor.job
         is_running = job.is_gang and self._cluster.jobs.tally(job).bound
-        return bool(found.cost.pods) and job.is_preemptible and not (is_running or job.manager)
+        return bool(found.cost.pods) and preemptor.is_preemptible and not (is_running or job.manager)
 
     def _has_no_place(self, pod: Pod) -> bool:
         return self._cluster.is_pending(pod) and self._cluster.placements.promise_of(pod.metadata.uid) is None

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.basics.refusals import ClusterEvent, in_short
 from dra_scheduling.basics.short_texts import LONGEST_CLAUSE, shortened
+from dra_scheduling.charges.queue_limits import FREES_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.background.result_checks import as_victims
@@ -131,6 +132,9 @@ class Preemption(LoopPart):
         preemptor = preemptor_of(self._cluster, refused)
         if preemptor is None:
             return refused, 0
+        if self._cluster.charges.protection.may_borrow(preemptor.pods[0], preemptor.job):
+            # Quota that comes free gives a replica more rights.
+            refused = [replace(one, wake=one.wake | FREES_QUOTA) for one in refused]
         # The victim of a promise that has just ended may be chosen again, and must not have two places then.
         self._end_holds(now)
         result = self._result(preemptor, now, is_late, find)

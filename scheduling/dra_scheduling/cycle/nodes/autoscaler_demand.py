@@ -256,7 +256,8 @@ class AutoscalerDemand:
             # The queue pays for the places of lost members already.
             paid += Counter(whole_amounts(hold.charge.amounts) if hold.charge else {})
         demand = ChargeRange(dict(least - paid), dict(expected - paid))
-        payer, selector = Payer(job.queue, Stage.PLACED, job.is_preemptible), pods[0].spec.node_selector
+        payer = Payer(job.queue, Stage.PLACED, charges.is_preemptible(pods[0], job))
+        selector = pods[0].spec.node_selector
         gang = job.key if rank is _Rank.SURPLUS else None
         # Other machines may be on sale, so a pod that selects them does not wait for a whole backlog.
         key = (

@@ -45,9 +45,10 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     # A pod's class does not show whether others use the same claim, and so need no further devices.
     users = Counter(key for pod in pods for key in claim_keys(pod).values())
     shared = sorted(key for key, count in users.items() if count > 1)
+    serves = ("serves", job.names_priority) if cluster.charges.protection.may_borrow(pods[0], job) else ()
     return EquivalenceKey(
         pods=digest_of((sorted(filter(None, members)), job.root, *shared)),
-        terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own)),
+        terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own, *serves)),
         run_time=repr(sorted({tuple(run_time_of(jobs, pod)) for pod in pods})),
         is_own=own is not None,
     )

@@ -13,6 +13,7 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.scheduling_queue import RETRY_INTERVAL, SchedulingQueue
 from dra_scheduling.disruption.pod_disruption_budgets import is_ready
 from dra_scheduling.jobs.members.membership import named_membership
+from dra_scheduling.jobs.members.readiness import is_up
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
@@ -107,6 +108,11 @@ class VictimChanges(LoopPart):
             is_counted = self._cluster.queues or self._cluster.jobs.membership(pod)
             return ClusterEvent.VICTIMS if is_counted else ClusterEvent.NOTHING
         if _read_for_rank(before) != _read_for_rank(pod):
+            return NEW_RANK
+        if is_up(before) != is_up(pod) and self._cluster.charges.protection.may_borrow(
+            pod, self._cluster.jobs.job_of(pod)
+        ):
+            # Ready replicas get quota first.
             return NEW_RANK
         is_same = _read_for_protection(before) == _read_for_protection(pod)
         if is_same and self._cluster.budgets:

@@ -366,7 +366,13 @@ class ForecastAttempts:
         first, has_places = classes[0], bool(places_for(cluster, pods))
         is_stable = not (has_places or first.local or pod.has_storage or cluster.limits.has_ceiling(pod))
         is_unique = has_places or (job.is_gang and cluster.jobs.tally(job).counts.total() > 0)
-        equivalence = (pod.key if is_unique else None, job.queue, job.is_preemptible, job.root, *classes)
+        equivalence = (
+            pod.key if is_unique else None,
+            job.queue,
+            cluster.charges.is_preemptible(pod, job),
+            job.root,
+            *classes,
+        )
         if equivalence not in self._kinds:
             demand = cluster.reservations.demand_of(job, pod)
             self._kinds[equivalence] = len(self._kinds), reservation_class(cluster, pod), demand

@@ -172,7 +172,8 @@ def _resources(cluster: Cluster, job: Job, placed: Sequence[Pod], pending: Seque
         return GroupResources()
     held = +Counter(cluster.charges.held_by(placed))
     requested = quantities(held + Counter(cluster.charges.demand(pending)))
-    return GroupResources(requested, quantities(held), {} if job.is_preemptible else quantities(held))
+    kept = +Counter(cluster.charges.held_by([pod for pod in placed if not cluster.charges.is_preemptible(pod, job)]))
+    return GroupResources(requested, quantities(held), quantities(kept))
 
 
 def pod_group_status(report: GroupReport, before: PodGroupStatus, now: str) -> PodGroupStatus:
@@ -230,6 +231,7 @@ def reason_details(cluster: Cluster, job: Job, why: PodCondition, pending: Seque
         return None
     figures = figures_of(cluster.shares.current(), name, (), {})
     asked = quantities(cluster.charges.demand(pending[: job.root.lacking(cluster.jobs.counts(job)) or 1]))
+    may_borrow = all(cluster.charges.is_preemptible(pod, job) for pod in pending[:1])
     return ReasonDetails(
         podgroups.QueueDetails(
             name=name,
@@ -239,7 +241,7 @@ def reason_details(cluster: Cluster, job: Job, why: PodCondition, pending: Seque
             queue_allocated_non_preemptible_resources=quantities(figures.non_preemptible),
             queue_resource_limits=quantities(figures.limit),
             pod_group_requested_resources=asked,
-            pod_group_requested_non_preemptible_resources={} if job.is_preemptible else asked,
+            pod_group_requested_non_preemptible_resources={} if may_borrow else asked,
         )
     )
 

@@ -134,7 +134,7 @@ def _terms_of(*values: str | None) -> OwnerTerms:
     """Return the terms for the values of all known labels and then annotations; None stands for an absent one."""
     fields = (*LABEL_FIELDS.values(), *ANNOTATION_FIELDS.values())
     found = {field: value for field, value in zip(fields, values, strict=True) if value is not None}
-    if found.get("preemptibility") not in {podgroups.PREEMPTIBLE, podgroups.NON_PREEMPTIBLE}:
+    if found.get("preemptibility") not in podgroups.PREEMPTIBILITIES:
         found.pop("preemptibility", None)
     if found.get("serves") not in {"true", "false"}:
         found.pop("serves", None)

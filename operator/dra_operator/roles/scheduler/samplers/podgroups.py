@@ -1,7 +1,7 @@
 """Reports on the groups that have changed, on the scheduling thread and at intervals, and counts those that wait."""
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
 from msgspec.structs import replace
@@ -53,7 +53,12 @@ class GroupSampler:
         self._grace_ends: dict[JobKey, float] = {}
         """By gang, when the grace period of a member ends next. It may be stale from then on, with no event."""
         self.cluster.jobs.group_watchers.append(self._changed.add)
-        self.cluster.faults.watchers.append(self._fault_changed)
+        self.cluster.faults.watchers.append(self._pod_changed)
+        self.cluster.charges.protection.watchers.append(self._protection_changed)
+
+    def _protection_changed(self, keys: Iterable[ObjectKey]) -> None:
+        for key in keys:
+            self._pod_changed(key)
 
     def decided(self, decisions: Decisions) -> None:
         """Note why members wait, and which groups are victims."""
@@ -75,6 +80,7 @@ class GroupSampler:
 
     def run(self, now: float) -> float:
         """Take a sample if one is due, and return when the next one is. No statement may be open."""
+        self.cluster.charges.settle_protection()
         if now >= self._next_time():
             self._due = now + SAMPLE_SECONDS
             try:
@@ -83,7 +89,7 @@ class GroupSampler:
                 _log.error("the state of the groups could not be read", exc_info=error)
         return self._next_time()
 
-    def _fault_changed(self, key: ObjectKey) -> None:
+    def _pod_changed(self, key: ObjectKey) -> None:
         if (pod := self.cluster.pod(key)) and (membership := self.cluster.jobs.membership(pod)):
             self._changed.add(membership.job)
 

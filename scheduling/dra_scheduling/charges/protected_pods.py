@@ -1,0 +1,308 @@
+"""Which pods are preemptible, where their job alone does not decide that.
+
+A replica that `may_borrow` needs no quota to start, and is protected while it has some. Any other semi-preemptible job
+needs quota for its minimum, and its surplus is preemptible. Both follow from the cluster, and no trial changes them.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.charges.charge_book import ChargeBook
+from dra_scheduling.charges.demand import sum_of
+from dra_scheduling.charges.entries import ChargeSources
+from dra_scheduling.charges.queue_sums import Figure, Stage
+from dra_scheduling.charges.replica_quota import Needs, PlacedReplica, ReplicaQuota, ReplicaRank
+from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey
+from dra_scheduling.jobs.members.minimum_and_surplus import Parts, minimum_and_surplus
+from dra_scheduling.jobs.members.readiness import is_up
+from dra_scheduling.jobs.services import ServiceKey
+from dra_scheduling.model.crds.podgroups import SEMI_PREEMPTIBLE
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import INFINITE, Amounts, has_devices
+
+Subject = JobKey | ObjectKey
+"""What is read at once: a job, or a replica that is a pod by itself."""
+
+
+class _Reading(NamedTuple):
+    pods: frozenset[ObjectKey] = frozenset()
+    surplus: frozenset[ObjectKey] = frozenset()
+    service: ServiceKey | None = None
+    replicas: tuple[PlacedReplica, ...] = ()
+
+
+_NOTHING = _Reading()
+
+
+class ProtectedPods:
+    """The answers as of the last `settle`. `ClusterCharges` settles them before it reads one."""
+
+    def __init__(self, sources: ChargeSources) -> None:
+        self._sources, self._jobs, self._tree = sources, sources.jobs, sources.tree
+        self.is_surge: Callable[[Pod], bool] = lambda _pod: False
+        """Whether a pod of a non-preemptible service may borrow. `reconsider` must follow a change of the answer."""
+        self.watchers: list[Callable[[Iterable[ObjectKey]], object]] = []
+        """Each is called with the pods and held places whose answer may have changed although they have not."""
+        self.in_quota: set[ObjectKey] = set()
+        """The pods and held places of the protected replicas."""
+        self._surplus: set[ObjectKey] = set()
+        self.readings: dict[Subject, _Reading] = {}
+        self._subjects: dict[ObjectKey, Subject] = {}
+        self._ranks: dict[ServiceKey, dict[Subject, ReplicaRank]] = {}
+        self._first: dict[ServiceKey, Subject] = {}
+        self._entered: dict[Subject, tuple[PlacedReplica, ...]] = {}
+        self._quotas: dict[str, ReplicaQuota] = {}
+        self._touched: set[ObjectKey] = set()
+        self._stale: set[Subject] = set()
+        self._flipped: set[ObjectKey] = set()
+        self._paid: dict[ObjectKey, bool] = {}
+        self._mark = 0
+
+    def __bool__(self) -> bool:
+        return bool(self.readings or self._stale or (self._jobs.services and self._tree))
+
+    def is_preemptible(self, key: ObjectKey, job: Job) -> bool:
+        """Whether the job's pod or held place may run above the quota, and be evicted."""
+        if key in self.in_quota:
+            return False
+        if job.is_preemptible or key in self._surplus:
+            return True
+        return (pod := self._sources.placements.pods.get(key)) is not None and self.may_borrow(pod, job)
+
+    def may_borrow(self, pod: Pod, job: Job) -> bool:
+        """Whether the pod is of a replica that is protected within the quota, and borrows beyond it."""
+        if not (self._jobs.serves(pod) and self._tree) or job.manager:
+            return False
+        if job.is_preemptible:
+            return not (job.preemptibility or job.names_priority)
+        return job.preemptibility == SEMI_PREEMPTIBLE or self.is_surge(pod)
+
+    def has_room(self, book: ChargeBook, job: Job, amounts: Amounts) -> bool:
+        """Whether a new replica with this charge would be protected, at no other replica's cost."""
+        if (known := self.readings.get(job.key)) and known.replicas:
+            if known.replicas[0].pods[0] not in self.in_quota:
+                return False
+        elif not self.has_quota(job, amounts):
+            return False
+        return all(amount <= self._left(book, *key) for key, amount in self._needs(job, amounts).items())
+
+    def used(self, queue: str, resource: str) -> int:
+        """Return how much of a quota the protected replicas hold."""
+        quota = self._quotas.get(self._tree.path(queue)[-1])
+        return 0 if quota is None else quota.used[queue, resource]
+
+    def given_back_to(self, pod: Pod, queue: str, resource: str) -> int:
+        """Return how much of a quota goes back to a non-preemptible service, from replicas that came after it.
+
+        Otherwise it would lose its quota to a borrower whenever one of its pods is replaced.
+        """
+        quota = self._quotas.get(self._tree.path(queue)[-1])
+        if quota is None or not (self._jobs.serves(pod) and (created := self._jobs.owner_created(pod))):
+            return 0
+        later = (one for one in quota.protected.values() if one.rank.created > created and not one.rank.is_surge)
+        return sum(one.own.get((queue, resource), 0) for one in later)
+
+    def touch(self, keys: Iterable[ObjectKey]) -> None:
+        """Note that these pods or held places, or their charges, may have changed."""
+        if self:
+            self._touched.update(keys)
+
+    def touch_group(self, key: JobKey) -> None:
+        """Note that a group has changed, or what is held for it."""
+        if key in self.readings or ((job := self._jobs.get(key)) and job.preemptibility == SEMI_PREEMPTIBLE):
+            self._stale.add(key)
+
+    def touch_all(self) -> None:
+        """Note that the queues have changed."""
+        services, self._mark = self._jobs.services, -1
+        self._stale.update(self.readings)
+        self.touch(key for one in services for pods in services.replicas(one).values() for key in pods)
+
+    def reconsider(self, keys: Iterable[ObjectKey]) -> None:
+        """Have the answers for these pods read again, by all who keep them."""
+        keys = list(keys)
+        for watcher in self.watchers if keys else ():
+            watcher(keys)
+
+    def settle(self, book: ChargeBook | None) -> None:
+        """Bring the answers up to date, and the book with them. No statement may be open."""
+        if not (self._touched or self._stale or (book and self._quotas and book.touched_queues.mark != self._mark)):
+            return
+        tops = self._enter(self._read_changes(book))
+        released = set(self._flipped)
+        if book is not None:
+            book.touched_pods |= released
+            book.refresh()
+            queues = self._tree.attached if self._mark < 0 else book.touched_queues.since(self._mark)[1]
+            above = {one for queue in queues for one in self._tree.path(queue)}
+            for top in self._quotas.keys() & (tops | above):
+                self._quotas[top].settle(above, partial(self._left, book))
+            book.touched_pods |= released
+        flipped, self._flipped = self._flipped, set()
+        self.reconsider(flipped)
+        if book is not None:
+            book.refresh()
+            self._mark = book.touched_queues.mark
+        self._touched, self._paid = set(), {}
+
+    def _read_changes(self, book: ChargeBook | None) -> set[Subject]:
+        """Read what was touched; return the subjects whose replicas or ranks have changed."""
+        stale, self._stale = self._stale, set()
+        stale.update(one for key in self._touched for one in (self._subjects.get(key), self._subject_of(key)) if one)
+        found = {one: now for one in stale if (now := self._read(book, one)) != self.readings.get(one, _NOTHING)}
+        services = set[ServiceKey]()
+        for subject in found:
+            before = self.readings.pop(subject, _NOTHING)
+            self._flip(self._surplus, before.surplus)
+            for key in before.pods:
+                self._subjects.pop(key, None)
+            if before.service:
+                services.add(before.service)
+                del self._ranks[before.service][subject]
+        for subject, now in found.items():
+            exchange(self.readings, subject, now if now.pods else None)
+            self._flip(self._surplus, now.surplus)
+            self._subjects.update(dict.fromkeys(now.pods, subject))
+            if now.service:
+                services.add(now.service)
+                self._ranks.setdefault(now.service, {})[subject] = now.replicas[0].rank
+        return {*found, *(one for service in services for one in self._choose_first(service, found))}
+
+    def _choose_first(self, service: ServiceKey, changed: dict[Subject, _Reading]) -> Iterable[Subject]:
+        ranks, before = self._ranks[service], self._first.get(service)
+        rivals = ranks if before is None or before in changed else {before, *(ranks.keys() & changed.keys())}
+        exchange(self._first, service, now := min(rivals, key=ranks.__getitem__, default=None))
+        if not ranks:
+            del self._ranks[service]
+        return filter(None, (before, now))
+
+    def _enter(self, subjects: Iterable[Subject]) -> set[str]:
+        """Hand the subjects' replicas to their top queues, and return these."""
+        old, new = list[PlacedReplica](), list[PlacedReplica]()
+        for subject in subjects:
+            _, _, service, now = self.readings.get(subject, _NOTHING)
+            if service and self._first[service] == subject:
+                now = (now[0]._replace(rank=now[0].rank._replace(is_further=False)), *now[1:])
+            if (before := exchange(self._entered, subject, now or None) or ()) != now:
+                old += before
+                new += now
+        for one in old:
+            self._quotas[one.top_queue].remove(one)
+            if not self._quotas[one.top_queue].replicas:
+                del self._quotas[one.top_queue]
+        for one in new:
+            if one.top_queue not in self._quotas:
+                self._quotas[one.top_queue] = ReplicaQuota(partial(self._flip, self.in_quota))
+            self._quotas[one.top_queue].add(one)
+        return {one.top_queue for one in (*old, *new)}
+
+    def _flip(self, marked: set[ObjectKey], keys: Iterable[ObjectKey]) -> None:
+        marked.symmetric_difference_update(keys)
+        self._flipped.symmetric_difference_update(keys)
+
+    def _subject_of(self, key: ObjectKey) -> Subject | None:
+        pod = self._sources.placements.pods.get(key)
+        if pod is None or not (self._jobs.serves(pod) or self._jobs.membership(pod)):
+            return None
+        job = self._jobs.job_of(pod)
+        if self.may_borrow(pod, job):
+            return key if job.is_evicted_singly and not job.is_gang else job.key
+        return job.key if job.preemptibility == SEMI_PREEMPTIBLE else None
+
+    def _read(self, book: ChargeBook | None, subject: Subject) -> _Reading:
+        jobs, at = self._jobs, self._sources.placements
+        if isinstance(subject, JobKey):
+            job = jobs.get(subject)
+            pods = [pod for pod in (jobs.members(job) if job else ()) if self._subject_of(pod.key) != pod.key]
+        else:
+            pods = [at.pods[subject]] if self._subject_of(subject) == subject else []
+            job = jobs.job_of(pods[0]) if pods else None
+        if job is None or not pods:
+            return _NOTHING
+        keys, placed = frozenset(pod.key for pod in pods), list(filter(self._stays, pods))
+        parts = minimum_and_surplus(jobs, job, placed) if isinstance(subject, JobKey) else [placed]
+        replica = next((jobs.services.replica_of(pod) for pod in pods if self.may_borrow(pod, job)), None)
+        if replica is not None and book is not None:
+            replicas = tuple(self._replicas(book, subject, job, parts)) if placed else ()
+            others = frozenset(pod.key for pod in pods if not jobs.serves(pod))
+            return _Reading(keys, others, replica.service if replicas else None, replicas)
+        if job.preemptibility != SEMI_PREEMPTIBLE:
+            return _NOTHING
+        # Until the minimum is placed, any waiting member may become part of it.
+        has_minimum = job.disruption is not DisruptionMode.ALL and jobs.whole(job).root.is_satisfied(jobs.counts(job))
+        among = keys if has_minimum else frozenset(pod.key for pod in placed)
+        return _Reading(keys, among.difference(pod.key for pod in parts[0]))
+
+    def _stays(self, pod: Pod) -> bool:
+        at, meta = self._sources.placements, pod.metadata
+        return at.commitment_of(pod.key) is not None and not (meta.is_deleting or at.is_victim(meta.uid))
+
+    def _replicas(self, book: ChargeBook, subject: Subject, job: Job, parts: Parts) -> Iterator[PlacedReplica]:
+        """Yield the job's minimum with the places that are held for it, and then its surplus."""
+        holds = self._sources.holds.held_for(subject) if self._sources.holds and isinstance(subject, JobKey) else ()
+        held = [one.key for one in holds if one.key in book.pods]
+        # A head without devices serves nobody by itself.
+        if parts[1:] and not any(map(has_devices, _charges(book, job, [pod.key for pod in parts[0]]).values())):
+            parts = [parts[0] + parts[1], *parts[2:]]
+        is_surge = not job.is_preemptible and job.preemptibility != SEMI_PREEMPTIBLE
+        first: PlacedReplica | None = None
+        for number, pods in enumerate(filter(None, parts)):
+            keys = (*sorted(pod.key for pod in pods), *(() if first else held))
+            charges = _charges(book, job, keys)
+            if first is None and not self.has_quota(job, sum_of(charges.values())):
+                return
+            is_unready = len(keys) > len(pods) or not all(pod.spec.node_name and is_up(pod) for pod in pods)
+            created = min(pod.metadata.creation_timestamp for pod in pods)
+            if first is not None:
+                is_unready, created = is_unready or first.rank.is_unready, max(created, first.rank.created)
+            rank = ReplicaRank(is_surge, is_unready, is_further=True, created=created, job=subject, part=number)
+            shared = {
+                key: self._needs(job, one) for key, one in charges.items() if key and not self._is_paid(book, key)
+            }
+            own, after = self._needs(job, charges[None]), first.pods[0] if first else None
+            yield (replica := PlacedReplica(rank, self._tree.path(job.queue)[-1], keys, own, shared, after))
+            first = first or replica
+
+    def _is_paid(self, book: ChargeBook, claim: ObjectKey) -> bool:
+        """Whether a pod uses the claim that is non-preemptible in any case."""
+        if claim not in self._paid:
+            payers = (book.pods[key].own.payer for key in book.pods_of[claim] - self.in_quota)
+            self._paid[claim] = any(one.stage <= Stage.PROMISED and not one.is_preemptible for one in payers)
+        return self._paid[claim]
+
+    def has_quota(self, job: Job, amounts: Amounts) -> bool:
+        """Whether the quota could cover the amounts. By default an omitted cpu or memory protects nothing."""
+        tree = self._tree
+        if job.queue not in tree.attached:
+            return False
+        if any(one > tree.terms(key[0]).allowance(key[1]).quota for key, one in self._needs(job, amounts).items()):
+            return False
+        written = tree.terms(job.queue).paths
+        return has_devices(amounts) or not job.is_preemptible or any(name in written for name in amounts)
+
+    def _needs(self, job: Job, amounts: Amounts) -> Needs:
+        return {
+            (queue, name): amount
+            for queue in self._tree.path(job.queue)
+            for name, amount in amounts.items()
+            if amount and self._tree.terms(queue).allowance(name).quota < INFINITE
+        }
+
+    def _left(self, book: ChargeBook, queue: str, name: str) -> int:
+        return self._tree.terms(queue).allowance(name).quota - book.sums.get(queue, Figure.NON_PREEMPTIBLE).get(name, 0)
+
+
+def _charges(book: ChargeBook, job: Job, keys: Sequence[ObjectKey]) -> dict[ObjectKey | None, Amounts]:
+    """Return what the job's queue pays for each claim that the pods share, and under None for all the rest."""
+    pods = [one for key in keys if (one := book.pods.get(key))]
+    claims = {key: book.claims[key].own for one in pods for key in one.claims if key in book.claims}
+    paid = {
+        key: one.demand.expected
+        for key, one in claims.items()
+        if one.demand.expected and one.payer.queue == job.queue and one.payer.stage <= Stage.PROMISED
+    }
+    own = [paid.pop(key) for key in list(paid) if len(book.pods_of[key]) == 1]
+    return dict([(None, sum_of([*own, *(one.own.demand.expected for one in pods)])), *paid.items()])

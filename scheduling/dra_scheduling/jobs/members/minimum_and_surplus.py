@@ -1,0 +1,46 @@
+"""Divides the members of a job into its minimum and the parts that it can lose."""
+
+from collections.abc import Mapping, Sequence
+
+from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.jobs.job import DisruptionMode, Job, MemberGroup
+from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.members.membership import task_order
+from dra_scheduling.jobs.members.readiness import is_up
+from dra_scheduling.model.pods import Pod
+
+Parts = list[list[Pod]]
+
+
+def minimum_and_surplus(jobs: JobIndex, job: Job, placed: Sequence[Pod]) -> Parts:
+    """Return the pods of the minimum, and after them each further pod or subgroup. Those that started first stay."""
+    if job.disruption is DisruptionMode.ALL:
+        return [list(placed)]
+
+    def seniority(pod: Pod) -> tuple[object, ...]:
+        start, is_down = pod.status.start_time, jobs.serves(pod) and not is_up(pod)
+        return task_order(pod), not pod.spec.node_name, is_down, not start, start, pod.rank
+
+    job, pods = jobs.whole(job), sorted(placed, key=seniority)
+    by_leaf = grouped_by(pods, lambda pod: jobs.leaf_of(job, pod))
+    counts = {leaf: len(some) for leaf, some in by_leaf.items()}
+    places = {pod.key: place for place, pod in enumerate(pods)}
+
+    def divided(group: MemberGroup) -> Parts:
+        if group.is_whole:
+            return [_below(group, by_leaf)]
+        if not group.children:
+            own = _below(group, by_leaf)
+            return [own[: group.minimum], *([pod] for pod in own[group.minimum :])]
+        children = [(child.lacking(counts), divided(child)) for child in group.children]
+        children.sort(key=lambda one: (one[0], max((places[pod.key] for pod in one[1][0]), default=-1)))
+        needed = [parts for _, parts in children[: group.minimum]]
+        others = ([pod for part in parts for pod in part] for _, parts in children[group.minimum :])
+        return [[pod for parts in needed for pod in parts[0]], *(one for parts in needed for one in parts[1:]), *others]
+
+    minimum, *surplus = divided(job.root)
+    return [minimum, *sorted(filter(None, surplus), key=lambda part: max(places[pod.key] for pod in part))]
+
+
+def _below(group: MemberGroup, by_leaf: Mapping[str, list[Pod]]) -> list[Pod]:
+    return [pod for leaf in group.leaves() for pod in by_leaf.get(leaf.name, ())]
