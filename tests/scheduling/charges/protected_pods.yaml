@@ -1,0 +1,119 @@
+# The words are those of `tests/scenarios`. A pod has no priority, and its queue is the first letter of its name.
+# The pods whose name has `serve` in it serve.
+a notebook neither evicts a replica nor takes its quota:
+  world: {nodes: {n1: {gpus: 4}}, quotas: {a: 2}, pods: {a-serve: {runs: n1, gpus: 2}}}
+  steps:
+    asks:
+      pods: {a-book: {priority: 100}}
+      waits: {a-book: "3 > 2, of which services within the quota keep 2"}
+    the replica ends: {removes: [Pod/a-serve], binds: a-book@n1}
+
+a higher priority takes only what borrows, until the quota shrinks:
+  world:
+    nodes: {n1: {gpus: 2}}
+    quotas: {a: 1}
+    pods: {a-serve1: {runs: n1, started: 10}, a-serve2: {runs: n1}}
+  steps:
+    one: {pods: {a-high: {priority: 75}}, evicts: a-serve2, binds: a-high@n1}
+    two: {pods: {a-next: {priority: 75}}, waits: {a-next: "serving within their queue's quota: 1"}}
+    no quota: {adds: {quotas: {a: 0}}, evicts: a-serve1, binds: a-next@n1}
+
+a replica starts without quota, and is safe once some comes free:
+  world: {nodes: {n1: {gpus: 2}}, quotas: {a: 1}, pods: {a-book: {runs: n1, priority: 100}}}
+  steps:
+    borrows: {pods: {a-serve: {}}, binds: a-serve@n1}
+    free: {removes: [Pod/a-book]}
+    asks: {pods: {a-high: {priority: 75, gpus: 2}}, waits: {a-high: serving within}}
+
+what the user named keeps its meaning:
+  world:
+    nodes: {n1: {gpus: 2}}
+    quotas: {a: 2}
+    pods: {a-serve1: {runs: n1, priority: 10}, a-serve2: {runs: n1, is: preemptible}}
+  steps:
+    asks: {pods: {a-high: {priority: 75, gpus: 2}}, evicts: 2 a-serve*, binds: a-high@n1}
+
+the quota of a parent holds for all its children:
+  world:
+    nodes: {n1: {gpus: 2}}
+    quotas: {top: 1, a: {quota: 1, parent: top}, b: {quota: 1, parent: top}, c: 1}
+    pods: {a-serve: {runs: n1, started: 10}, b-serve: {runs: n1}}
+  steps:
+    asks: {pods: {c: {priority: 100}}, evicts: b-serve, reason: Reclaim, binds: c@n1}
+
+each service has one safe replica before another has two:
+  world:
+    nodes: {n1: {gpus: 3}}
+    quotas: {a: 2}
+    groups: {old: {min: 1, queue: a}}
+    pods: {a-serve1: {runs: {n1: 2}, group: old}, a-serve2: {runs: n1, started: 10}}
+  steps:
+    asks: {pods: {a-high: {priority: 75}}, evicts: a-serve1-*, binds: a-high@n1}
+
+a ready replica has the quota before an older one that is not:
+  world:
+    nodes: {n1: {gpus: 2}}
+    quotas: {a: 1}
+    pods: {a-serve1: {runs: n1, status: {conditions: [{type: Ready, status: "False"}]}}, a-serve2: {runs: n1, started: 10}}
+  steps:
+    asks: {pods: {a-high: {priority: 75}}, evicts: a-serve1, binds: a-high@n1}
+
+a gang whose minimum exceeds the quota borrows as a whole:
+  world:
+    nodes: {n1: {gpus: 3}}
+    quotas: {a: 1}
+    groups: {g: {min: 2, queue: a}}
+    pods: {a-serve: {runs: {n1: 3}, group: g}}
+  steps:
+    asks: {pods: {a-high: {priority: 75, gpus: 3}}, evicts: 3 a-serve-*, binds: a-high@n1}
+
+a waiting replica preempts equal training only as far as the quota goes:
+  world:
+    nodes: {n1: {gpus: 3}}
+    quotas: {a: 1}
+    pods: {a-train: {runs: {n1: 2}}, a-high: {runs: n1, priority: 1}}
+  steps:
+    asks: {pods: {a-plain: {}, a-serve: {count: 3}}, evicts: a-train-*, binds: a-serve-*}
+    more quota: {adds: {quotas: {a: 3}}, evicts: a-train-*, binds: a-serve-*}
+
+a waiting replica reclaims without delay:
+  world: {nodes: {n1: {gpus: 8}}, quotas: {a: 1, b: 0}, pods: {b: {runs: n1, gpus: 8, started: 90000}}}
+  steps:
+    asks: {pods: {a-serve: {}}, evicts: b, reason: Reclaim, binds: a-serve@n1}
+
+a replica without devices needs a written quota:
+  world:
+    nodes: {n1: {cpu: 2}}
+    quotas: {a: 1, b: {resources: {cpu: {quota: 1000, limit: -1}}}}
+    pods: {a-serve: &cpu {runs: n1, gpus: 0, cpu: 1}, b-serve: *cpu}
+  steps:
+    omitted: {pods: {a-high: &high {priority: 75, gpus: 0, cpu: 1}}, evicts: a-serve, binds: a-high@n1}
+    written: {pods: {b-high: *high}, waits: {b-high: serving within}}
+
+a semi-preemptible service borrows whatever its priority:
+  world: {nodes: {n1: {gpus: 3}}, quotas: {a: 2, b: 1}}
+  steps:
+    starts: {pods: {a-serve: {count: 3, priority: 125, is: semi-preemptible}}, binds: 3 a-serve-*}
+    reclaim: {pods: {b: {priority: 100}}, evicts: a-serve-2, reason: Reclaim, binds: b@n1}
+    the rest stays: {pods: {a-high: {priority: 200, is: preemptible}}, waits: {a-high: "quota: 2"}}
+
+a semi-preemptible gang needs quota for its minimum, and keeps only that:
+  world:
+    nodes: {n1: {gpus: 4}}
+    quotas: {a: 1}
+    groups: {g: {min: 2, queue: a, spec: &semi {preemptibility: semi-preemptible}}}
+  steps:
+    too little: {pods: {a-g: {count: 4, group: g}}, waits: {a-g-0: quota for non-preemptible pods}}
+    enough: {adds: {quotas: {a: 2}}, binds: 4 a-g-*}
+    more than the surplus: {pods: {a-big: {priority: 75, gpus: 3}}, waits: {a-big: "not preemptible: 2"}}
+    the surplus: {pods: {a-high: {priority: 76, gpus: 2}}, evicts: 2 a-g-*, binds: a-high@n1}
+
+the surplus of a semi-preemptible gang can be a subgroup, also without queues:
+  world:
+    nodes: {n1: {gpus: 4}}
+    quotas: {}
+    groups: {g: {minGroups: 1, subgroups: {x: {min: 2}, y: {min: 2}}, spec: *semi}}
+    pods: {x: {runs: {n1: 2}, group: g/x, started: 10}, y: {runs: {n1: 2}, group: g/y}}
+  steps:
+    more than the surplus: {pods: {big: {priority: 75, gpus: 3}}, waits: {big: "not preemptible: 2"}}
+    the surplus: {pods: {high: {priority: 76}}, evicts: 2 x-*, binds: high@n1}

@@ -1,0 +1,157 @@
+"""Replicas that are safe within their queue's quota, and the minimum of semi-preemptible jobs."""
+
+from pathlib import Path
+from random import Random
+
+import msgspec
+import pytest
+
+from dra_builders.gpu_worlds import GPU_NAME, NOW
+from dra_cases.case_files import load_yaml
+from dra_cases.gpu_clusters import cluster_with, gpus, objects, objects_of
+from dra_cases.model_worlds import WAYS, model_world, settled
+from dra_cli.emulation.complete import complete
+from dra_cli.manifests.load import Manifest, RawManifests
+from dra_scenarios.offline import LibraryRun
+from dra_scenarios.scenario import Scenario, differences
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.jobs.owners.job_labels import SERVES_LABEL
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import key_of, write
+
+CASES = load_yaml(Path(__file__).with_name("protected_pods.yaml").read_text())
+SERVES = {"labels": {SERVES_LABEL: "true"}}
+
+
+def with_defaults(part):
+    def defaults(name):
+        return {"priority": 0, "queue": name[0], "metadata": {"creationTimestamp": time_of(NOW)}}
+
+    pods = part.get("pods", {}).items()
+    return part | {"pods": {name: defaults(name) | (SERVES if "serve" in name else {}) | one for name, one in pods}}
+
+
+def play(case, restarts, more=()):
+    steps = {name: with_defaults(one) | {"restarts": restarts} for name, one in case["steps"].items()}
+    scenario = msgspec.convert({"name": "", "world": with_defaults(case["world"]), "steps": steps}, Scenario)
+    first = iter([more])
+    run = LibraryRun(scenario, lambda found: [*found, *next(first, ())])
+    for name, step in scenario.steps.items():
+        assert list(differences(step, run.play(step))) == [], name
+    return run
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("name", CASES)
+def test_case(name, restarts):
+    play(CASES[name], restarts).assert_settled()
+
+
+def template(count):
+    main = {"name": "main", "resources": {"limits": {GPU_NAME: count} if count else {}}}
+    return {"metadata": {"labels": {"app": "w"}}, "spec": {"schedulerName": "dra-scheduler", "containers": [main]}}
+
+
+WORKERS = {"groupName": "gpu", "replicas": 2, "minReplicas": 1, "template": template(2)}
+WORKLOADS = {
+    "apps/v1 Deployment": {"replicas": 2, "template": template(2)},
+    "leaderworkerset.x-k8s.io/v1 LeaderWorkerSet": {
+        "replicas": 2,
+        "leaderWorkerTemplate": {"size": 2, "workerTemplate": template(1)},
+    },
+    "ray.io/v1 RayService": {
+        "rayClusterConfig": {"headGroupSpec": {"template": template(0)}, "workerGroupSpecs": [WORKERS]}
+    },
+}
+SHIPPED = {"train": 50, "build": 100, "inference": 125}
+
+
+def workload(name, labels=None, created=NOW):
+    """Return the objects of a service in queue a with two replicas of two GPUs, and the number of its pods."""
+    meta = {"name": "w", "labels": {"kai.scheduler/queue": "a", **(labels or {})}, "creationTimestamp": time_of(created)}
+    raw = dict(zip(("apiVersion", "kind"), name.split(), strict=True), metadata=meta, spec=WORKLOADS[name])
+    found = complete(RawManifests(manifests=(Manifest(file="-", raw=raw),))).objects
+    return list(map(write, found)), sum(isinstance(one, Pod) for one in found)
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("classes", [SHIPPED, {}], ids=["classes", "none"])
+@pytest.mark.parametrize("name", WORKLOADS)
+def test_a_service_outlasts_a_notebook_and_older_training(name, classes, restarts):
+    service, pods = workload(name)
+    world = {"nodes": {"n1": {"gpus": 8}}, "quotas": {"a": 4, "b": 4}, "priorities": classes}
+    world["pods"] = {"a-train": {"runs": "n1", "gpus": 4, "started": 9000}}
+    steps = {
+        "starts": {"binds": f"{pods} w-*"},
+        "notebook": {"pods": {"a-book": {"priority": 100}}, "waits": {"a-book": "5 > 4"}},
+        "reclaim": {"pods": {"b": {"priority": 100}}, "evicts": "a-train", "reason": "Reclaim", "binds": "b@n1"},
+    }
+    play({"world": world, "steps": steps}, restarts, service)
+
+
+@pytest.mark.parametrize("name", WORKLOADS)
+def test_a_semi_preemptible_service_loses_the_replica_above_its_quota(name):
+    service, pods = workload(name, {"kai.scheduler/preemptibility": "semi-preemptible"})
+    high = {"priority": 200, "is": "preemptible", "gpus": 2}
+    steps = {
+        "starts": {"binds": f"{pods} w-*"},
+        "one": {"pods": {"a-one": high}, "evicts": f"{pods // 2} w-*", "binds": "a-one@n1"},
+        "two": {"pods": {"a-two": high}, "waits": {"a-two": "serving within"}},
+    }
+    world = {"nodes": {"n1": {"gpus": 4}}, "quotas": {"a": 2}, "priorities": SHIPPED}
+    play({"world": world, "steps": steps}, restarts=False, more=service)
+
+
+@pytest.mark.parametrize(("created", "binds"), [(NOW - 60, "2 w-*"), (NOW + 1, "")])
+def test_only_an_older_non_preemptible_service_takes_its_quota_back(created, binds):
+    world = {"nodes": {"n1": {"gpus": 8}}, "quotas": {"a": 4}, "priorities": SHIPPED}
+    world["pods"] = {"a-serve": {"runs": "n1", "gpus": 4}}
+    service, _ = workload("apps/v1 Deployment", created=created)
+    play({"world": world, "steps": {"asks": {"binds": binds}}}, restarts=False, more=service)
+
+
+@pytest.mark.parametrize("way", WAYS, ids="-".join)
+@pytest.mark.parametrize(("on_big", "victims"), [({}, ["abig"]), ({"priority": 5}, [])])
+def test_a_replica_preempts_equals_only_on_a_model_with_quota(way, on_big, victims):
+    quotas = {"a": {"models": {"big": {"quota": 1}}}, "b": {"models": {"small": {"quota": 1}}}}
+    pods = {"abig": {"runs": "big", "started": 900, **on_big}, "asmall": {"runs": "small"}, "aserve": SERVES}
+    _, played = settled(model_world({"gpus": {"big": 1, "small": 1}, "quotas": quotas, "pods": pods}, *way))
+
+    assert sorted(set(played.victims)) == victims
+
+
+def random_change(dice):
+    if dice.random() < 0.15:
+        name = dice.choice(["a", "b", "top"])
+        return {"quotas": {name: {"quota": dice.randint(0, 9), "parent": dice.choice(["top", ""]) * (name != "top")}}}
+    pod = {"runs": dice.choice(["n", "n", "n", ""]), "queue": dice.choice("ab"), "by": "plugin", **SERVES}
+    pod |= {"gpus": dice.randint(0, 3), "deleting": dice.random() < 0.1}
+    pod |= {"status": {"conditions": [{"type": "Ready", "status": dice.choice(["True", "False"])}]}}
+    pod |= dice.choice([{}, {"priority": 100}, {"group": "loose"}, {"group": "gang"}, {"group": "semi", "labels": {}}])
+    pod |= {"claims": ["shared"], "queue": "a"} if dice.random() < 0.2 else {}
+    return {"pods": {f"p{dice.randrange(12)}": pod}}
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_after_any_changes_the_same_pods_are_protected_as_after_a_restart(seed):
+    groups = {"loose": {"min": 1}, "gang": {"min": 2}, "semi": {"min": 1, "spec": {"preemptibility": "semi-preemptible"}}}
+    world = {
+        "nodes": {"n": {"gpus": 1}},
+        "quotas": {"top": 8, "a": {"quota": 6, "parent": "top"}, "b": {"quota": 4, "parent": "top"}},
+        "groups": {name: one | {"queue": "a"} for name, one in groups.items()},
+        "claims": {"shared": {"requests": [{"name": "r", "class": "a"}], "has": ["n/g0"]}},
+    }
+    dice, known = Random(seed), {(type(one), key_of(one)): one for one in objects_of(world)}
+    cluster, seen = cluster_with(known.values()), set()
+
+    def answers(one):
+        kept = frozenset(key for key, pod in one.placements.pods.items() if not one.charges.is_preemptible(pod))
+        return kept, *(gpus(one.charges.non_preemptible(queue)) for queue in world["quotas"])
+
+    for _ in range(60):
+        for value in objects(*(random_change(dice) for _ in range(dice.randint(1, 2)))):
+            known[type(value), key_of(value)] = value
+            cluster.apply(value)
+        assert answers(cluster) == answers(cluster_with(known.values()))
+        seen.add(frozenset(cluster.charges.protection.in_quota))
+    assert len(seen) > 5
