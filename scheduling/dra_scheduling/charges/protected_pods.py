@@ -46,10 +46,10 @@ class ProtectedPods:
         """Whether a pod of a non-preemptible service may borrow. `reconsider` must follow a change of the answer."""
         self.watchers: list[Callable[[Iterable[ObjectKey]], object]] = []
         """Each is called with the pods and held places whose answer may have changed although they have not."""
+        self.readings: dict[Subject, _Reading] = {}
         self.in_quota: set[ObjectKey] = set()
         """The pods and held places of the protected replicas."""
         self._surplus: set[ObjectKey] = set()
-        self.readings: dict[Subject, _Reading] = {}
         self._subjects: dict[ObjectKey, Subject] = {}
         self._ranks: dict[ServiceKey, dict[Subject, ReplicaRank]] = {}
         self._first: dict[ServiceKey, Subject] = {}
@@ -58,8 +58,10 @@ class ProtectedPods:
         self._touched: set[ObjectKey] = set()
         self._stale: set[Subject] = set()
         self._flipped: set[ObjectKey] = set()
+        """The pods whose answer differs from what the watchers know."""
         self._paid: dict[ObjectKey, bool] = {}
         self._mark = 0
+        """How far the book's touched queues were read; -1 if all count as touched."""
 
     def __bool__(self) -> bool:
         return bool(self.readings or self._stale or (self._jobs.services and self._tree))
@@ -131,7 +133,12 @@ class ProtectedPods:
         """Bring the answers up to date, and the book with them. No statement may be open."""
         if not (self._touched or self._stale or (book and self._quotas and book.touched_queues.mark != self._mark)):
             return
-        tops = self._enter(self._read_changes(book))
+        changed = set[Subject]()
+        # A new surplus changes who pays for shared claims, so their users are read once more.
+        while self._touched or self._stale:
+            changed |= self._read_changes(book)
+            self._publish(book)
+        tops = self._enter(changed)
         released = set(self._flipped)
         if book is not None:
             book.touched_pods |= released
@@ -141,17 +148,20 @@ class ProtectedPods:
             for top in self._quotas.keys() & (tops | above):
                 self._quotas[top].settle(above, partial(self._left, book))
             book.touched_pods |= released
+        self._publish(book)
+        self._touched, self._mark = set(), book.touched_queues.mark if book else 0
+
+    def _publish(self, book: ChargeBook | None) -> None:
         flipped, self._flipped = self._flipped, set()
         self.reconsider(flipped)
         if book is not None:
             book.refresh()
-            self._mark = book.touched_queues.mark
-        self._touched, self._paid = set(), {}
 
     def _read_changes(self, book: ChargeBook | None) -> set[Subject]:
         """Read what was touched; return the subjects whose replicas or ranks have changed."""
         stale, self._stale = self._stale, set()
         stale.update(one for key in self._touched for one in (self._subjects.get(key), self._subject_of(key)) if one)
+        self._touched, self._paid = set(), {}
         found = {one: now for one in stale if (now := self._read(book, one)) != self.readings.get(one, _NOTHING)}
         services = set[ServiceKey]()
         for subject in found:
@@ -269,8 +279,9 @@ class ProtectedPods:
     def _is_paid(self, book: ChargeBook, claim: ObjectKey) -> bool:
         """Whether a pod uses the claim that is non-preemptible in any case."""
         if claim not in self._paid:
-            payers = (book.pods[key].own.payer for key in book.pods_of[claim] - self.in_quota)
-            self._paid[claim] = any(one.stage <= Stage.PROMISED and not one.is_preemptible for one in payers)
+            pods = (self._sources.placements.pods[key] for key in book.pods_of[claim] - self._surplus)
+            users = ((pod, self._jobs.job_of(pod)) for pod in pods if self._stays(pod))
+            self._paid[claim] = not all(job.is_preemptible or self.may_borrow(pod, job) for pod, job in users)
         return self._paid[claim]
 
     def has_quota(self, job: Job, amounts: Amounts) -> bool:

@@ -94,7 +94,7 @@ a semi-preemptible service borrows whatever its priority:
   world: {nodes: {n1: {gpus: 3}}, quotas: {a: 2, b: 1}}
   steps:
     starts: {pods: {a-serve: {count: 3, priority: 125, is: semi-preemptible}}, binds: 3 a-serve-*}
-    reclaim: {pods: {b: {priority: 100}}, evicts: a-serve-2, reason: Reclaim, binds: b@n1}
+    reclaim: {pods: {b: {priority: 100}}, evicts: a-serve-02, reason: Reclaim, binds: b@n1}
     the rest stays: {pods: {a-high: {priority: 200, is: preemptible}}, waits: {a-high: "quota: 2"}}
 
 a semi-preemptible gang needs quota for its minimum, and keeps only that:
@@ -103,7 +103,7 @@ a semi-preemptible gang needs quota for its minimum, and keeps only that:
     quotas: {a: 1}
     groups: {g: {min: 2, queue: a, spec: &semi {preemptibility: semi-preemptible}}}
   steps:
-    too little: {pods: {a-g: {count: 4, group: g}}, waits: {a-g-0: quota for non-preemptible pods}}
+    too little: {pods: {a-g: {count: 4, group: g}}, waits: {a-g-00: quota for non-preemptible pods}}
     enough: {adds: {quotas: {a: 2}}, binds: 4 a-g-*}
     more than the surplus: {pods: {a-big: {priority: 75, gpus: 3}}, waits: {a-big: "not preemptible: 2"}}
     the surplus: {pods: {a-high: {priority: 76, gpus: 2}}, evicts: 2 a-g-*, binds: a-high@n1}

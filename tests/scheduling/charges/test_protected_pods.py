@@ -19,6 +19,8 @@ from dra_scheduling.jobs.owners.job_labels import SERVES_LABEL
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import key_of, write
 
+pytestmark = pytest.mark.slow
+
 CASES = load_yaml(Path(__file__).with_name("protected_pods.yaml").read_text())
 SERVES = {"labels": {SERVES_LABEL: "true"}}
 
@@ -68,7 +70,11 @@ SHIPPED = {"train": 50, "build": 100, "inference": 125}
 
 def workload(name, labels=None, created=NOW):
     """Return the objects of a service in queue a with two replicas of two GPUs, and the number of its pods."""
-    meta = {"name": "w", "labels": {"kai.scheduler/queue": "a", **(labels or {})}, "creationTimestamp": time_of(created)}
+    meta = {
+        "name": "w",
+        "labels": {"kai.scheduler/queue": "a", **(labels or {})},
+        "creationTimestamp": time_of(created),
+    }
     raw = dict(zip(("apiVersion", "kind"), name.split(), strict=True), metadata=meta, spec=WORKLOADS[name])
     found = complete(RawManifests(manifests=(Manifest(file="-", raw=raw),))).objects
     return list(map(write, found)), sum(isinstance(one, Pod) for one in found)
@@ -95,7 +101,7 @@ def test_a_semi_preemptible_service_loses_the_replica_above_its_quota(name):
     high = {"priority": 200, "is": "preemptible", "gpus": 2}
     steps = {
         "starts": {"binds": f"{pods} w-*"},
-        "one": {"pods": {"a-one": high}, "evicts": f"{pods // 2} w-*", "binds": "a-one@n1"},
+        "one": {"pods": {"a-one": high}, "evicts": f"{pods // 2} w-*", "binds": "a-one@n1", "seconds": 40},
         "two": {"pods": {"a-two": high}, "waits": {"a-two": "serving within"}},
     }
     world = {"nodes": {"n1": {"gpus": 4}}, "quotas": {"a": 2}, "priorities": SHIPPED}
@@ -134,7 +140,11 @@ def random_change(dice):
 
 @pytest.mark.parametrize("seed", range(10))
 def test_after_any_changes_the_same_pods_are_protected_as_after_a_restart(seed):
-    groups = {"loose": {"min": 1}, "gang": {"min": 2}, "semi": {"min": 1, "spec": {"preemptibility": "semi-preemptible"}}}
+    groups = {
+        "loose": {"min": 1},
+        "gang": {"min": 2},
+        "semi": {"min": 1, "spec": {"preemptibility": "semi-preemptible"}},
+    }
     world = {
         "nodes": {"n": {"gpus": 1}},
         "quotas": {"top": 8, "a": {"quota": 6, "parent": "top"}, "b": {"quota": 4, "parent": "top"}},

@@ -64,9 +64,9 @@ spec:
                   description: If omitted or unknown, the group has the highest priority of its pods.
                   type: string
                 preemptibility:
-                  description: If omitted, a group is preemptible below priority 100.
+                  description: If omitted, a group is preemptible below priority 100. A semi-preemptible one keeps its minimum.
                   type: string
-                  enum: [preemptible, non-preemptible]
+                  enum: [preemptible, non-preemptible, semi-preemptible]
                 topologyConstraint: &constraint
                   description: Keeps the pods close together. A level is a node label of the Topology, or its alias.
                   type: object
