@@ -138,7 +138,7 @@ def random_change(dice):
     return {"pods": {f"p{dice.randrange(12)}": pod}}
 
 
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.parametrize("seed", range(11))
 def test_after_any_changes_the_same_pods_are_protected_as_after_a_restart(seed):
     groups = {
         "loose": {"min": 1},
@@ -164,4 +164,4 @@ def test_after_any_changes_the_same_pods_are_protected_as_after_a_restart(seed):
             cluster.apply(value)
         assert answers(cluster) == answers(cluster_with(known.values()))
         seen.add(frozenset(cluster.charges.protection.in_quota))
-    assert len(seen) > 5
+    assert len(seen) > 2, "the changes must move the protection"

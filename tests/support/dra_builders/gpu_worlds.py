@@ -119,9 +119,10 @@ def _fields(name: str, said: Json, now: float) -> Json:
     if said.get("runs"):
         start = time_of(now - said.get("started", 1000))
         found["status"] = {"phase": said.get("phase", "Running"), "startTime": start, **READY}
-    if said.get("moves"):
+    if said.get("moves") or "replicaOf" in said:
         # A kind whose pods come back, and whose controller the test servers do not run.
-        first = str(said.get("replaces", name))
+        first = str(said.get("replicaOf") or said.get("replaces", name))
+        found["labels"] |= {} if "replicaOf" in said else {"dra-scheduler.dev/serves": "false"}
         owner = {"apiVersion": "v1", "kind": "ReplicationController", "name": first, "uid": f"owner-{first}"}
         found["metadata"] = {"ownerReferences": [owner | {"controller": True}]}
     if "grace" in said:

@@ -1,6 +1,7 @@
 """Divides the members of a job into its minimum and the parts that it can lose."""
 
 from collections.abc import Mapping, Sequence
+from itertools import chain
 
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.jobs.job import DisruptionMode, Job, MemberGroup
@@ -33,9 +34,11 @@ def minimum_and_surplus(jobs: JobIndex, job: Job, placed: Sequence[Pod]) -> Part
             own = _below(group, by_leaf)
             return [own[: group.minimum], *([pod] for pod in own[group.minimum :])]
         children = [(child.lacking(counts), divided(child)) for child in group.children]
-        children.sort(key=lambda one: (one[0], max((places[pod.key] for pod in one[1][0]), default=-1)))
+        children.sort(key=lambda one: (one[0], max((places[pod.key] for pod in one[1][0]), default=len(pods))))
         needed = [parts for _, parts in children[: group.minimum]]
-        others = ([pod for part in parts for pod in part] for _, parts in children[group.minimum :])
+        # The further pods of an optional subgroup run only with its own minimum, if it has one.
+        optional = ([list(chain(*parts))] if parts[0][1:] else parts for _, parts in children[group.minimum :])
+        others = chain(*optional)
         return [[pod for parts in needed for pod in parts[0]], *(one for parts in needed for one in parts[1:]), *others]
 
     minimum, *surplus = divided(job.root)
