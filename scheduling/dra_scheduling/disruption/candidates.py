@@ -53,6 +53,8 @@ class Candidate(msgspec.Struct, frozen=True, kw_only=True):
     protection: str
     quiet_since: float
     watched_since: float
+    serving: str = ""
+    """Why a service keeps it from being consolidated now."""
 
     @property
     def is_spot(self) -> bool:
@@ -170,6 +172,7 @@ def _candidate(view: DisruptionView, claim: NodeClaim, pool: NodePool, now: floa
         protection=cannot_be_moved(view, node.name, now),
         quiet_since=max([*times, *map(seconds_of, known), activity.changed.get(node.name, 0.0)]),
         watched_since=activity.since,
+        serving=view.outages.against_drains({node.name: moved}).get(node.name, ""),
     )
 
 

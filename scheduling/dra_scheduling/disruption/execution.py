@@ -16,6 +16,7 @@ from dra_scheduling.disruption.do_not_disrupt import asks_to_stay
 from dra_scheduling.disruption.excess_nodes import excess_nodes, is_kept
 from dra_scheduling.disruption.methods import DRIFTED, EMPTY, Decision
 from dra_scheduling.disruption.next_decision import expired
+from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes, simulation
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.inventory.replacements import DISRUPTION, OVER_LIMITS, REPLACES, is_cordoned_by_us, is_to_go
@@ -211,12 +212,18 @@ def _objection(
     if protection and not (record.reason == DRIFTED and claim.spec.termination_grace_period):
         return protection
     together = [name for name in (_staying_node(view, one) for one in record.node_claims) if name]
-    if record.reason != DRIFTED and (reserved := view.reserved_against(together)):
-        return reserved
+    if record.reason != DRIFTED and (why := view.reserved_against(together) or _serving(view, together)):
+        return why
     with simulation(view, together, options) as scenario:
         if scenario.is_possible and scenario.opened:
             return "its pods would need another new node by now"
         return scenario.obstacle
+
+
+def _serving(view: DisruptionView, nodes: list[str]) -> str:
+    moved = {node: view.moving_from(node) for node in nodes}
+    outages = ServiceOutages(view.cluster, undecided=(pod for pods in moved.values() for pod in pods))
+    return next(iter(outages.against_drains(moved).values()), "")
 
 
 def _given_up(

@@ -114,11 +114,11 @@ def drifted_nodes(search: Search) -> Decision | None:
     """
     allowance = search.allowance(DRIFTED)
     kinds = {one.instance_type for one in search.view.cluster.inventory.instance_types.values()}
-    drift = Drift(kinds.__contains__)
+    drift, outages = Drift(kinds.__contains__), search.view.outages
     drifted = [(one, why) for one in search.candidates if (why := drift.of(one.claim, one.pool)) is not None]
     for one, why in _next_slice(search, drifted):
         is_free = not one.protection or bool(one.claim.spec.termination_grace_period)
-        if is_free and allowance.left(one) and not search.is_late:
+        if is_free and allowance.left(one) and not (search.is_late or outages.is_worth_waiting(one.moved, search.now)):
             with simulation(search.view, [one.node.name], search.options) as scenario:
                 if scenario.is_possible:
                     return _with_places(DRIFTED, [one], scenario, f"{why.message}; ")
@@ -128,7 +128,9 @@ def drifted_nodes(search: Search) -> Decision | None:
 def several_nodes(search: Search) -> Decision | None:
     """Return the most nodes, of those whose going disturbs least, that go for nothing or for one cheaper node."""
     allowance = search.allowance(UNDERUTILIZED)
-    found = [one for one in _underutilized(search)[:MOST_TOGETHER] if allowance.take(one)]
+    first = _underutilized(search)[:MOST_TOGETHER]
+    later = search.view.outages.against_drains({one.node.name: one.moved for one in first})
+    found = [one for one in first if one.node.name not in later and allowance.take(one)]
     best: Decision | None = None
     least, most = 2, len(found)
     while least <= most and not search.is_late:
@@ -164,7 +166,7 @@ def blocked_candidates(search: Search) -> Iterator[Ineligible]:
     allowances = {reason: Allowance(whole, reason, search.now) for reason in (EMPTY, UNDERUTILIZED)}
     for one in search.candidates:
         reason = UNDERUTILIZED if one.moved else EMPTY
-        message = one.protection
+        message = one.protection or one.serving
         if not message and not allowances[reason].left(one):
             message = f"the budgets of NodePool {one.pool.name} allow no node to go now ({reason})"
         if message and one.is_consolidated(search.now):
@@ -227,7 +229,7 @@ def _total(group: Sequence[Candidate]) -> float | None:
 
 def _underutilized(search: Search) -> tuple[Candidate, ...]:
     found = [one for one in search.candidates if one.moved and not one.protection and one.is_consolidated(search.now)]
-    excess = PoolExcess(search.view)
+    found, excess = [one for one in found if not one.serving], PoolExcess(search.view)
     return tuple(sorted(found, key=lambda one: (not excess.includes(one.claim), one.cost, one.claim.name)))
 
 

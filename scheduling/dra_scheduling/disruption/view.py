@@ -13,6 +13,7 @@ from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import holder_of
 from dra_scheduling.disruption.old_methods import OldOutlook
 from dra_scheduling.disruption.prices import Prices
+from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -34,6 +35,7 @@ class DisruptionView(OldOutlook):
         pools = [one for one in awaited if one.node not in drained]
         self._awaited_nodes = {one.node for one in pools}
         self._awaited_drivers = {one.key.driver for one in pools}
+        self.outages = ServiceOutages(cluster)
         self.limits = Limits(cluster)
         self.prices = Prices(cluster.inventory)
         self._held = held_nodes(cluster)

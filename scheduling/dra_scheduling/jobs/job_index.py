@@ -45,6 +45,7 @@ from dra_scheduling.jobs.pod_replacements import (
     lacks_pods,
     may_back_off,
     replacement_of,
+    replaces_alike,
     seconds_until_replaced,
 )
 from dra_scheduling.jobs.priority_classes import with_priority
@@ -108,6 +109,8 @@ class JobIndex:
         self.priority_classes: dict[str, PriorityClass] = {}
         self.watchers: list[JobWatcher] = []
         """Each is called with the pods whose job has changed although they have not."""
+        self.replacement_watchers: list[JobWatcher] = []
+        """Each is called with the pods for which `comes_back` may have changed, or that serve no more."""
         self.time_watchers: list[JobWatcher] = []
         """Each is called with the pods of which a group or an owner gives other run times."""
         self.group_watchers: list[Callable[[JobKey], object]] = []
@@ -488,6 +491,7 @@ class JobIndex:
             self.set_job(JobKey(*key), job)
             if is_new:
                 self._set_replicas(JobKey(*key))
+                self._replaced_otherwise(self._members.get(JobKey(*key), ()))
                 self.touch_group(JobKey(*key))
             if not (before and group):
                 self._regroup(self._pods(self._leftovers.pods_of(JobKey(*key))))
@@ -542,7 +546,13 @@ class JobIndex:
         for watcher in self.watchers if waiting else ():
             watcher(waiting)
 
+    def _replaced_otherwise(self, keys: Collection[ObjectKey]) -> None:
+        for watcher in self.replacement_watchers:
+            watcher(self._pods(keys))
+
     def _set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> None:
+        if self.replacement_watchers and not replaces_alike(self._lifecycles.batch_jobs.get(key), job):
+            self._replaced_otherwise(self._owners.pods_below(BatchJob, key))
         self._follow_counts(self._lifecycles.set_batch_job(key, job), is_by_job=True)
         self._settle_each(self.kueue.set_batch_job(key, job))
         if job is None:
@@ -598,8 +608,9 @@ class JobIndex:
         if takes_requests(pod, lineage, description) and self._is_ours(pod):
             job = self._jobs.get(member.job) if member else None
             self.services.set_pod(pod, *replica_for(pod, lineage, description, member, job))
-        else:
+        elif self.serves(pod):
             self.services.remove_pod(pod.key)
+            self._replaced_otherwise((pod.key,))
 
     def _set_replicas(self, key: JobKey) -> None:
         for pod in filter(None, map(self._placements.pods.get, self._members.get(key, ()))):

@@ -14,6 +14,7 @@ from dra_scheduling.jobs.families.built_in import (
 from dra_scheduling.jobs.families.family import MemberPlace, Replacement
 from dra_scheduling.jobs.owners.owner_kinds import labelled_family, owner_kind
 from dra_scheduling.jobs.stages import Stages
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import BatchJob
@@ -37,6 +38,13 @@ def replacement_of(
         # The restart that replaces it has begun, and may be the last one.
         return max(found, Replacement.AT_A_COST)
     return Replacement.FREE if part is not None and part.survives_loss else found
+
+
+def replaces_alike(before: BatchJob | None, after: BatchJob | None) -> bool:
+    """Whether the eviction of a pod has the same result under both versions of its Job."""
+    pod = Pod(ObjectMeta())
+    old, new = (job and (job.metadata.uid, replacement_by(job, pod, is_lost=False)) for job in (before, after))
+    return old == new
 
 
 def seconds_until_replaced(pod: Pod, jobs: BatchJobs) -> float:

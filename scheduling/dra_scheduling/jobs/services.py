@@ -27,6 +27,7 @@ class ServiceIndex:
         self._members: dict[ObjectKey, _Member] = {}
         self._replicas: dict[ServiceKey, dict[Replica, set[ObjectKey]]] = {}
         self._ready: dict[ServiceKey, list[Replica]] = {}
+        self._indispensable: dict[ServiceKey, set[ObjectKey]] = {}
         self.watchers: list[Callable[[ServiceKey], object]] = []
         """Each is called with a service whose pods have changed, which may be before the placements see that."""
 
@@ -60,9 +61,22 @@ class ServiceIndex:
             self._ready[service] = sorted(found)
         return self._ready.get(service, [])
 
-    def is_ready(self, replica: Replica) -> bool:
+    def survives(self, service: ServiceKey, is_lost: Callable[[ObjectKey], bool]) -> bool:
+        """Whether a replica stays ready without the lost pods."""
+        return any(all(self.is_ready(part, is_lost) for part in self._with_head(one)) for one in self.ready(service))
+
+    def indispensable(self, service: ServiceKey) -> set[ObjectKey]:
+        """Return the pods of which each alone would take the last ready replica with it."""
+        if service not in self._indispensable and (ready := self.ready(service)):
+            found = self._indispensable[service] = set()
+            for part in self._with_head(ready[0]):
+                keys = [key for key in self._replicas[service][part] if self._members[key].is_ready]
+                found.update(() if self.survives(service, keys[:1].__contains__) else keys)
+        return self._indispensable.get(service, set())
+
+    def is_ready(self, replica: Replica, is_lost: Callable[[ObjectKey], bool] = lambda _: False) -> bool:
         """Whether as many of its pods as it needs are ready, and not terminating."""
-        members = [self._members[key] for key in self.replicas(replica.service).get(replica, ())]
+        members = [self._members[key] for key in self.replicas(replica.service).get(replica, ()) if not is_lost(key)]
         return sum(one.is_ready for one in members) >= max((one.needed for one in members), default=1)
 
     def set_pod(self, pod: Pod, replica: Replica, needed: int) -> None:
@@ -76,6 +90,9 @@ class ServiceIndex:
         if key in self._members:
             self._set(key, None)
 
+    def _with_head(self, replica: Replica) -> set[Replica]:
+        return self._replicas[replica.service].keys() & {replica, replica._replace(name=WHOLE)}
+
     def _set(self, key: ObjectKey, member: _Member | None) -> None:
         before = exchange(self._members, key, member)
         if before == member:
@@ -86,6 +103,7 @@ class ServiceIndex:
             move_member(self._replicas.setdefault(member.replica.service, {}), key, None, member.replica)
         for service in dict.fromkeys(one.replica.service for one in (before, member) if one):
             self._ready.pop(service, None)
+            self._indispensable.pop(service, None)
             if not self._replicas[service]:
                 del self._replicas[service]
             for watcher in self.watchers:

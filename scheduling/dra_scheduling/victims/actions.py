@@ -127,6 +127,8 @@ class _Searches(msgspec.Struct):
     attempt: SearchAttempt
     steps: int = 0
     placements: int = 0
+    reclaim: Reclaim | None = None
+    """The right to reclaim alone, once that has been searched."""
 
     def result(self) -> SearchResult:
         """Return the victims under the first kind of rights that has any, else why each has none."""
@@ -162,12 +164,10 @@ class _Searches(msgspec.Struct):
 
     def _in_turn(self, failures: Mapping[str, NoVictims]) -> Iterator[Rights]:
         """Yield the rights that are worth a search. Moves join reclaim last, once that has failed everywhere."""
-        reclaim: Reclaim | None = None
-        for rights in rights_of(self.occupants, self.preemptor, self.settings):
-            if rights.is_relevant:
-                reclaim = rights if type(rights) is Reclaim and rights.tiers and not rights.refusal else reclaim
-                yield rights
-        if reclaim is None or not self.settings.consolidation or is_queue_full(self.occupants.cluster, self.preemptor):
+        yield from (one for one in rights_of(self.occupants, self.preemptor, self.settings) if one.is_relevant)
+        if (reclaim := self.reclaim) is None or not reclaim.tiers:
+            return
+        if not self.settings.consolidation or is_queue_full(self.occupants.cluster, self.preemptor):
             return
         if (failure := failures.get(reclaim.title)) is not None and not failure.is_cut:
             # If counting has ruled out every domain, only further candidates can help.
@@ -210,13 +210,14 @@ class _Searches(msgspec.Struct):
             # In a fragmented cluster every job tries this, mostly without success.
             limit = min(limit, limit // SMALLEST_PART + MEMBER_STEPS * (self.preemptor.count - 1))
         found = self._run(rights, limit, self.attempt.searched.get(rights.title, 0))
-        if isinstance(found, NoVictims) and type(rights) is Reclaim and rights.has_payers:
-            return self._on_own_models(rights) or found
-        if isinstance(found, NoVictims) or type(rights) is not Reclaim:
+        if type(rights) is not Reclaim:
             return found
+        self.reclaim = rights
+        if isinstance(found, NoVictims):
+            return (self._on_own_models(rights) if rights.has_payers else None) or found
         if rights.exceeds_branch(found.units, found.assignments):
             nearer = self._run(BranchReclaim(self.occupants, self.preemptor), limit, 0)
-            if isinstance(nearer, NoVictims) or len(nearer.violating) > len(found.violating):
+            if isinstance(nearer, NoVictims) or _disrupts_more(nearer, found):
                 return found
             found = nearer
         if rights.is_sparing(found.units):
@@ -228,7 +229,7 @@ class _Searches(msgspec.Struct):
     def _on_own_models(self, rights: Reclaim) -> Victims | None:
         """Search within the quotas of models. A trial takes any idle GPU, which can cost the job its right."""
         cluster, job = self.occupants.cluster, self.preemptor
-        pods, tree = job.minimum or job.pods[: job.count], cluster.queues
+        pods, tree = job.needed_pods, cluster.queues
         if not cluster.charges.optional_models(pods):
             return None
         table, leaf = cluster.shares.current(), tree.leaf(job.job.queue)
@@ -243,8 +244,20 @@ class _Searches(msgspec.Struct):
         return found if isinstance(found, Victims) else None
 
     def _run(self, rights: Rights, limit: int, skip: int, job: Preemptor | None = None) -> Victims | NoVictims:
-        cluster, budget, settings = self.occupants.cluster, self.budget, self.settings
-        share = max(budget.steps // self.attempt.jobs - self.steps, budget.steps // SMALLEST_PART)
+        """Search, and once more if that causes an outage: bounds know only what each victim does alone."""
+        share = max(self.budget.steps // self.attempt.jobs - self.steps, self.budget.steps // SMALLEST_PART)
+        found = self._search(rights, (limit, share), skip, job)
+        if isinstance(found, NoVictims) or not found.outages or self.preemptor.job.is_guest:
+            return found
+        priority = max(unit.tier.priority for unit in found.units if unit.tier.state is OccupantState.RUNNING)
+        for most in sorted({0, len(found.outages) - 1}):
+            other = self._search(rights.limited_to(most, priority), (limit, limit), 0, job)
+            if isinstance(other, Victims) and _may_replace(self.occupants.cluster, other, found):
+                return other
+        return found
+
+    def _search(self, rights: Rights, steps: tuple[int, int], skip: int, job: Preemptor | None) -> Victims | NoVictims:
+        cluster, budget, settings, (limit, share) = self.occupants.cluster, self.budget, self.settings, steps
         with cluster.statement() as statement:
             trials = Trials(cluster, statement, self.preemptor.pods, msgspec.structs.replace(budget, steps=limit))
             trials.check = self.attempt.check
@@ -257,9 +270,24 @@ class _Searches(msgspec.Struct):
         return found
 
 
+def _disrupts_more(other: Victims, first: Victims) -> bool:
+    return len(other.violating) > len(first.violating) or len(other.outages) > len(first.outages)
+
+
+def _may_replace(cluster: Cluster, other: Victims, first: Victims) -> bool:
+    """Whether no more budgets are violated, and no more pods go that outrank the services which the first ones stop."""
+    replicas = ((one, cluster.jobs.services.replica_of(one.pod)) for one in first.pods)
+    priority = max(one.attributes.priority for one, replica in replicas if replica and replica.service in first.outages)
+
+    def higher(found: Victims) -> int:
+        return sum(one.attributes.priority > priority and not one.is_leaving for one in found.pods)
+
+    return not _disrupts_more(other, first) and higher(other) <= higher(first)
+
+
 def _is_no_worse(sparing: Victims, first: Victims) -> bool:
-    """Whether no budget is violated, no gang goes for one pod, and no victim would preempt one that was spared."""
-    if sparing.stops_gang and first.cost.pods == 1:
+    """Whether budgets and services are kept, no gang goes for one pod, and no victim would preempt a spared one."""
+    if _disrupts_more(sparing, first) or (sparing.stops_gang and first.cost.pods == 1):
         return False
     spared = {one.attributes for one in set(first.pods).difference(sparing.pods)}
     taken = {one.attributes for one in set(sparing.pods).difference(first.pods)}

@@ -112,6 +112,8 @@ class Consolidate(Rights):
     reason = CONSOLIDATE
     title = "consolidation"
     has_moves = True
+    # All come back, and whether a move is worth it depends on the lost work alone.
+    weighs_harm = False
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
         self._pods, demand = preemptor.pods[: preemptor.count], preemptor.demands[0]
@@ -216,7 +218,7 @@ class Consolidate(Rights):
 
     @cached_property
     def _weight(self) -> float:
-        return _weight(self._occupants, self._job, self._classes, self._sizes)
+        return _weight(self._occupants, self._spare, self._job, self._classes, self._sizes)
 
     @cached_property
     def _spare(self) -> SpareDevices:
@@ -251,7 +253,7 @@ def is_queue_full(cluster: Cluster, preemptor: Preemptor) -> bool:
     """Whether its queues refuse the job wherever a move makes room. The limit of one model leaves it the others."""
     if not (preemptor.is_over_limit and cluster.queues.models):
         return preemptor.is_over_limit
-    pods = preemptor.minimum or preemptor.pods[: preemptor.count]
+    pods = preemptor.needed_pods
     return cluster.limits.would_exceed(pods) or isinstance(cluster.limits.verdict(pods[0]), Refusal)
 
 
@@ -275,13 +277,16 @@ def has_idle_devices(occupants: Occupants, preemptor: Preemptor) -> bool:
 
 def job_weight(occupants: Occupants, preemptor: Preemptor) -> float:
     """Return the job's devices, with those that idle until it is repaired. Without any, its pods are weighed."""
-    return _weight(occupants, preemptor.job, preemptor.demands[0].classes, _sizes(occupants.cluster, preemptor))
+    sizes = _sizes(occupants.cluster, preemptor)
+    return _weight(occupants, SpareDevices(occupants), preemptor.job, preemptor.demands[0].classes, sizes)
 
 
-def _weight(occupants: Occupants, job: Job, classes: Sequence[PodClass], sizes: Sequence[int]) -> float:
+def _weight(
+    occupants: Occupants, spare: SpareDevices, job: Job, classes: Sequence[PodClass], sizes: Sequence[int]
+) -> float:
     is_repair = any(sizes) and occupants.cluster.repairs.is_under_repair(job)
     leaves = occupants.groups.get(job.key, {}).values() if is_repair else ()
-    own = sum(sizes) * max(map(SpareDevices(occupants).part_asked, classes), default=ONE)
+    own = sum(sizes) * max(map(spare.part_asked, classes), default=ONE)
     return (own + sum(one.weight for leaf in leaves for one in leaf)) / ONE or len(sizes)
 
 

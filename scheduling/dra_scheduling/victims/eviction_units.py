@@ -9,6 +9,8 @@ import msgspec
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.membership import LAST_TASK, task_order
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.lost_work import loss_of, stop_loss
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 
@@ -19,6 +21,7 @@ class Tier(NamedTuple):
     state: OccupantState
     queue_rank: int = 0
     priority: int = 0
+    harm: Harm = Harm.RESTART
 
 
 FREE = Tier(OccupantState.LEAVING)
@@ -57,6 +60,11 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
     def job(self) -> Job:
         """The job of its pods."""
         return self.occupants[0].job
+
+    @property
+    def pods(self) -> list[Pod]:
+        """Its pods."""
+        return [one.pod for one in self.occupants]
 
     @property
     def is_gang(self) -> bool:
@@ -112,17 +120,23 @@ def cost_of(units: Iterable[Unit], now: float, violations: int = 0) -> Cost:
     )
 
 
-def units_of(occupants: Occupants, candidates: Iterable[tuple[Occupant, Tier]]) -> list[Unit]:
-    """Return the units that the candidates belong to, the first victim first."""
+def units_of(
+    occupants: Occupants,
+    candidates: Iterable[tuple[Occupant, Tier]],
+    tiers: Mapping[VictimAttributes, Tier] | None = None,
+) -> list[Unit]:
+    """Return the units that the candidates belong to, the first victim first. Each has its members' worst harm."""
     units: list[Unit] = []
-    groups: dict[tuple[JobKey, Tier], list[Occupant]] = {}
+    groups: dict[tuple[JobKey, OccupantState, int, int], list[Occupant]] = {}
     for one, tier in candidates:
         if goes_alone(one, tier):
             units.append(Unit((one,), tier))
         else:
-            groups.setdefault((one.job.key, tier), []).append(one)
-    for (_, tier), members in groups.items():
-        units += _units_of_group(occupants, members, tier)
+            groups.setdefault((one.job.key, *tier[:3]), []).append(one)
+    for key, members in groups.items():
+        for unit in _units_of_group(occupants, members, Tier(*key[1:])):
+            harm = max([tiers.get(one.attributes, FREE).harm for one in unit.occupants]) if tiers else Harm.RESTART
+            units.append(msgspec.structs.replace(unit, tier=Tier(*key[1:], harm)) if harm else unit)
     return sorted(units, key=lambda unit: unit.order(occupants.now))
 
 

@@ -183,6 +183,7 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     protections = Protections(occupants, preemptor, rights, now, brake=settings.brake)
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit in units if (why := protections.reason(unit)))
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.unjustified(units).items())
+    yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.against_services(units).items())
     running = [one for one in victims if one.pod.spec.node_name]
     moved = occupants_of(rights.moved_among(units))
     yield from (f"{one.pod.key}: {NO_PLACE}" for one in moved if one.uid not in found.moves)

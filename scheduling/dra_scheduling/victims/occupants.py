@@ -24,6 +24,7 @@ from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.priority_classes import names_priority
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
+from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import EXACT_COUNT, AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, Hold, HoldCharge
@@ -33,6 +34,7 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.change_log import Everything
 from dra_scheduling.state.node_state import DAEMON_SET, charge_of
+from dra_scheduling.victims.harm import Harm, harm_of
 from dra_scheduling.victims.search.node_bounds import NodeBounds
 
 KEPT_TABLES = 64
@@ -66,6 +68,7 @@ class VictimAttributes(NamedTuple):
     names_priority: bool = False
     is_in_quota: bool = False
     """Whether it is not preemptible only because its replica has quota."""
+    harm: Harm = Harm.RESTART
 
 
 class Occupant:
@@ -80,8 +83,10 @@ class Occupant:
         job = cluster.jobs.job_of(pod) if hold is None else _job_of(cluster, hold)
         # The places of members that are not created yet are no surplus.
         self.job = job = cluster.jobs.whole(job) if job.is_gang and hold is None else job
+        state = _state_of(cluster, pod) if hold is None else OccupantState.RUNNING
+        is_running = state is OccupantState.RUNNING and hold is None
         self.attributes = VictimAttributes(
-            _state_of(cluster, pod) if hold is None else OccupantState.RUNNING,
+            state,
             job.queue,
             job.priority,
             cluster.charges.protection.is_preemptible(pod.key, job),
@@ -92,6 +97,7 @@ class Occupant:
             is_cpu_pod(pod),
             job.names_priority,
             is_in_quota=pod.key in cluster.charges.protection.in_quota,
+            harm=harm_of(cluster.jobs, pod, job) if is_running else Harm.RESTART,
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
@@ -263,6 +269,9 @@ class Occupants:
         self._cursor = -1
         self._stale: set[str] = set()
         self._touched_groups: set[JobKey] = set()
+        self._touched_services: set[ServiceKey] = set()
+        cluster.jobs.services.watchers.append(self._service_touched)
+        cluster.jobs.replacement_watchers.append(self._jobs_changed)
         cluster.placements.node_watchers.append(self._touch)
         cluster.placements.pod_watchers.append(self._pod_changed)
         cluster.jobs.watchers.append(self._jobs_changed)
@@ -278,8 +287,7 @@ class Occupants:
         self.cluster.charges.settle_protection()
         if now is not None and now != self.now:
             self._set_time(now)
-        while self._touched_groups:
-            self._stale.update(one.node for one in self.cluster.holds.held_for(self._touched_groups.pop()))
+        self._outdate_touched()
         changes = self.cluster.changes
         if changes.start is not None and (start := changes.start.end) < changes.end:
             changes.journal.note(partial(self._rewind, max(self._cursor, start), self._changed_since(start)))
@@ -367,6 +375,24 @@ class Occupants:
     def _group_touched(self, key: JobKey) -> None:
         if self.cluster.holds.has_for(key):
             self._touched_groups.add(key)
+
+    def _service_touched(self, service: ServiceKey) -> None:
+        if self.cluster.jobs.services.replicas(service):
+            self._touched_services.add(service)
+        else:
+            self._touched_services.discard(service)
+
+    def _outdate_touched(self) -> None:
+        """Outdate the held places of changed groups, and the replicas that have become the last, or are so no more."""
+        cluster, jobs = self.cluster, self.cluster.jobs
+        while self._touched_groups:
+            self._stale.update(one.node for one in cluster.holds.held_for(self._touched_groups.pop()))
+        while self._touched_services:
+            keys = (key for some in jobs.services.replicas(self._touched_services.pop()).values() for key in some)
+            for one in self.of(filter(None, map(cluster.pod, keys))):
+                known = one.attributes
+                if known.state is OccupantState.RUNNING and known.harm is not harm_of(jobs, one.pod, one.job):
+                    self._jobs_changed((one.pod,))
 
     def _drop(self, node: str) -> dict[str, Occupant]:
         """Forget the node; return its occupants by UID."""

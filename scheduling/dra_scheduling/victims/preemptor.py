@@ -41,7 +41,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     is_undecided: bool
     """Whether its placement ran out of steps, so that it might fit without any victim."""
     minimum: Sequence[Pod] = ()
-    """The pods by which its queue's share is judged; empty for the first `count`."""
+    """Its `needed_pods`; empty for the first `count`."""
     takes_over: bool = True
     """Whether it may displace a nominee whose victims still run."""
     is_suspect: bool = False
@@ -102,6 +102,11 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     def count(self) -> int:
         """How many of its pods have to be placed at least."""
         return self.demands[0].count
+
+    @property
+    def needed_pods(self) -> Sequence[Pod]:
+        """The pods by which its queue's share is judged."""
+        return self.minimum or self.pods[: self.count]
 
     @property
     def is_monotone(self) -> bool:

@@ -9,6 +9,7 @@ from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
+from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, BindPromise, Victim
 from dra_scheduling.model.pods import Pod
@@ -97,7 +98,16 @@ def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
         or any(has_lost_node(cluster, one) for one in promises)
         or any(seconds_of(one.expires) <= now for one in terms)
         or not all(is_leaving(cluster, uid) for uid in awaited)
+        or moves_last_replica(cluster, promises)
     )
+
+
+def moves_last_replica(cluster: Cluster, promises: Sequence[Promise]) -> bool:
+    """Whether a pod that has yet to be moved has become the last that keeps its service up."""
+    terms = [one.assignment.promise for one in promises if one.assignment.promise] if cluster.jobs.services else []
+    moved = (victim.uid for one in terms for victim in one.victims if one.reason_for(victim) == CONSOLIDATE)
+    pods = list(filter(None, map(cluster.placements.pod_with, moved)))
+    return bool(pods and ServiceOutages(cluster, undecided=pods).caused_by(pods))
 
 
 def has_lost_node(cluster: Cluster, promise: Promise) -> bool:

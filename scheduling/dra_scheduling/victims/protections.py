@@ -17,7 +17,7 @@ from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.handover import evicting_nominees
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.rights import BEING_BOUND, Rights
+from dra_scheduling.victims.rights import BEING_BOUND, RANKED_ABOVE, Rights
 
 OVERDUE_SECONDS = 30.0
 """So long after the end of its grace period, nobody counts on a pod to go."""
@@ -30,7 +30,7 @@ class Protections:
     def __init__(
         self, occupants: Occupants, preemptor: Preemptor, rights: Rights, now: float, *, brake: bool = True
     ) -> None:
-        self._is_system = preemptor.is_system
+        self._is_system, self._has_services = preemptor.is_system, bool(occupants.cluster.jobs.services)
         is_braked = brake and not self._is_system
         self._backoff = EvictionBackoff(occupants.cluster, now, preemptor.pods[0]) if is_braked else None
         self._occupants, self._cluster = occupants, occupants.cluster
@@ -63,7 +63,8 @@ class Protections:
                 found[verdict] += count
             elif verdict > highest:
                 measure = "priority" if verdict.queue_rank == highest.queue_rank else "their queue's share"
-                found[f"ranked above the victims by {measure}"] += count
+                measure = "the harm to their workload" if verdict[:3] == highest[:3] else measure
+                found[f"{RANKED_ABOVE} {measure}"] += count
             elif verdict != FREE:
                 found["not needed: no victims were found that lose less work"] += count
         return found
@@ -122,7 +123,8 @@ class Protections:
         if self._rights.must_move(unit) and (why := self.pin(unit)):
             return why
         of_job = (of_members and of_members[0]) or self._min_runtime(unit) or self._pause(unit)
-        return of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
+        why = of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
+        return why or (self._rights.against_services((unit,)).get(unit, "") if self._has_services else "")
 
     def pin(self, unit: Unit) -> str:
         """Return the annotation that forbids moving the unit, as a reason; empty if there is none."""

@@ -38,7 +38,7 @@ class Reclaim(Rights):
     def __init__(self, occupants: Occupants, preemptor: Preemptor, released: Amounts = NO_AMOUNTS) -> None:
         cluster, job = occupants.cluster, preemptor.job
         self._table = cluster.shares.current()
-        self._demanding = list(preemptor.minimum or preemptor.pods[: preemptor.count])
+        self._demanding = list(preemptor.needed_pods)
         demand = cluster.charges.demand(self._demanding)
         ours = (one for one in occupants.attribute_counts if one.state is not OccupantState.FOREIGN)
         queues = {one.queue for one in ours if not one.manager}
@@ -108,6 +108,12 @@ class Reclaim(Rights):
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
         """Return the units that would take too much from their queue. Only the largest may cross its share."""
         return self._refused(self._rights, units)
+
+    def voluntary_among(self, units: Sequence[Unit]) -> Sequence[Unit]:
+        """Return the units that go only because they strand devices."""
+        others = (unit for unit in units if unit.tier != FREE and unit.job.queue in self._ranks)
+        charges = {one: self._charge((one,), one.occupants) for one in others if self._is_of_cpu_job(one.occupants[0])}
+        return [unit for unit, charge in charges.items() if charge.is_cpu_job and self._rights.protection(charge)]
 
     def for_placed(self, pods: Sequence[Pod]) -> "Reclaim":
         """Return the rights for what these pods demand: a placement may choose other members than the cheapest."""

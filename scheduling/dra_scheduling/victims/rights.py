@@ -6,12 +6,14 @@ from typing import ClassVar, Self
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.jobs.job import GUESTS, Job
 from dra_scheduling.jobs.priority_classes import has_default_class
 from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
+from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.occupants import Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 
@@ -22,6 +24,8 @@ NOT_PREEMPTIBLE = "not preemptible"
 IN_QUOTA = "serving within their queue's quota"
 EQUAL_OR_HIGHER = "of equal or higher priority"
 GUEST = "guests, which are outside the queues"
+LAST_REPLICA = "the last ready replica of their service"
+RANKED_ABOVE = "ranked above the victims by"
 
 
 class Rights:
@@ -35,6 +39,9 @@ class Rights:
     """What messages call it."""
     has_moves: ClassVar[bool] = False
     """Whether some victims may go only if they have another place."""
+    weighs_harm: ClassVar[bool] = True
+    most_outages: int | None = None
+    """How many services may lose their last ready replica; None for any number."""
     refusal = ""
     """Why the job may evict nobody in this way; empty if it may."""
 
@@ -42,6 +49,7 @@ class Rights:
         self._occupants, self._cluster, self._job = occupants, occupants.cluster, preemptor.job
         self._preemptor = preemptor
         self._placed: Sequence[Assignment] = ()
+        self.outages = ServiceOutages(self._cluster)
         self.verdicts = {attributes: self._verdict(attributes) for attributes in occupants.attribute_counts}
         self.tiers = {attributes: tier for attributes, tier in self.verdicts.items() if isinstance(tier, Tier)}
 
@@ -61,6 +69,26 @@ class Rights:
     def moved_among(self, units: Sequence[Unit]) -> list[Unit]:
         """Return those of a set of victims that need another place."""
         return [unit for unit in units if unit.tier != FREE] if self.has_moves else []
+
+    def against_services(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+        """Return the units that would move a replica out of turn, or cause an outage too many, each with the reason."""
+        if not (services := self._cluster.jobs.services):
+            return {}
+        pods = {unit: unit.pods for unit in units if unit.tier != FREE and any(map(services.replica_of, unit.pods))}
+        found = {} if self.most_outages is None else self.outages.beyond(self.most_outages, pods)
+        if pods and (moved := {unit: pods.pop(unit) for unit in self.voluntary_among(units) if unit in pods}):
+            found |= self.outages.out_of_turn(moved, (pod for some in pods.values() for pod in some))
+        return found
+
+    def limited_to(self, outages: int, priority: int) -> "Rights":
+        """Return the rights to cause at most so many outages, with running victims up to this priority."""
+        limited = copy(self)
+        staying = {one: LAST_REPLICA for one in self.tiers if one.harm is Harm.OUTAGE and not outages}
+        running = (one for one in self.tiers if one.state is OccupantState.RUNNING)
+        staying |= {one: f"{RANKED_ABOVE} priority" for one in running if one.priority > priority}
+        limited.most_outages, limited.verdicts = outages, {**self.verdicts, **staying}
+        limited.tiers = {one: tier for one, tier in self.tiers.items() if one not in staying}
+        return limited
 
     @property
     def may_free_quota(self) -> bool:
@@ -101,6 +129,10 @@ class Rights:
             return {}
         return dict.fromkeys(equals, EQUAL_OR_HIGHER)
 
+    def voluntary_among(self, units: Sequence[Unit]) -> Sequence[Unit]:
+        """Return the units that go although neither their priority nor their queue's share demands it."""
+        return self.moved_among(units)
+
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         """Return the place of such pods' queue among the victims, or why their queue or priority protects them."""
         raise NotImplementedError
@@ -123,7 +155,8 @@ class Rights:
         rank = attributes.immunity or self._exemption(attributes) or self._queue_rank(attributes)
         if isinstance(rank, str):
             return rank
-        return BEING_BOUND if state is OccupantState.BINDING else Tier(state, rank, attributes.priority)
+        harm = attributes.harm if self.weighs_harm and not self._job.is_guest else Harm.RESTART
+        return BEING_BOUND if state is OccupantState.BINDING else Tier(state, rank, attributes.priority, harm)
 
 
 class Preempt(Rights):

@@ -20,6 +20,7 @@ from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.cycle.background import search_results
 from dra_scheduling.cycle.background.search_results import FoundPlace, FoundRefusal, FoundUnit, FoundVictims
+from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.gangs.device_choices import placement_with
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.pods import Pod
@@ -90,6 +91,7 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
         units=tuple(map(_as_unit, found.units)),
         violating=tuple(sorted(one.uid for one in found.violating)),
         moved=() if found.reason == CONSOLIDATE else tuple(sorted(found.moves)),
+        outages=len(found.outages),
         spared=dict(found.spared),
         pods_on={one.node: _pods_on(occupants.cluster, one.node) for one in found.assignments},
         steps=result.steps,
@@ -148,7 +150,8 @@ def checked_victims(
     occupants.refresh(now)
     units = list(_units(occupants, found))
     pods = occupants_of(units)
-    if _has_changed(units, found):
+    outages = ServiceOutages(cluster).caused_by(one.pod for one in pods)
+    if _has_changed(units, found) or (found.outages is not None and len(outages) > found.outages):
         return None
     bounds = _bounds(occupants, preemptor, found.places[0].node, units)
     if any(bound.slots > before for bound, before in zip(bounds, found.room, strict=False)):
@@ -180,6 +183,7 @@ def checked_victims(
         violating=violating,
         moves=moves,
         spared=found.spared,
+        outages=outages,
     )
     return SearchResult(victims=victims, steps=found.steps)
 

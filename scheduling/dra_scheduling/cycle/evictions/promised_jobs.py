@@ -24,6 +24,7 @@ from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.gangs.job_placement import may_ignore_room
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.storage import VolumeAttachment
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Unschedulable, Waiting
@@ -36,6 +37,7 @@ from dra_scheduling.victims.promises import (
     has_lost_node,
     is_half_evicted,
     is_void,
+    moves_last_replica,
     promised,
 )
 from dra_scheduling.victims.search.victim_search import Victims
@@ -75,6 +77,8 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         """The pods whose promises may have nothing left to wait for."""
         self._awaiting_others = set(heirs)
         """The pods that await the victims of another job. Their places must not go back to the victims' owners."""
+        self._are_moves_checked = False
+        cluster.jobs.services.watchers.append(self._service_changed)
         self.retries: dict[str, float] = {}
         """By pod UID, when a pod is tried again even if nothing happens."""
 
@@ -129,7 +133,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim)
         ):
             waiting = self._awaiting(value)
-            due = [one for one in waiting if not placements.awaits_victims(one)]
+            due = [one for one in waiting if not placements.awaits_victims(one)] + self._unsafe_moves()
             self._touched.update(one.assignment.pod.metadata.uid for one in waiting)
             if len(self._touched) > 2 * len(self._pods.queue):
                 # A replica that only stands by never ends any.
@@ -138,6 +142,16 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             return
         for one in due:
             self._pods.queue.retry_at(one.assignment.pod.metadata.uid, now)
+
+    def _service_changed(self, _: object) -> None:
+        self._are_moves_checked = False
+
+    def _unsafe_moves(self) -> list[Promise]:
+        if self._are_moves_checked:
+            return []
+        self._are_moves_checked, cluster = True, self._cluster
+        moving = (one for hold in cluster.holds.of_kind(MOVE) for one in self._placements.plans.awaiting(hold.id))
+        return [one for one in moving if moves_last_replica(cluster, (one,))]
 
     def _awaiting(self, value: Pod | ResourceClaim | VolumeAttachment) -> list[Promise]:
         if isinstance(value, VolumeAttachment):

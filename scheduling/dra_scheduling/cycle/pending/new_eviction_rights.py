@@ -69,6 +69,7 @@ class VictimChanges(LoopPart):
     def __init__(self, cluster: Cluster, queue: SchedulingQueue, state: VictimChangeState) -> None:
         self._cluster, self._queue, self.state = cluster, queue, state
         cluster.jobs.watchers.append(self._jobs_changed)
+        cluster.jobs.services.watchers.append(self._service_changed)
 
     def next_time(self) -> float | None:
         """Return when there are pods to wake."""
@@ -122,6 +123,11 @@ class VictimChanges(LoopPart):
     def _jobs_changed(self, pods: Sequence[Pod]) -> None:
         if any(self._cluster.placements.takes_room(pod.metadata.uid) for pod in pods):
             self._note(NEW_RANK)
+
+    def _service_changed(self, _: object) -> None:
+        # It may be the turn of another replica to move.
+        if self._cluster.queues:
+            self._note(ClusterEvent.VICTIMS)
 
     def _note(self, wake: ClusterEvent) -> None:
         if wake and self._queue.has_waiting(wake):

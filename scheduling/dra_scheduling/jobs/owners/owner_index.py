@@ -154,6 +154,11 @@ class OwnerIndex:
                 self._unlink(family)
                 del self._families[key.namespace, family.controller]
 
+    def pods_below(self, kind: type[OwnerObject], key: ObjectKey) -> list[ObjectKey]:
+        """Return the pods that have this owner in their lineage."""
+        controllers = self._readers.get(OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key), ())
+        return [pod for one in controllers for pod in self._families[key.namespace, one].pods]
+
     def wanted_pods(self, pod: Pod) -> tuple[OwnerKey, int] | None:
         """Return the pod's topmost owner and its replicas, if it has any. A lower one shrinks in a rolling update."""
         top = self.lineage(pod).top

@@ -105,7 +105,10 @@ class LeastCosts:
                 now = self._occupants.now
                 loss, age = loss_of(pods, now) + stop_loss(pods, now), max([each.age for each in pods])
                 priorities = sum([each.attributes.priority for each in pods])
-                self._gangs[key] = Cost(0, self._tiers[one.attributes], loss, len(pods), 1, priorities, age)
+                harm = max([self._tiers.get(each.attributes, FREE).harm for each in pods])
+                self._gangs[key] = Cost(
+                    0, self._tiers[one.attributes]._replace(harm=harm), loss, len(pods), 1, priorities, age
+                )
         return self._gangs[key]
 
 
@@ -166,7 +169,7 @@ class Candidates:
     def units(self, nodes: Domain, *, frees_quota: bool = False) -> list[Unit]:
         """Return the units that could make room on these nodes, or also in the job's quota, the first victim first."""
         pods = dict.fromkeys((*self._local(nodes), *self._remote(nodes), *(self._of_own_queue if frees_quota else ())))
-        return units_of(self._occupants, [(one, self._tiers[one.attributes]) for one in pods])
+        return units_of(self._occupants, [(one, self._tiers[one.attributes]) for one in pods], self._tiers)
 
     def with_excluding(self, helpful: Domain, nodes: Domain) -> Domain:
         """Return the helpful nodes, and those of the others on which a candidate keeps the job out by anti-affinity."""

@@ -85,7 +85,8 @@ class MoveRoom:
         """Return the units that would add victims. With those `taken`, a job may have to go as a whole."""
         tiers, pods = self._tiers, dict.fromkeys([*taken, *(one for node in nodes for one in self._occupants.on[node])])
         self._trials.steps += len(pods)
-        units = units_of(self._occupants, [(one, tiers[one.attributes]) for one in pods if one.attributes in tiers])
+        candidates = [(one, tiers[one.attributes]) for one in pods if one.attributes in tiers]
+        units = units_of(self._occupants, candidates, tiers)
         units = [unit for unit in units if any(one not in taken for one in unit.occupants)]
         # As substitutes they count against the surplus that the job's own victims have left.
         return self._allowed([replace(unit, is_substitute=unit.is_surplus) for unit in units])

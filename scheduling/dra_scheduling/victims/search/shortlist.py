@@ -101,7 +101,7 @@ class Shortlist:
         pods = self._with_members(one for node in nodes for one in self._occupants.on[node] if one not in self._read)
         self._read.update(pods)
         candidates = [one for one in pods if one.node in self._nodes and one.attributes in tiers]
-        for unit in units_of(self._occupants, [(one, tiers[one.attributes]) for one in candidates]):
+        for unit in units_of(self._occupants, [(one, tiers[one.attributes]) for one in candidates], tiers):
             for node in {one.node for one in unit.occupants}:
                 self._units_on.setdefault(node, []).append(unit)
         new = {unit: None for node in nodes for unit in self._units_on.get(node, ()) if unit not in self._judged}

@@ -139,7 +139,7 @@ class SlotPrices:
         if (key := one.job.key) not in self._gangs:
             members = self._occupants.inseparable(one.job)
             is_plain = members and not any(other.hold for other in members)
-            self._gangs[key] = self._parts(units_of(self._occupants, [(one, tier)])[0]) if is_plain else {}
+            self._gangs[key] = self._parts(units_of(self._occupants, [(one, tier)], self._tiers)[0]) if is_plain else {}
         return self._gangs[key]
 
     def _parts(self, gang: Unit) -> dict[str, _Part]:

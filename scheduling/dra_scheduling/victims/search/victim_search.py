@@ -18,6 +18,7 @@ from math import inf
 import msgspec
 
 from dra_scheduling.basics.refusals import AT_THE_LIMIT, ClusterEvent, Refusal, fold, in_short
+from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_units import (
@@ -68,6 +69,8 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     moves: Mapping[str, Assignment]
     spared: Mapping[str, int] = {}
     """The number of other placed pods, by why they stay."""
+    outages: Sequence[ServiceKey] = ()
+    """The services that lose their last ready replica."""
 
     @property
     def stops_gang(self) -> bool:
@@ -391,6 +394,7 @@ class VictimSearch:
         paid = [unit for unit in units if unit.tier != FREE and unit not in found]
         violating = {} if self._may_violate else self._budgets.violations(occupants_of(paid))
         found |= {unit: violating[one] for unit in paid for one in unit.occupants if one in violating}
+        found |= rights.against_services([unit for unit in paid if unit not in found])
         return found | dict(rights.unjustified([unit for unit in paid if unit not in found]))
 
     def _accepted(self, solution: Solution) -> Victims | Mapping[Unit, str]:
@@ -416,6 +420,7 @@ class VictimSearch:
             cost=cost_of(solution.units, self._now, len(violating)),
             violating=violating,
             moves=moves,
+            outages=rights.outages.caused_by(one.pod for one in pods),
         )
 
     def _places_of(self, moved: Sequence[Unit], solution: Solution) -> dict[str, Assignment]:

@@ -83,7 +83,7 @@ class NodesWithVictims:
             if found is None:
                 return None
             units, result = found
-            offenders = set(rights.unjustified(units))
+            offenders = {*rights.unjustified(units), *rights.against_services(units)}
             violating = {} if self._may_violate else Budgets(self._occupants).violations(occupants_of(units))
             offenders.update(unit for unit in units if any(one in violating for one in unit.occupants))
             if not offenders:
@@ -97,7 +97,9 @@ class NodesWithVictims:
             return []
         pods = [(one, tiers[one.attributes]) for one in self._on_useful_nodes() if one.attributes in tiers]
         protections = Protections(self._occupants, self._preemptor, rights, self._now, brake=self._settings.brake)
-        units = protections.unprotected([one for one in units_of(self._occupants, pods) if not one.is_substitute])
+        units = protections.unprotected(
+            [one for one in units_of(self._occupants, pods, tiers) if not one.is_substitute]
+        )
         self._retry(protections.retry_at)
         if self._may_violate:
             return units

@@ -1,0 +1,141 @@
+"""What evictions do to services, for the removal of nodes and for victims alike. All of it is read from the cluster."""
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from typing import TypeVar
+
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import controller_of
+from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
+from dra_scheduling.inventory.replacements import is_to_go
+from dra_scheduling.jobs.services import Replica, ServiceKey
+from dra_scheduling.model.crds.holds import MOVE
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+
+START_SECONDS = 1_800.0
+"""A drifted node waits for a replica that is not ready until that is so old."""
+Part = TypeVar("Part")
+
+
+class ServiceOutages:
+    """The services as they will be after all evictions that are decided, except those of the `undecided` pods.
+
+    Ask while nobody is evicted by trial.
+    """
+
+    def __init__(self, cluster: Cluster, undecided: Iterable[Pod] = ()) -> None:
+        self._cluster, self._services = cluster, cluster.jobs.services
+        self._undecided = {pod.key for pod in undecided}
+        self._leaving: dict[ObjectKey, bool] = {}
+        self._absent: dict[ServiceKey, set[Replica | None]] = {}
+
+    def caused_by(self, pods: Iterable[Pod]) -> list[ServiceKey]:
+        """Return the services that lose their last ready replica with these pods."""
+        lost = self._replicas(pods)
+        return self._stopped(lost.values(), lost)
+
+    def beyond(self, most: int, parts: Mapping[Part, Sequence[Pod]]) -> dict[Part, str]:
+        """Return the parts whose eviction, in this order, would cause more than `most` outages, each with why."""
+        found, gone, stopped = dict[Part, str](), dict[ObjectKey, Replica](), set[ServiceKey]()
+        for part, pods in parts.items():
+            lost = self._replicas(pod for pod in pods if pod.key not in gone)
+            more = self._stopped(lost.values(), lost, gone)
+            if len(stopped.union(more)) > most:
+                found[part] = _last_of(more[0])
+            else:
+                gone |= lost
+                stopped.update(more)
+        return found
+
+    def out_of_turn(self, moved: Mapping[Part, Sequence[Pod]], evicted: Iterable[Pod] = ()) -> dict[Part, str]:
+        """Return the parts that may not move together with the earlier ones and the `evicted` pods, each with why."""
+        found, gone = dict[Part, str](), self._replicas(evicted)
+        for part, pods in moved.items():
+            lost = self._replicas(pods)
+            if why := next(self._objections(lost, gone), ""):
+                found[part] = why
+            else:
+                gone |= lost
+        return found
+
+    def against_drains(self, nodes: Mapping[Part, Sequence[Pod]]) -> dict[Part, str]:
+        """Return `out_of_turn` for nodes. A drain evicts all pods at once, unless a budget sets its pace."""
+        if not self._services:
+            return {}
+        budgets = PodBudgets(self._cluster.budgets)
+
+        def is_unpaced(pod: Pod) -> bool:
+            return not any(one.status.desired_healthy for one in budgets.of(pod))
+
+        found = self.out_of_turn({node: list(filter(is_unpaced, pods)) for node, pods in nodes.items()})
+        return {node: f"a pod on it is {why}" for node, why in found.items()}
+
+    def is_worth_waiting(self, pods: Sequence[Pod], now: float) -> bool:
+        """Whether the pods are the last that serve, and another replica is moving or starting."""
+        own = {pod.key for pod in pods}
+        for pod in (one for service in self.caused_by(pods) for one in self._pods(service) if one.key not in own):
+            meta = pod.metadata
+            is_recent = now < seconds_of(meta.deletion_timestamp or meta.creation_timestamp) + START_SECONDS
+            if is_recent or (self._is_leaving(pod.key) and not meta.is_deleting):
+                return True
+        return False
+
+    def _objections(self, lost: Mapping[ObjectKey, Replica], gone: Mapping[ObjectKey, Replica]) -> Iterator[str]:
+        for service in sorted({one.service for one in lost.values()}):
+            taken = {one for one in (*lost.values(), *gone.values()) if one.service == service}
+            if len(taken) > 1:
+                yield f"one of several replicas of {_name(service)} that would go at once"
+            if self._absent_of(service) - taken:
+                yield f"waiting for another replica of {_name(service)} to be ready"
+            if not self._survives(service, lost, gone):
+                yield _last_of(service)
+
+    def _absent_of(self, service: ServiceKey) -> set[Replica | None]:
+        """Return the replicas that are not ready or about to go. None stands for those that have no pod yet."""
+        if service not in self._absent:
+            cluster, services, pods = self._cluster, self._services, self._pods(service)
+            found = self._absent[service] = set()
+            found.update(one for one in services.replicas(service) if not services.is_ready(one, self._is_leaving))
+            wanted = dict(filter(None, map(cluster.jobs.wanted_pods, pods)))
+            moved = (one.pod for one in cluster.holds.of_kind(MOVE) if not cluster.placements.takes_room(one.id))
+            awaited = set(map(controller_of, filter(None, moved)))
+            if len(pods) < sum(wanted.values()) or not awaited.isdisjoint(map(controller_of, pods)):
+                found.add(None)
+        return self._absent[service]
+
+    def _stopped(self, replicas: Iterable[Replica], *gone: Collection[ObjectKey]) -> list[ServiceKey]:
+        services = sorted({one.service for one in replicas})
+        return [one for one in services if not self._survives(one, *gone) and self._survives(one)]
+
+    def _survives(self, service: ServiceKey, *gone: Collection[ObjectKey]) -> bool:
+        return self._services.survives(service, lambda key: any(key in one for one in gone) or self._is_leaving(key))
+
+    def _replicas(self, pods: Iterable[Pod]) -> dict[ObjectKey, Replica]:
+        bound = (pod for pod in pods if pod.spec.node_name) if self._services else ()
+        return {pod.key: replica for pod in bound if (replica := self._services.replica_of(pod))}
+
+    def _pods(self, service: ServiceKey) -> list[Pod]:
+        keys = (key for some in self._services.replicas(service).values() for key in some)
+        return list(filter(None, map(self._cluster.pod, keys)))
+
+    def _is_leaving(self, key: ObjectKey) -> bool:
+        if key not in self._leaving:
+            pod = self._cluster.pod(key)
+            self._leaving[key] = key not in self._undecided and (pod is None or _is_to_be_evicted(self._cluster, pod))
+        return self._leaving[key]
+
+
+def _is_to_be_evicted(cluster: Cluster, pod: Pod) -> bool:
+    if cluster.placements.is_victim(pod.metadata.uid) or pod.key in cluster.faults.evicting:
+        return True
+    inventory, state = cluster.inventory, cluster.nodes.get(pod.spec.node_name)
+    return state is not None and any(is_to_go(inventory.claims[one]) for one in inventory.claims_of_node(state.node))
+
+
+def _last_of(service: ServiceKey) -> str:
+    return f"needed to keep {_name(service)} up"
+
+
+def _name(service: ServiceKey) -> str:
+    return f"{service.kind} {service.namespace}/{service.name}"
