@@ -15,6 +15,8 @@ from dra_scheduling.disruption import (
     next_decision,
     survey,
 )
+from dra_scheduling.disruption.decision_annotations import annotated
+from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import DeviceID
 
@@ -307,6 +309,42 @@ def test_a_grace_period_lets_protected_pods_drift(grace: str, is_free: bool) -> 
     fleet.pool("pool", template={"expireAfter": "1h"})
 
     assert (decide(fleet) is not None) == is_free
+
+
+def test_the_nodes_of_a_service_go_in_turn() -> None:
+    fleet = Fleet()
+    for name in "abc":
+        fleet.node(name, "gpu-4")
+        fleet.pod(name, name, gpus=1, serves=True)
+    assert gone(decide(fleet)) == ["a"]
+
+    fleet.cluster.apply(annotated(fleet.claim_of("a"), {DISRUPTION: "{}"}))
+
+    assert decide(fleet) is None
+
+
+@pytest.mark.parametrize(("replicas", "kept", "goes"), [("x", 0, False), ("xy", 0, False), ("xy", 1, True)])
+def test_a_node_with_all_replicas_goes_only_if_a_budget_keeps_one_up(replicas, kept, goes) -> None:
+    fleet = Fleet()
+    fleet.node("a", "gpu-4")
+    fleet.show(budget("web", {}, 1) | {"status": {"disruptionsAllowed": 1, "desiredHealthy": kept}})
+    for name in replicas:
+        fleet.pod(name, "a", gpus=1, serves=True)
+
+    assert (decide(fleet) is not None) == goes
+
+
+@pytest.mark.parametrize(("other", "goes"), [("", True), (NOW, False), (BORN, True)])
+def test_drift_takes_the_last_ready_replica_unless_another_is_starting(other, goes) -> None:
+    fleet = Fleet(disruption={"consolidateAfter": "Never"})
+    fleet.node("a")
+    fleet.pod("one", "a", serves=True)
+    fleet.pool("pool", template={"expireAfter": "1h"}, disruption={"consolidateAfter": "Never"})
+    if other:
+        fleet.node("b")
+        fleet.pod("two", "b", serves=True, phase="Pending", born=other)
+
+    assert (decide(fleet) is not None) == goes
 
 
 def test_the_least_disturbing_node_goes_first() -> None:

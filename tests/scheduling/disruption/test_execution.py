@@ -211,6 +211,21 @@ def test_a_node_that_got_a_protected_pod_meanwhile_stays() -> None:
     assert api.taken[3:] == ["give up pool/a", "reopen a"]
 
 
+def test_a_node_stays_if_its_replica_has_become_the_only_one() -> None:
+    api = Api(fleet := Fleet())
+    for name in "ab":
+        fleet.node(name, "gpu-2")
+        fleet.pod(name, name, gpus=1, serves=True)
+    api.take(api.begin())
+    api.take(api.steps())
+    assert list(map(type, api.steps())) == [Remove]
+    fleet.pod("b", "b", serves=True, phase="Failed")
+
+    (step,) = api.steps()
+
+    assert (type(step), step.notice) == (AbandonDecision, "a pod on it is needed to keep ReplicaSet default/o up")
+
+
 def replaced_at_the_limit() -> tuple[Api, str]:
     """The replacement in a pool of one node is up, and the old node has got a pod that must stay."""
     api = oversized()

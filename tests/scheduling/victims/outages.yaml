@@ -3,10 +3,10 @@
   nodes: {a: {gpus: 5}}
   pods:
     t: &training {runs: a, gpus: 1, moves: true, started: 900}
-    r: &older {runs: a, gpus: 1, replicaOf: web, started: 80}
-    s: &replica {runs: a, gpus: 1, replicaOf: web, started: 70}
+    r: &older {runs: a, gpus: 1, replicaOf: web, is: preemptible, started: 80}
+    s: &replica {runs: a, gpus: 1, replicaOf: web, is: preemptible, started: 70}
     e: &final {runs: a, gpus: 1, started: 60}
-    o: &only {runs: a, gpus: 1, replicaOf: chat, started: 50}
+    o: &only {runs: a, gpus: 1, replicaOf: chat, is: preemptible, started: 50}
     h: &h {gpus: 1, priority: 9}
   victims: [t]
 - name: a surplus replica goes second
@@ -23,7 +23,7 @@
   victims: [e, o, r, s, t]
 - name: one service stops rather than two
   nodes: {a: {gpus: 2}, b: {gpus: 2}}
-  pods: {o: *only, s: *replica, x: {runs: b, gpus: 2, replicaOf: large}, h: *two}
+  pods: {o: *only, s: *replica, x: {runs: b, gpus: 2, replicaOf: large, is: preemptible}, h: *two}
   victims: [x]
 - name: a node with all replicas is spared
   nodes: {a: {gpus: 2}, b: {gpus: 2}}
@@ -91,7 +91,7 @@
 - name: one of two replicas that strand GPUs goes
   nodes: {a: {gpus: 4, cpu: 8}}
   quotas: *quotas
-  pods: {s: &cpu {runs: a, cpu: 4, queue: q, replicaOf: web, started: 5}, r: {<<: *cpu, started: 9}, h: *whole}
+  pods: {s: &cpu {runs: a, cpu: 4, queue: q, replicaOf: web, is: preemptible, started: 5}, r: {<<: *cpu, started: 9}, h: *whole}
   victims: [s]
 - name: the only replica stays although it strands GPUs
   nodes: {a: {gpus: 4, cpu: 4}}

@@ -211,14 +211,15 @@ def pod(name: str, node: str = "", claims: Mapping[str, str] | None = None, **mo
     """Return a pod of the default namespace; `claims` are claims by what the pod calls them."""
     wanted = [{"name": key, "resourceClaimName": made} for key, made in (claims or {}).items()]
     owner = more.get("owner", "ReplicaSet")
-    given = more.get("spec", {})
+    given, labels = more.get("spec", {}), more.get("labels", {})
     assert isinstance(given, dict)
+    assert isinstance(labels, dict)
     meta: Json = {
         "name": name,
         "namespace": "default",
         "uid": f"uid-{name}",
         "creationTimestamp": more.get("born", BORN),
-        "labels": more.get("labels", {}),
+        "labels": labels if more.get("serves") else {"dra-scheduler.dev/serves": "false", **labels},
         "annotations": more.get("notes", {}),
         "ownerReferences": [{"apiVersion": "apps/v1", "kind": owner, "name": "o", "uid": "o", "controller": True}],
     }

@@ -50,6 +50,28 @@ class RandomCluster:
             node = self.nodes[number % len(self.nodes)]
             self._add_pod(dice, f"p{number}", node, free[node])
 
+    def add_owners(self, dice: Random) -> None:
+        """Let some pods come back, and make others the replicas of three services."""
+        for name, pod in self.pods.items():
+            may_serve = "claims" in pod and name not in self.gang and pod["priority"] < NON_PREEMPTIBLE
+            replicas = [_replica_of(one) for one in "aabc" if may_serve]
+            pod.update(dice.choice([{}, {"moves": True}, *replicas]))
+
+    def outages(self, gone: Pods) -> set[str]:
+        """Return the services that have no replica left."""
+        left = {pod.get("replicaOf") for name, pod in self.pods.items() if name not in gone}
+        return {self.pods[name].get("replicaOf") for name in gone} - left - {None}
+
+    def rank(self, gone: Pods) -> tuple[int, int]:
+        """Return the highest priority, and the worst harm at it: a restart, fewer replicas, an end, or an outage."""
+
+        def harm(pod: Json) -> int:
+            if "replicaOf" in pod:
+                return 3 if pod["replicaOf"] in self.outages(gone) else 1
+            return 0 if "moves" in pod else 2
+
+        return max((self.pods[name]["priority"], harm(self.pods[name])) for name in gone)
+
     def world(self) -> Json:
         """Return the cluster in the shorthand."""
         asked = {"name": "r", "count": self.count, "where": [f'device.attributes["a"].size == {self.size}']}
@@ -131,6 +153,12 @@ class RandomCluster:
         whole = [{"name": f"w{n}", "is": {"numa": n, "size": 2}, "draws": {f"c{n}": {"m": 2}}} for n in range(2)]
         counters = [[f"c{n}", {"m": 2}] for n in range(2)]
         return [{**where, "count": 2, "counters": counters}, {**where, "count": 2, "devices": halves + whole}]
+
+
+def _replica_of(service: str) -> Json:
+    """Return the words for a pod of a Deployment, which is a job by itself."""
+    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": service, "uid": service, "controller": True}
+    return {"replicaOf": service, "is": "preemptible", "metadata": {"ownerReferences": [owner]}}
 
 
 def _terms(dice: Random, queue: str) -> Json:

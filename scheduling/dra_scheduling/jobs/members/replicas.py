@@ -16,17 +16,19 @@ def lifetime_of(pod: Pod, lineage: Lineage, description: Description) -> Lifetim
     """Return whether the pod ends by itself, None if nothing says so."""
     if description.ends is not None:
         return Lifetime.JOB if description.ends else Lifetime.SERVICE
-    if said := _label(pod, lineage):
-        return Lifetime.SERVICE if said == "true" else Lifetime.JOB
-    return lifetime_by_kind(pod.metadata, lineage.top)
+    said, by_kind = _label(pod, lineage), lifetime_by_kind(pod.metadata, lineage.top)
+    # The pods of a Deployment never end, whether or not they serve.
+    if said == "true" or by_kind is Lifetime.SERVICE:
+        return Lifetime.SERVICE
+    return Lifetime.JOB if said else by_kind
 
 
 def takes_requests(pod: Pod, lineage: Lineage, description: Description) -> bool:
     """Whether the pod is part of a service. Node agents and placeholders, of negative priority, only never end."""
     if lifetime_of(pod, lineage, description) is not Lifetime.SERVICE or pod.is_finished or is_guest(pod):
         return False
-    is_said = description.ends is False or bool(_label(pod, lineage))
-    return not lineage.kind.is_node_agent and (is_said or pod.spec.priority >= 0)
+    said = "true" if description.ends is False else _label(pod, lineage)
+    return not lineage.kind.is_node_agent and (said == "true" if said else pod.spec.priority >= 0)
 
 
 def replica_for(

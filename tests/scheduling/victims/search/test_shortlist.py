@@ -83,6 +83,8 @@ def random_cluster(random: Random) -> Json:
             else:
                 pod["priority"] = random.choice([0, 0, 0, 1])
             pod |= random.choice([{"deleting": True}, *[{"budget": "none"}] * 6, *[{}] * 60])
+    for pod in pods.values() if random.random() < 0.7 else ():
+        pod.update(random.choice([{}, {"moves": True}, *[{"replicaOf": f"s{random.randrange(25)}"}] * 4]))
     groups = {name: {"min": random.choice([1, size - 1 or 1, size, size])} for name, size in sizes.items()}
     nodes = {name: {"gpus": 2, "cpu": 4, "labels": {"rack": f"r{number // 20}"}} for number, name in enumerate(names)}
     return {"nodes": nodes, "pods": pods, "groups": groups, "budgets": {"none": 0}, "topologies": RACKS}

@@ -22,8 +22,9 @@ SETTINGS = SchedulerSettings(eviction=EvictionSettings(consolidation=False))
 def is_cheaper(cluster: RandomCluster, other: Pods, victims: Pods) -> bool:
     """Reclaim comes before preemption. Which queue pays is a matter of fairness, so no further queue may."""
 
-    def cost(pods: Pods) -> tuple[int, int]:
-        return max(cluster.pods[name]["priority"] for name in pods), cluster.lost_work(pods)
+    def cost(pods: Pods) -> tuple[int, ...]:
+        priority, harm = cluster.rank(pods)
+        return priority, len(cluster.outages(pods)), harm, cluster.lost_work(pods)
 
     theirs, ours = cluster.queues_of(other), cluster.queues_of(victims)
     if theirs <= ours and spares_gang(cluster, victims, other):
@@ -32,10 +33,19 @@ def is_cheaper(cluster: RandomCluster, other: Pods, victims: Pods) -> bool:
 
 
 def spares_gang(cluster: RandomCluster, pods: Pods, others: Pods) -> bool:
-    """Whether one pod of the gang's queue and priority goes in place of others that include the gang."""
-    if len(pods) > 1 or not cluster.stops_gang(others):
+    """Whether one pod of the gang's queue and rank goes in place of others that include the gang."""
+    if len(pods) > 1 or not cluster.stops_gang(others) or cluster.rank(pods) > cluster.rank(cluster.gang):
         return False
     return cluster.queues_of(pods) == {cluster.gang_queue} and not any(cluster.pods[one]["priority"] for one in pods)
+
+
+def spares_services(cluster: RandomCluster, pods: Pods, others: Pods) -> bool:
+    """Whether the others cause an outage, and these none, by the same kind of rights and with no higher priority."""
+    if cluster.outages(pods) or not (stopped := cluster.outages(others)):
+        return False
+    priority = max(pod["priority"] for pod in cluster.pods.values() if pod.get("replicaOf") in stopped)
+    ours, theirs = ({queue == OWN for queue in cluster.queues_of(one)} for one in (pods, others))
+    return ours == theirs and cluster.rank(pods)[0] <= priority
 
 
 def features_of(cluster: RandomCluster, oracle: VictimOracle, victims: Pods) -> dict[str, object]:
@@ -49,6 +59,8 @@ def features_of(cluster: RandomCluster, oracle: VictimOracle, victims: Pods) -> 
         "victims for a gang": victims and cluster.members > 1,
         "gang evicted": cluster.stops_gang(victims),
         "surplus evicted": cluster.gang & victims and cluster.gang - victims,
+        "service stopped": cluster.outages(victims),
+        "service spared": victims and not cluster.outages(victims) and any(map(cluster.outages, oracle.irreducible)),
         "reclaimed": others,
         "reclaimed with preemption": others and OWN in cluster.queues_of(victims),
         "reclaimed from another department": any(cluster.path(one)[:-1] != cluster.path(OWN)[:-1] for one in others),
@@ -58,7 +70,9 @@ def features_of(cluster: RandomCluster, oracle: VictimOracle, victims: Pods) -> 
 
 
 def verdict_on(seed: int, features: Counter[str]) -> str:
-    cluster = RandomCluster(Random(seed))
+    cluster = RandomCluster(dice := Random(seed))
+    if seed % 2:
+        cluster.add_owners(dice)
     world = VictimWorld(shuffled(objects_of(cluster.world())), SETTINGS)
     table = world.scheduler.cluster.shares.current()
     oracle = VictimOracle(cluster, {queue: gpus(table.fair_share(queue)) for queue in cluster.quotas})
@@ -75,6 +89,7 @@ def verdict_on(seed: int, features: Counter[str]) -> str:
         return "missed" if allowed else "impossible"
     assert oracle.solutions_within(victims) == [victims], seed
     assert not any(spares_gang(cluster, one, victims) for one in allowed), seed
+    assert not any(spares_services(cluster, one, victims) for one in allowed), seed
     world.finish_evictions()
     world.run()
     assert (len(world.placed), sorted(world.victims)) == (cluster.members, sorted(victims)), (seed, world.says)
