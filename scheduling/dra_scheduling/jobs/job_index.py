@@ -12,7 +12,16 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.drivers import DriverIndex
 from dra_scheduling.jobs.families.family import Lifetime, MemberPlace, Replacement
-from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUEUE_WORKLOAD, LONE_POD, VOLCANO_GROUP, Job, JobKey, LaterMembers
+from dra_scheduling.jobs.job import (
+    COMPOSITE_GROUP,
+    KUEUE_WORKLOAD,
+    LONE_POD,
+    VOLCANO_GROUP,
+    Job,
+    JobKey,
+    LaterMembers,
+    MemberGroup,
+)
 from dra_scheduling.jobs.job_names import WorkloadName, job_name, with_job_names
 from dra_scheduling.jobs.kept_queues import KeptQueues, is_loose
 from dra_scheduling.jobs.members.leftover_names import LeftoverNames
@@ -368,6 +377,11 @@ class JobIndex:
         """Return the job with its `later_members` in the minimum, and an exclusive topology as a required level."""
         stage = self._lifecycles.stages.get(job.key)
         return job if stage is None else stage.whole
+
+    def wanted_minimum(self, job: Job) -> MemberGroup | None:
+        """Return the minimum that a service asks for although it works below that; None for any other job."""
+        stage = self._lifecycles.stages.get(job.key)
+        return None if stage is None else stage.wanted
 
     def link_owners(self, pod: Pod) -> Lineage:
         """Note the pod's controller, and return its lineage. For a new pod that `has_no_ties`, that is `apply_pod`."""

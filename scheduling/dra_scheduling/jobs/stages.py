@@ -41,6 +41,8 @@ class JobStage(NamedTuple):
     now: Job
     whole: Job
     late: tuple[LateLeaf, ...] = ()
+    wanted: MemberGroup | None = None
+    """The minimum that a service asks for, if it also works below that."""
 
 
 class Stages:
@@ -126,12 +128,13 @@ class _Resolution:
         now, whole = self._trees(root, "")
         absent = sum(self._state(one.name) is not PartState.PRESENT for one in root.children)
         minimum = len(root.children) if needs is None else min(needs + absent, len(root.children))
-        if self._stages.works_below_minimum:
-            now = whole = replace(now, children=tuple(map(self._serving, now.children)))
         now, whole = replace(now, minimum=minimum), replace(whole, minimum=minimum)
+        wanted = now if self._stages.works_below_minimum else None
+        if wanted is not None:
+            now = whole = replace(now, children=tuple(map(self._serving, now.children)))
         whole = _within(whole, self._description.exclusive_level)
         job = replace(self._job, root=now, replicated=frozenset(self._replicated))
-        return JobStage(job, job if whole == now else replace(job, root=whole), tuple(self._late))
+        return JobStage(job, job if whole == now else replace(job, root=whole), tuple(self._late), wanted)
 
     def _serving(self, group: MemberGroup) -> MemberGroup:
         """Return a service's subgroup as optional. It starts whole for one domain, or with unmarked replicas."""

@@ -62,6 +62,28 @@ def test_one_replica_is_the_unit_of_eviction(restarts, hosts):
     assert len(site.victims) == hosts
 
 
+def test_the_places_of_lost_workers_are_held_and_each_returns_alone(restarts):
+    site = ForeignSite(4, restarts=restarts)
+    ray(site)
+    site.pods("training", priority=50)
+    site.end("w0 w1")
+    assert site.run(3).keys() == {"head", "w2", "w3"}
+    for count, name in enumerate(("x", "y"), 4):
+        ray_pod(site, name, {"ray.io/group": "w"})
+        running = site.run(3)
+        assert (name in running, len(running)) == (True, count)
+
+
+def test_workers_do_not_wait_behind_younger_jobs_as_surplus_does(restarts):
+    site = ForeignSite(4, restarts=restarts)
+    site.pods("first", priority=50)
+    site.run()
+    ray(site)
+    site.pods("younger", priority=50)
+    site.end("first")
+    assert site.run().keys() == {"head", "w0", "w1", "w2", "w3"}
+
+
 def test_a_required_domain_has_room_for_all_but_replacements_start_alone(restarts):
     notes = {"kai.scheduler/topology-required-placement": RACK}
     site = ForeignSite(1, 4, restarts=restarts)

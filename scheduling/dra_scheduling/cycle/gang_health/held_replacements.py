@@ -361,6 +361,11 @@ class HeldReplacements(LoopPart):
         """Yield the holds without which the gang could not have its minimum again, the latest losses first."""
         jobs = self._cluster.jobs
         root, tally = jobs.whole(job).root, jobs.tally(job)
+        if (wanted := jobs.wanted_minimum(job)) is not None:
+            # A replica keeps a place that is still good. It needs no spare, since no other waits for it.
+            vital = {leaf.name for one in root.children if one.minimum for leaf in one.leaves()}
+            good = {one.key for one in holds if self._book.get(one.key) and not has_bad_device(self._cluster, one)}
+            root, holds = wanted, [one for one in holds if one.subgroup in vital or one.key in good]
         places = (one for one in self._book.held_for(job.key) if one.kind != REPLACEMENT and not one.is_whole_node)
         counts = tally.counts + Counter(one.subgroup for one in places)
         formers = {one.key: former_of(self._cluster, one) for one in holds}

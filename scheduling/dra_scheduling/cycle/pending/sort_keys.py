@@ -89,6 +89,7 @@ class JobPositions:
             missing, rank, task = self._missing_of(job), job.rank, task_order(pod)
             # A driver alone does no work, so its first executor counts towards the minimum.
             is_below = missing > 0 or (not missing and cluster.jobs.is_needed_by_running_job(pod))
+            is_below = is_below or cluster.jobs.wanted_minimum(job) is not None
             fullness = (
                 Fullness.BELOW_MINIMUM if is_below else Fullness.ABOVE_MINIMUM if missing else Fullness.AT_MINIMUM
             )
