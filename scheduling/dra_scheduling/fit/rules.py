@@ -39,7 +39,6 @@ from dra_scheduling.fit.plugins.other_schedulers import OtherSchedulers
 from dra_scheduling.fit.plugins.pod_topology_spread import PodTopologySpread
 from dra_scheduling.fit.plugins.queue_limits import QueueLimitsRule, QueueModels
 from dra_scheduling.fit.plugins.rejecting_nodes import RejectingNodes
-from dra_scheduling.fit.plugins.replica_spread import ReplicaSpread
 from dra_scheduling.fit.plugins.reservation import Reservation
 from dra_scheduling.fit.plugins.taint_toleration import TaintToleration
 from dra_scheduling.fit.plugins.unready_nodes import UnreadyNodes
@@ -49,6 +48,7 @@ from dra_scheduling.fit.plugins.volume_zone import VolumeZone
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries
 from dra_scheduling.fit.rule import Check, DomainRule, ResourceCheck, ResourceRule, Rule, RuleView, Wanted
 from dra_scheduling.fit.scoring.profiles import PACK, Profile
+from dra_scheduling.fit.scoring.replica_spread import ReplicaSpread
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.change_log import ChangeLog
