@@ -50,10 +50,10 @@ def status_of(budget: PodDisruptionBudget, pods: Sequence[Pod]) -> PodDisruption
     healthy = sum(is_ready(pod) and not pod.metadata.is_deleting for pod in selected)
     if spec.max_unavailable is not None:
         expected = _scale(selected, pods)
-        desired = max(expected - _amount(spec.max_unavailable, expected), 0)
+        desired = max(expected - scaled_amount(spec.max_unavailable, expected), 0)
     elif spec.min_available is not None:
         expected = len(selected) if isinstance(spec.min_available, int) else _scale(selected, pods)
-        desired = _amount(spec.min_available, expected)
+        desired = scaled_amount(spec.min_available, expected)
     else:
         expected = desired = 0
     return PodDisruptionBudgetStatus(
@@ -81,6 +81,6 @@ def _scale(selected: Iterable[Pod], pods: Iterable[Pod]) -> int:
     return sum(replicas[uid] for uid in owners) if SCALABLE.issuperset(owners.values()) else 0
 
 
-def _amount(value: int | str, total: int) -> int:
-    """Return a number, or a percentage of the total rounded up."""
-    return value if isinstance(value, int) else -(-int(value.removesuffix("%")) * total // 100)
+def scaled_amount(value: int | str, total: int, *, rounds_up: bool = True) -> int:
+    """Return a number, or a percentage of the total."""
+    return value if isinstance(value, int) else (int(value.removesuffix("%")) * total + 99 * rounds_up) // 100

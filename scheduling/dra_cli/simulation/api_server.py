@@ -155,31 +155,40 @@ class SimulatedApi:
 
     def recreate(self, pod: Pod) -> None:
         """Replace a pod by a pending one of the same name, with new claims from its templates."""
-        meta = pod.metadata
-        names = [ObjectKey(meta.namespace, f"{meta.name}-{one.name}") for one in pod.spec.volumes if one.ephemeral]
-        claims = [self.get(ResourceClaim, key) for key in claim_keys(pod).values()]
-        volumes = [self.get(PersistentVolumeClaim, key) for key in names]
+        successors = self.copy_of(pod, pod.metadata.name)
         self.delete(pod)
-        status = PodStatus(resource_claim_statuses=pod.status.resource_claim_statuses)
-        successor = self._renewed(self.cluster.opt_in.recreated(Pod(meta, pod.spec, status)))
+        for one in successors:
+            self.put(one)
+
+    def copy_of(self, pod: Pod, name: str) -> list[KubernetesObject]:
+        """Return new claims from the pod's templates, and a pending pod of this name that uses them."""
+        meta = pod.metadata
+        keys = [ObjectKey(meta.namespace, f"{meta.name}-{one.name}") for one in pod.spec.volumes if one.ephemeral]
+        claims = [self.get(ResourceClaim, key) for key in claim_keys(pod).values()]
         fresh: list[ResourceClaim | PersistentVolumeClaim] = [
             *(ResourceClaim(metadata=one.metadata, spec=one.spec) for one in claims if one),
-            *(_unbound(one) for one in volumes if one),
+            *(_unbound(one) for key in keys if (one := self.get(PersistentVolumeClaim, key))),
         ]
-        for one in fresh:
-            if one.metadata.is_controlled_by(meta.uid):
-                owned = replace(one.metadata, owner_references=(owned_by(successor),))
-                self.put(self._renewed(replace(one, metadata=owned)))
-        self.put(successor)
+        fresh = [one for one in fresh if one.metadata.is_controlled_by(meta.uid)]
+        names = {one.key.name: name + one.key.name.removeprefix(meta.name) for one in fresh if name != meta.name}
+        entries = tuple(
+            replace(one, resource_claim_name=names.get(one.resource_claim_name or "", one.resource_claim_name))
+            for one in pod.status.resource_claim_statuses
+        )
+        pending = self.cluster.opt_in.recreated(Pod(meta, pod.spec, PodStatus(resource_claim_statuses=entries)))
+        successor = self._renewed(pending, name)
+        owned = (replace(one, metadata=replace(one.metadata, owner_references=(owned_by(successor),))) for one in fresh)
+        return [*(self._renewed(one, names.get(one.key.name, one.key.name)) for one in owned), successor]
 
     def claims_of(self, pod: Pod) -> list[ResourceClaim]:
         """Return the claims that the pod names, and those that name the pod."""
         keys = (*claim_keys(pod).values(), *sorted(self._claims_by_pod().get(pod.metadata.uid, ())))
         return [claim for key in dict.fromkeys(keys) if (claim := self.get(ResourceClaim, key))]
 
-    def _renewed(self, value: T) -> T:
-        uid, now = uid_of("successor", value.metadata.uid), time_of(self.time)
-        return replace(value, metadata=replace(value.metadata, uid=uid, creation_timestamp=now, deletion_timestamp=""))
+    def _renewed(self, value: T, name: str) -> T:
+        meta, now = value.metadata, time_of(self.time)
+        uid = uid_of("successor" if name == meta.name else name, meta.uid)
+        return replace(value, metadata=replace(meta, name=name, uid=uid, creation_timestamp=now, deletion_timestamp=""))
 
     def _reserve(self, claim: ResourceClaim, plan: Plan, allocation: AllocationResult | None) -> None:
         self.put(replace(claim, status=reserved(claim, plan.consumer_of(claim), allocation, "")))

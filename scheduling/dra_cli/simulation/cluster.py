@@ -18,6 +18,7 @@ from dra_cli.reports.eviction_rows import VictimChoice, choice_of
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_cli.simulation.provider import Arrival, Provider
+from dra_cli.simulation.rolling_updates import RollingUpdate
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -147,6 +148,7 @@ class SimulatedCluster:
         self.start = max(seconds_of(now) - BATCH_SECONDS, 0.0)
         self.api = SimulatedApi(self._scheduler, self.start)
         self.evictions = SimulatedEvictions(self.api)
+        self.updates: Sequence[RollingUpdate] = ()
         self.choices = self._reporter.choices
         self._is_binding = False
         self._idle = 0
@@ -213,6 +215,8 @@ class SimulatedCluster:
         while (when := self._scheduler.next_time()) is not None and when <= now and self._idle <= self._most_idle:
             self._idle = 0 if self._decide() else self._idle + 1
         self._store_holds()
+        for pod in (pod for one in self.updates for pod in one.advance(self.evictions) if not pod.spec.node_name):
+            self.outcomes.pop(pod.key, None)
         due, when = self.evictions.advance(), self._scheduler.next_time()
         following = due if when is None or self._idle > self._most_idle else min(due, when)
         if following > now:

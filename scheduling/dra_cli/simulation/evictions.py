@@ -135,6 +135,14 @@ class SimulatedEvictions:
         if is_staying(pod) and (is_forced or self._budgets_allow([pod])):
             self._evict(PodEviction(pod=pod, reason=reason, time=self._api.time))
 
+    def scale_down(self, pod: Pod) -> None:
+        """Delete a pod that its owner no longer wants."""
+        self._to_replace.discard(pod.metadata.uid)
+        if not pod.spec.node_name:
+            self._api.delete(pod)
+        elif not pod.metadata.is_deleting:
+            self._terminate(pod)
+
     def _promises(self) -> list[list[BindRequest]]:
         """Return the requests with a promise that the binder has not acted on, those of a gang together."""
         found: dict[tuple[str, str], list[BindRequest]] = {}
@@ -214,11 +222,14 @@ class SimulatedEvictions:
             self.owner.evicted(eviction)
         else:
             self._note(eviction)
+        self._terminate(pod, BY_EVICTION)
+
+    def _terminate(self, pod: Pod, *conditions: PodCondition) -> None:
         for budget in self._budgets_of(pod):
             if takes_disruption(pod, budget):
                 self._api.put(with_healthy(budget, -1))
         end = time_of(end_of(pod, self._api.time))
-        status = replace(pod.status, conditions=(*pod.status.conditions, BY_EVICTION))
+        status = replace(pod.status, conditions=(*pod.status.conditions, *conditions))
         self._api.put(replace(pod, metadata=replace(pod.metadata, deletion_timestamp=end), status=status))
 
     def _note(self, eviction: PodEviction) -> None:

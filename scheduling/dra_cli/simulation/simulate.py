@@ -17,6 +17,7 @@ from dra_cli.manifests.load import RawManifests
 from dra_cli.reports.simulation_result import Left, Simulation
 from dra_cli.simulation.cluster import HORIZON_SECONDS, SimulatedCluster, Watcher
 from dra_cli.simulation.provider import Provider
+from dra_cli.simulation.rolling_updates import rolling_updates
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
@@ -85,6 +86,8 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
     played.freeze(frozen(played.cluster))
     if seconds is None:
         played.plan()
+    else:
+        played.updates = rolling_updates(played.api)
     if nodes is Nodes.LAUNCHED:
         provider = Provider(played.cluster, Catalogue(played.cluster), manifests.of(ResourceSlice), manifests.now)
         if seconds is not None:

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.model.base import NamespacedObject, ObjectMeta, Value
 from dra_scheduling.model.node_selectors import LabelSelector
+from dra_scheduling.model.pod_disruption_budgets import NumberOrPercent
 from dra_scheduling.model.pods import Pod, PodSpec
 
 
@@ -26,10 +27,26 @@ class LabelSelectorSpec(Value, frozen=True):
     """Only of a StatefulSet."""
 
 
+class RollingUpdateSteps(Value, frozen=True):
+    """How many pods a rolling update may add, and how many may be unavailable."""
+
+    max_surge: NumberOrPercent = "25%"
+    max_unavailable: NumberOrPercent = "25%"
+
+
+class DeploymentStrategy(Value, frozen=True):
+    """How a Deployment replaces its pods."""
+
+    type: str = ""
+    rolling_update: RollingUpdateSteps = RollingUpdateSteps()
+
+
 class DeploymentSpec(Value, frozen=True):
-    """How many pods a Deployment runs."""
+    """How many pods a Deployment runs, and how it replaces them."""
 
     replicas: int | None = None
+    paused: bool = False
+    strategy: DeploymentStrategy = DeploymentStrategy()
 
 
 class Service(NamespacedObject, frozen=True):

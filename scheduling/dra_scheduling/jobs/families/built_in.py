@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from dra_scheduling.jobs.families import family
 from dra_scheduling.jobs.families.family import GroupedBy, OwnerKind, Replacement, whole_number
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.model.workloads import BatchJob, BatchJobSpec, PodFailurePolicy
@@ -41,6 +42,11 @@ class BuiltIn(family.WorkloadFamily):
     lifetimes = family.services("apps", "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet") | family.services(
         "", "ReplicationController", "Node"
     )
+
+
+def revision_number(meta: ObjectMeta) -> tuple[int, str]:
+    """Return what is highest for the ReplicaSet that a Deployment rolls out. A rollback renumbers an old one."""
+    return whole_number(meta.annotations.get("deployment.kubernetes.io/revision", "")), meta.creation_timestamp
 
 
 class JobProgress(NamedTuple):
