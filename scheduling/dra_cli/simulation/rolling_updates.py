@@ -26,7 +26,7 @@ class RollingUpdate:
     def __init__(self, api: SimulatedApi, deployment: Deployment, old: Sequence[Pod], new: Sequence[Pod]) -> None:
         self._api, spec = api, deployment.spec
         self._old, self._new = [pod.key for pod in old], [pod.key for pod in new]
-        self._wanted, steps = 1 if spec.replicas is None else spec.replicas, spec.strategy.rolling_update
+        self._wanted, steps = spec.wanted, spec.strategy.rolling_update
         surge = scaled_amount(steps.max_surge, self._wanted)
         unavailable = scaled_amount(steps.max_unavailable, self._wanted, rounds_up=False)
         self._most, self._least = self._wanted + surge, self._wanted - (unavailable or int(not surge))

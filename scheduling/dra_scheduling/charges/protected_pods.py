@@ -17,6 +17,7 @@ from dra_scheduling.charges.replica_quota import Needs, PlacedReplica, ReplicaQu
 from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.members.minimum_and_surplus import Parts, minimum_and_surplus
 from dra_scheduling.jobs.members.readiness import is_up
+from dra_scheduling.jobs.members.rollouts import RolloutRole
 from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.model.crds.podgroups import SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
@@ -42,8 +43,6 @@ class ProtectedPods:
 
     def __init__(self, sources: ChargeSources) -> None:
         self._sources, self._jobs, self._tree = sources, sources.jobs, sources.tree
-        self.is_surge: Callable[[Pod], bool] = lambda _pod: False
-        """Whether a pod of a non-preemptible service may borrow. `reconsider` must follow a change of the answer."""
         self.watchers: list[Callable[[Iterable[ObjectKey]], object]] = []
         """Each is called with the pods and held places whose answer may have changed although they have not."""
         self.readings: dict[Subject, _Reading] = {}
@@ -61,6 +60,9 @@ class ProtectedPods:
         """The pods whose answer differs from what the watchers know."""
         self._paid: dict[ObjectKey, bool] = {}
         self._mark = 0
+        self._roles: dict[ServiceKey, dict[ObjectKey, RolloutRole]] = {}
+        self._rolled: set[ServiceKey] = set()
+        self._jobs.rollouts.watchers.append(self._touch_rollout)
         """How far the book's touched queues were read; -1 if all count as touched."""
 
     def __bool__(self) -> bool:
@@ -81,6 +83,22 @@ class ProtectedPods:
         if job.is_preemptible:
             return not (job.preemptibility or job.names_priority)
         return job.preemptibility == SEMI_PREEMPTIBLE or self.is_surge(pod)
+
+    def is_surge(self, pod: Pod) -> bool:
+        """Whether the pod may borrow only because its service is being rolled out."""
+        if not (self._tree and self._jobs.rollouts.role_of(pod)):
+            return False
+        job = self._jobs.job_of(pod)
+        return not (job.is_preemptible or job.manager or job.preemptibility == SEMI_PREEMPTIBLE)
+
+    def surging(self) -> set[ServiceKey]:
+        """Return the services with a placed pod that `is_surge`, and is above the quota."""
+        pods = self._jobs.rollouts.pods
+        return {
+            service
+            for service, roles in self._roles.items()
+            if any(self._stays(pod) and self.is_surge(pod) for pod in pods(roles.keys() - self.in_quota))
+        }
 
     def has_room(self, book: ChargeBook, job: Job, amounts: Amounts) -> bool:
         """Whether a new replica with this charge would be protected, at no other replica's cost."""
@@ -104,7 +122,7 @@ class ProtectedPods:
         quota = self._quotas.get(self._tree.path(queue)[-1])
         if quota is None or not (self._jobs.serves(pod) and (created := self._jobs.owner_created(pod))):
             return 0
-        later = (one for one in quota.protected.values() if one.rank.created > created and not one.rank.is_surge)
+        later = (one for one in quota.protected.values() if one.rank.created > created and not one.rank.role)
         return sum(one.own.get((queue, resource), 0) for one in later)
 
     def touch(self, keys: Iterable[ObjectKey]) -> None:
@@ -121,6 +139,7 @@ class ProtectedPods:
         """Note that the queues have changed."""
         services, self._mark = self._jobs.services, -1
         self._stale.update(self.readings)
+        self._rolled.update(self._roles, self._jobs.rollouts.mixed)
         self.touch(key for one in services for pods in services.replicas(one).values() for key in pods)
 
     def reconsider(self, keys: Iterable[ObjectKey]) -> None:
@@ -131,6 +150,9 @@ class ProtectedPods:
 
     def settle(self, book: ChargeBook | None) -> None:
         """Bring the answers up to date, and the book with them. No statement may be open."""
+        if self._rolled and book is not None:
+            self._follow_rollouts()
+            book.refresh()
         if not (self._touched or self._stale or (book and self._quotas and book.touched_queues.mark != self._mark)):
             return
         changed = set[Subject]()
@@ -156,6 +178,17 @@ class ProtectedPods:
         self.reconsider(flipped)
         if book is not None:
             book.refresh()
+
+    def _touch_rollout(self, service: ServiceKey) -> None:
+        if self._tree:
+            self._rolled.add(service)
+
+    def _follow_rollouts(self) -> None:
+        while self._rolled:
+            found = self._jobs.rollouts.get(service := self._rolled.pop())
+            now = {key: role for one, role in found.roles.items() for key in found.replicas[one]} if found else {}
+            before = exchange(self._roles, service, now or None) or {}
+            self.reconsider({key for key, _ in before.items() ^ now.items()})
 
     def _read_changes(self, book: ChargeBook | None) -> set[Subject]:
         """Read what was touched; return the subjects whose replicas or ranks have changed."""
@@ -268,7 +301,15 @@ class ProtectedPods:
             created = min(pod.metadata.creation_timestamp for pod in pods)
             if first is not None:
                 is_unready, created = is_unready or first.rank.is_unready, max(created, first.rank.created)
-            rank = ReplicaRank(is_surge, is_unready, is_further=True, created=created, job=subject, part=number)
+            role = max(map(self._jobs.rollouts.role_of, pods)) if is_surge else RolloutRole.NONE
+            rank = ReplicaRank(
+                max(role, first.rank.role) if first else role,
+                is_unready,
+                is_further=True,
+                created=created,
+                job=subject,
+                part=number,
+            )
             shared = {
                 key: self._needs(job, one) for key, one in charges.items() if key and not self._is_paid(book, key)
             }

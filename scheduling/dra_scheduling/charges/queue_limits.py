@@ -24,7 +24,9 @@ from dra_scheduling.charges.demand import ChargeRange, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure, alternatives_of
 from dra_scheduling.charges.entries import PodEntry, labelled_queue
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Payer, QueueSums, Stage
+from dra_scheduling.charges.rollout_quota import RolloutQuota
 from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.jobs.members.rollouts import RolloutRole
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import Hold, ReservedCeiling
@@ -132,7 +134,7 @@ class QueueLimits:
         self._charges, self._sources, self._journal = charges, charges.sources, journal
         self._reserved, self._kept_quotas, self.is_waived = reserved, kept_quotas, False
         self._not_borrowing: str | None = None
-        self._planned_sums = QueueSums()
+        self._planned_sums, self._rollouts = QueueSums(), RolloutQuota(charges)
         self._planned: dict[tuple[type, ObjectKey], ChargeEntry] = {}
         self._limited: dict[str, bool] = {}
         self._tree_revision = -1
@@ -206,6 +208,7 @@ class QueueLimits:
         """Whether a limit, or a quota for non-preemptible pods, may apply to the pod."""
         job = self._sources.jobs.job_of(pod)
         is_bounded = self._has_limit(job.queue) or not self._charges.is_preemptible(pod, job)
+        is_bounded = is_bounded or self._charges.protection.is_surge(pod)
         return is_bounded and not (job.manager or is_system_pod(pod))
 
     def has_room(self, pod: Pod, amounts: Amounts, besides: QueueSums) -> bool:
@@ -225,6 +228,17 @@ class QueueLimits:
         demand = self._charges.demand(pods)
         return any(one.is_exceeded_by(demand) for one in self.ceilings(pods[0], demand))
 
+    def borrows_for_rollout(self, pods: Sequence[Pod]) -> bool:
+        """Whether these pending pods of a non-preemptible service exceed a quota while its old replicas run."""
+        book = self._charges.book() if pods and self._charges.protection.is_surge(pods[0]) else None
+        if book is None or (entry := book.pods.get(pods[0].key)) is None:
+            return False
+        demand = self._charges.demand(pods)
+        found = self._ceilings(book, self._payer(entry, pods[0]), sorted(demand))
+        if self._sources.jobs.rollouts.role_of(pods[0]) is RolloutRole.SUCCESSOR:
+            found = map(partial(self._given_back, pods[0]), found)
+        return any(one.reason == OVER_QUOTA and one.is_exceeded_by(demand) for one in found)
+
     def exceeded_by_guesses(self, pods: Sequence[Pod]) -> Iterator[Ceiling]:
         """Yield the ceilings that these pending pods of one job exceed only because of guessed charges."""
         if not (guessed := self._charges.guessed()):
@@ -239,7 +253,7 @@ class QueueLimits:
         book = self._charges.book() if with_quota or self.has_ceiling(pod) else None
         if book is None or (entry := book.pods.get(pod.key)) is None:
             return []
-        payer, names = entry.own.payer, sorted(name for name, amount in amounts.items() if amount > 0)
+        payer, names = self._payer(entry, pod), sorted(name for name, amount in amounts.items() if amount > 0)
         judged = sorted(self._sources.tree.models.judged(amounts).keys() & names) if with_quota else []
         own = (self._seen_by(pod, one) for one in self._ceilings(book, payer, names))
         return [*own, *self._quotas(book, payer.queue, judged)]
@@ -293,14 +307,26 @@ class QueueLimits:
             return
         if not self._planned:
             self._planned_sums.set_paths(self._sources.tree.attached)
-        payer = replace(entry.own.payer, stage=Stage.PLACED)
+        payer = replace(self._payer(entry, pod), stage=Stage.PLACED)
         self._set_planned((Pod, pod.key), ChargeEntry(payer, ChargeRange.exactly(own) if own else entry.own.demand))
         for key, claim in self._claims_of(book, entry):
             if key in found or claim.payer.stage is Stage.PENDING:
                 demand = ChargeRange.exactly(found[key]) if key in found else claim.demand
                 self._set_planned((ResourceClaim, key), ChargeEntry(payer, demand))
 
+    def _payer(self, entry: PodEntry, pod: Pod) -> Payer:
+        """Return who is held against the ceilings. A rollout's new pod needs the quota that the old ones will leave."""
+        payer = entry.own.payer
+        is_surge = payer.stage is Stage.PENDING and self._charges.protection.is_surge(pod)
+        return replace(payer, is_preemptible=False) if is_surge else payer
+
     def _seen_by(self, pod: Pod, ceiling: Ceiling) -> Ceiling:
+        if ceiling.reason == OVER_QUOTA and self._sources.jobs.rollouts.mixed:
+            more = self._rollouts.still_to_come(pod, ceiling.queue, ceiling.resource)
+            ceiling = ceiling._replace(used=ceiling.used + more)
+        return self._given_back(pod, ceiling)
+
+    def _given_back(self, pod: Pod, ceiling: Ceiling) -> Ceiling:
         protection = self._charges.protection
         if ceiling.reason != OVER_QUOTA or not protection.in_quota or pod.key in protection.in_quota:
             return ceiling
@@ -361,7 +387,7 @@ class QueueLimits:
         return None
 
     def _against_ceilings(self, book: ChargeBook, pod: PodEntry, asking: Pod) -> Refusal | Headroom | None:
-        payer = pod.own.payer
+        payer = self._payer(pod, asking)
         if payer.is_preemptible and not self._has_limit(payer.queue):
             return None
         claims = dict(self._claims_of(book, pod))

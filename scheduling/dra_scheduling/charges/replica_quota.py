@@ -10,6 +10,7 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import add_count
+from dra_scheduling.jobs.members.rollouts import RolloutRole
 from dra_scheduling.model.ids import ObjectKey
 
 Needs = dict[tuple[str, str], int]
@@ -19,7 +20,7 @@ Needs = dict[tuple[str, str], int]
 class ReplicaRank(NamedTuple):
     """The lowest gets quota first."""
 
-    is_surge: bool
+    role: RolloutRole
     is_unready: bool
     is_further: bool
     """Whether another replica of its service comes before it."""

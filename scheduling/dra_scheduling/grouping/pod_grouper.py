@@ -42,7 +42,12 @@ from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, MANAGED_BY, PodGr
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.format_versions import versioned
 from dra_scheduling.model.metadata.guest_pods import is_guest
-from dra_scheduling.model.metadata.workload_descriptions import DESCRIPTION_ANNOTATION, NO_DESCRIPTION, Description
+from dra_scheduling.model.metadata.workload_descriptions import (
+    DESCRIPTION_ANNOTATION,
+    NO_DESCRIPTION,
+    SURGE_ANNOTATION,
+    Description,
+)
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_scheduling.model.workload_specs import CustomWorkload
@@ -389,6 +394,8 @@ def _pod_group(
     annotations = times.relayed | ({SEGMENTS_ANNOTATION: ",".join(map(str, shape.segments))} if shape.segments else {})
     if (description := _text_of(shape.description)) is not None:
         annotations[DESCRIPTION_ANNOTATION] = description
+    if shape.description.is_spare:
+        annotations[SURGE_ANNOTATION] = "true"
     if terms.priority_class in DEFAULT_CLASSES:
         annotations[NAMED_CLASS_ANNOTATION] = terms.priority_class
     metadata = ObjectMeta(

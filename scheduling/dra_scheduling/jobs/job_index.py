@@ -44,6 +44,7 @@ from dra_scheduling.jobs.members.membership import (
 )
 from dra_scheduling.jobs.members.raised_minimums import RaisedMinimums
 from dra_scheduling.jobs.members.replicas import lifetime_of, replica_for, takes_requests
+from dra_scheduling.jobs.members.rollouts import PodFacts, Rollouts
 from dra_scheduling.jobs.members.siblings import Siblings
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
@@ -78,14 +79,25 @@ from dra_scheduling.model.kubernetes_groups import (
     KubernetesWorkload,
 )
 from dra_scheduling.model.metadata.guest_pods import is_guest, is_lone_guest
-from dra_scheduling.model.metadata.workload_descriptions import NO_DESCRIPTION, Description
+from dra_scheduling.model.metadata.workload_descriptions import NO_DESCRIPTION, SURGE_ANNOTATION, Description
 from dra_scheduling.model.pods import Pod, Rank
-from dra_scheduling.model.workloads import BatchJob, MetadataObject, OwnerObject, ScalableObject, StatefulSet
+from dra_scheduling.model.workloads import (
+    BatchJob,
+    Deployment,
+    MetadataObject,
+    OwnerObject,
+    ScalableObject,
+    StatefulSet,
+)
 from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.wire import key_of
 
 JobWatcher = Callable[[Sequence[Pod]], object]
 KEPT_LONE_JOBS = 4_096
+
+
+def _was_spare(group: GroupObject | None) -> bool:
+    return group is not None and SURGE_ANNOTATION in group.metadata.annotations
 
 
 class JobIndex:
@@ -106,6 +118,12 @@ class JobIndex:
         self._siblings = Siblings()
         self.drivers = DriverIndex(placements.pods)
         self.services = ServiceIndex()
+        facts = PodFacts(
+            lambda pod: self._owners.former_lineage(pod).kind,
+            lambda pod: self._description(self.membership(pod)).is_spare,
+            self.membership,
+        )
+        self.rollouts = Rollouts(self.services, placements.pods, facts)
         self.relatives = Relatives(self._lifecycles.batch_jobs)
         self.raised = RaisedMinimums(self._lifecycles, self.tally)
         self._has_queues = False
@@ -503,7 +521,7 @@ class JobIndex:
             job = job_of_group(group) if group else None
             is_new = self._lifecycles.set_group(JobKey(*key), group, job)
             self.set_job(JobKey(*key), job)
-            if is_new:
+            if is_new or _was_spare(before) != _was_spare(group):
                 self._set_replicas(JobKey(*key))
                 self._replaced_otherwise(self._members.get(JobKey(*key), ()))
                 self.touch_group(JobKey(*key))
@@ -517,6 +535,8 @@ class JobIndex:
             return
         replicas = value.spec.replicas if isinstance(value, ScalableObject) else None
         self.set_owner(kind, key, value.metadata if value else None, replicas)
+        if kind is Deployment:
+            self.rollouts.set_deployment(key, value)
         if kind is StatefulSet:
             is_parallel = isinstance(value, StatefulSet) and value.spec.pod_management_policy == "Parallel"
             self._settle_each(self.kueue.set_stateful_set(key, is_parallel=is_parallel))
@@ -621,7 +641,11 @@ class JobIndex:
         description = self._description(member)
         if takes_requests(pod, lineage, description) and self._is_ours(pod):
             job = self._jobs.get(member.job) if member else None
-            self.services.set_pod(pod, *replica_for(pod, lineage, description, member, job))
+            replica, needed = replica_for(pod, lineage, description, member, job)
+            if description.is_spare or (member and _was_spare(self.groups.get(member.job))):
+                replica = replica._replace(is_extra=True)
+                self.rollouts.touch(replica.service)
+            self.services.set_pod(pod, replica, needed)
         elif self.serves(pod):
             self.services.remove_pod(pod.key)
             self._replaced_otherwise((pod.key,))

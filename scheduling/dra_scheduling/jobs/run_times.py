@@ -61,7 +61,9 @@ def end_of(jobs: JobIndex, pod: Pod, now: float) -> ExpectedEnd | None:
     """
     if pod.metadata.is_deleting:
         return ExpectedEnd(seconds_of(pod.metadata.deletion_timestamp), is_limit=True)
-    return run_time_of(jobs, pod).end(start_of(pod, now), now)
+    end = run_time_of(jobs, pod).end(start_of(pod, now), now)
+    # Whatever its estimate says, an old replica stays until the new one is ready.
+    return None if end and not end.is_limit and pod.spec.node_name and jobs.rollouts.of(pod) else end
 
 
 def endless_from(jobs: JobIndex, pod: Pod, now: float, waiting_since: float = math.inf) -> float:

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.jobs.families.family import WHOLE, Replica, ServiceKey
 from dra_scheduling.jobs.members.readiness import is_up
 from dra_scheduling.model.ids import ObjectKey
@@ -28,6 +28,8 @@ class ServiceIndex:
         self._replicas: dict[ServiceKey, dict[Replica, set[ObjectKey]]] = {}
         self._ready: dict[ServiceKey, list[Replica]] = {}
         self._indispensable: dict[ServiceKey, set[ObjectKey]] = {}
+        self._cohorts: dict[ServiceKey, dict[tuple[str, bool], int]] = {}
+        self.unbound: dict[ServiceKey, set[ObjectKey]] = {}
         self.watchers: list[Callable[[ServiceKey], object]] = []
         """Each is called with a service whose pods have changed, which may be before the placements see that."""
 
@@ -50,6 +52,10 @@ class ServiceIndex:
     def replicas(self, service: ServiceKey) -> Mapping[Replica, set[ObjectKey]]:
         """Return the pods of each replica, pending and terminating ones too."""
         return self._replicas.get(service, {})
+
+    def cohorts(self, service: ServiceKey) -> int:
+        """Return of how many cohorts the service has pods."""
+        return len(self._cohorts.get(service, ()))
 
     def ready(self, service: ServiceKey) -> list[Replica]:
         """Return the replicas that take requests, in order. A head counts only while it has no workers."""
@@ -99,12 +105,16 @@ class ServiceIndex:
             return
         if before:
             move_member(self._replicas[before.replica.service], key, before.replica, None)
+            move_member(self.unbound, key, None if before.state[1] else before.replica.service, None)
+            add_count(self._cohorts[before.replica.service], before.replica.cohort, -1)
         if member:
             move_member(self._replicas.setdefault(member.replica.service, {}), key, None, member.replica)
+            move_member(self.unbound, key, None, None if member.state[1] else member.replica.service)
+            add_count(self._cohorts.setdefault(member.replica.service, {}), member.replica.cohort, 1)
         for service in dict.fromkeys(one.replica.service for one in (before, member) if one):
             self._ready.pop(service, None)
             self._indispensable.pop(service, None)
             if not self._replicas[service]:
-                del self._replicas[service]
+                del self._replicas[service], self._cohorts[service]
             for watcher in self.watchers:
                 watcher(service)

@@ -48,6 +48,11 @@ class DeploymentSpec(Value, frozen=True):
     paused: bool = False
     strategy: DeploymentStrategy = DeploymentStrategy()
 
+    @property
+    def wanted(self) -> int:
+        """The `replicas`, or their default."""
+        return 1 if self.replicas is None else self.replicas
+
 
 class Service(NamespacedObject, frozen=True):
     """A Service (v1)."""

@@ -50,6 +50,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether the pods need no quota, whatever their job says."""
     is_in_quota: bool = False
     """Whether they are a replica that will be protected."""
+    is_surge: bool = False
+    """Whether only a rollout lets them exceed the quota."""
 
     @property
     def is_preemptible(self) -> bool:
@@ -87,6 +89,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     def prohibition(self) -> str:
         """Why the job never evicts, empty if it may. Only a PodGroup of Kubernetes overrides its pods' policy."""
         job = self.job
+        if self.is_surge:
+            return "not tried, because a rollout borrows only idle room above the quota"
         if self.is_suspect:
             return f"not tried, because {SUSPECT}"
         overrides = job.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP} and job.preemption_policy
@@ -161,6 +165,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         is_undecided=isinstance(refused[0], OutOfBudget),
         minimum=minimum,
         is_suspect=any(map(cluster.rejections.is_suspect, pods)),
+        is_surge=cluster.limits.borrows_for_rollout(minimum or pods[:count] or pods),
         may_borrow=cluster.charges.is_preemptible(pods[0], job),
         is_in_quota=cluster.charges.would_protect(minimum or pods[:count]),
     )

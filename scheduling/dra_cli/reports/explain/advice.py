@@ -9,6 +9,7 @@ from dra_cli.reports.explain.cluster_changes import (
     higher_limits,
     jobs_ending,
     mended_mistakes,
+    old_replicas_first,
     uncordoned,
 )
 from dra_cli.reports.explain.job_trial import JobTrial
@@ -77,6 +78,7 @@ def _proposals(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) 
         without_gates(trial),
         mended_mistakes(trial, groups),
         with_new_claims(trial),
+        old_replicas_first(trial),
         [jobs_ending(trial, room)] if room else [],
         with_run_time(trial),
         higher_limits(trial),

@@ -16,6 +16,7 @@ from dra_scheduling.allocation.claims.pod_claims import awaited_templates
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.attempts.stalled_rollouts import stalled_rollout
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.topology_domains import required_domains
@@ -59,6 +60,13 @@ def missing_queue(cluster: Cluster, pod: Pod) -> MissingQueue | None:
 def missing_template(cluster: Cluster, pod: Pod) -> MissingTemplate | None:
     """Return a template that the pod still needs a claim from."""
     return absent_template(awaited_templates(pod), cluster.inventory.claim_templates)
+
+
+def old_replicas_first(trial: JobTrial) -> Iterator[Proposal]:
+    """Yield the `maxUnavailable` with which a rollout makes room for its new replica."""
+    found = stalled_rollout(trial.cluster, trial.lead, lambda pods: trial.fits(TrialChange(ended=pods)))
+    if found and found.max_unavailable:
+        yield Proposal(RemedyKind.ALLOW_UNAVAILABLE, found.remedy, TrialChange(ended=found.ended))
 
 
 def higher_limits(trial: JobTrial) -> Iterator[Proposal]:
@@ -198,8 +206,10 @@ def jobs_ending(trial: JobTrial, room: Room) -> Proposal:
 def _jobs_on(trial: JobTrial, nodes: Sequence[str]) -> dict[JobKey, list[Pod]]:
     """Return the other jobs on these nodes with all their placed pods. Daemons and system pods never end."""
     cluster, found = trial.cluster, dict[JobKey, list[Pod]]()
-    own = cluster.jobs.job_of(trial.lead).key
-    for pod in (pod for node in nodes for pod in cluster.placements.pods_on(node)):
+    own, rollout = cluster.jobs.job_of(trial.lead).key, cluster.jobs.rollouts.of(trial.lead)
+    # The other replicas of a rollout wait for this one.
+    staying = {key for keys in rollout.replicas.values() for key in keys} if rollout else ()
+    for pod in (pod for node in nodes for pod in cluster.placements.pods_on(node) if pod.key not in staying):
         job, owner = cluster.jobs.job_of(pod), pod.metadata.controller
         if job.key != own and job.key not in found and not (is_system_pod(pod) or (owner and owner.kind == DAEMON_SET)):
             members = cluster.jobs.members(job) if cluster.jobs.get(job.key) else [pod]

@@ -56,6 +56,7 @@ class RemedyKind(StrEnum):
     CORRECT_QUEUE = "CorrectQueue"
     CREATE_QUEUE = "CreateQueue"
     SERVE_RESOURCE = "ServeResource"
+    ALLOW_UNAVAILABLE = "AllowUnavailable"
     JOBS_END = "JobsEnd"
     DECLARE_RUN_TIME = "DeclareRunTime"
     RAISE_LIMIT = "RaiseLimit"

@@ -42,6 +42,7 @@ from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.attempts.lost_room import written_loss
+from dra_scheduling.cycle.attempts.stalled_rollouts import StalledRollout
 from dra_scheduling.cycle.attempts.yielding import yield_text
 from dra_scheduling.cycle.nodes.nomination_messages import WaitFor, stored_nomination
 from dra_scheduling.cycle.status.group_status import INCOMPLETE, group_report
@@ -178,6 +179,9 @@ def wait_summary(
             alone = [one for one in (pod, *siblings) if not cluster.jobs.job_of(one).is_gang]
             leads = list({one.key: one for one in alone}.values()) if pod in alone[:1] else [pod]
             summary = _tried(JobTrial(cluster, leads, effort), found, _groups(kept, found), eviction)
+            rollout = cluster.jobs.rollouts.of(pod)
+            if rollout and rollout.is_under_way and (cause := StalledRollout(rollout).cause) not in summary.cause:
+                summary = replace(summary, cause=f"{summary.cause}; {cause}")
     return _named(cluster, pod, summary)
 
 

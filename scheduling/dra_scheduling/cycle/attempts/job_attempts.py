@@ -19,6 +19,7 @@ from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job,
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
 from dra_scheduling.cycle.attempts.lost_room import LostRoom
 from dra_scheduling.cycle.attempts.reclaimers_first import ReadyReclaimers, ReclaimerFirstError
+from dra_scheduling.cycle.attempts.stalled_rollouts import remark_on_rollout
 from dra_scheduling.cycle.attempts.yielding import Yielding
 from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts, ForegroundSearch
 from dra_scheduling.cycle.background.plan_search import find_plan
@@ -278,6 +279,7 @@ class JobAttempts:
                 self._lent = NOTHING_LENT
                 found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)
             self._equal.after_attempt(pod, found, now)
+            of_rollout = remark_on_rollout(cluster, found)
         except TooLongError:
             self._pods.queue.suspend([one for one in pods if may_defer and one.metadata.uid not in outcomes], now)
             return 0
@@ -289,7 +291,7 @@ class JobAttempts:
             self._pods.queue.back_off(pod.metadata.uid, 1, now)
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return 0
-        remarks = (*remarks_on(self.cluster, found), self._lost.remark(found) if self._lost else None)
+        remarks = (*remarks_on(self.cluster, found), of_rollout, self._lost.remark(found) if self._lost else None)
         for outcome in found:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
             explained = self._forced.explained(outcome)

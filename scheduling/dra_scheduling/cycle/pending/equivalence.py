@@ -46,8 +46,10 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     users = Counter(key for pod in pods for key in claim_keys(pod).values())
     shared = sorted(key for key, count in users.items() if count > 1)
     serves = ("serves", job.names_priority) if cluster.charges.protection.may_borrow(pods[0], job) else ()
+    replica = jobs.services.replica_of(pods[0]) if jobs.rollouts.of(pods[0]) else None
+    rolled = (replica.service, replica.cohort, jobs.rollouts.role_of(pods[0])) if replica else ()
     return EquivalenceKey(
-        pods=digest_of((sorted(filter(None, members)), job.root, *shared)),
+        pods=digest_of((sorted(filter(None, members)), job.root, *shared, *rolled)),
         terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own, *serves)),
         run_time=repr(sorted({tuple(run_time_of(jobs, pod)) for pod in pods})),
         is_own=own is not None,

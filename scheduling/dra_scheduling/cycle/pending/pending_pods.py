@@ -16,6 +16,7 @@ from dra_scheduling.cycle.old_methods import OldPendingPods
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.queue_state import QueueState
 from dra_scheduling.cycle.pending.scheduling_queue import MOST_FAILURES, SchedulingQueue
+from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
@@ -58,6 +59,7 @@ class PendingPods(LoopPart, OldPendingPods):
         cluster.refused_evictions.state = known.refused_evictions
         self._regrouped: list[Pod] = []
         cluster.jobs.watchers.append(self._regrouped.extend)
+        cluster.jobs.rollouts.watchers.append(self._rolled)
         cluster.jobs.relatives.on_needed = self.queue.retry
 
     @property
@@ -183,6 +185,11 @@ class PendingPods(LoopPart, OldPendingPods):
         # On a free place, a short outage makes many attempts fail. The request's age outlasts a restart.
         first = min(failures.first, seconds_of(request.metadata.creation_timestamp) or failures.first)
         return failures.last + min(pause, FIRST_EVICTION_PAUSE + failures.last - first)
+
+    def _rolled(self, service: ServiceKey) -> None:
+        """Retry the waiting pods of a rollout. What they may borrow, and what would help them, follows its replicas."""
+        jobs = self._cluster.jobs
+        self._regrouped.extend(jobs.rollouts.pods(sorted(jobs.services.unbound.get(service, ()))))
 
     def _tenant_of(self, pod: Pod) -> tuple[str, int]:
         """Return the pod's tenant and its job's priority. One that running or evicted pods wait for has none."""

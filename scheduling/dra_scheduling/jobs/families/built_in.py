@@ -12,7 +12,12 @@ from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.model.workloads import BatchJob, BatchJobSpec, PodFailurePolicy
 
 DEPLOYMENT = OwnerKind(
-    "apps", "Deployment", GroupedBy.POD, priority_class=family.INFERENCE, replacement=Replacement.FREE
+    "apps",
+    "Deployment",
+    GroupedBy.POD,
+    priority_class=family.INFERENCE,
+    replacement=Replacement.FREE,
+    rolling_update="spec.strategy.rollingUpdate",
 )
 JOB = OwnerKind("batch", "Job", replacement=Replacement.AT_A_COST, has_relatives=True)
 COMPLETION_INDEX = "batch.kubernetes.io/job-completion-index"
@@ -34,7 +39,7 @@ class BuiltIn(family.WorkloadFamily):
         JOB,
         OwnerKind("batch", "CronJob", replacement=Replacement.AT_A_COST),
         OwnerKind("apps", "ReplicaSet", replacement=Replacement.FREE),
-        OwnerKind("apps", "StatefulSet", replacement=Replacement.FREE),
+        OwnerKind("apps", "StatefulSet", replacement=Replacement.FREE, updates_in_place=True),
         OwnerKind("", "ReplicationController", replacement=Replacement.FREE),
         OwnerKind("apps", "DaemonSet", GroupedBy.POD, replacement=Replacement.AT_A_COST, is_node_agent=True),
         OwnerKind("", "Node", GroupedBy.POD, is_node_agent=True),

@@ -77,6 +77,10 @@ class OwnerKind(msgspec.Struct, frozen=True):
     """Whether one of its pods may need another in order to end, even if they are no gang."""
     is_node_agent: bool = False
     """Whether each of its pods works for its own node, and so is no replica of the others."""
+    rolling_update: str = ""
+    """The field that has its `maxSurge` and `maxUnavailable`."""
+    updates_in_place: bool = False
+    """Whether a new replica gets the name of the one that it replaces."""
 
 
 Kinds = tuple[OwnerKind, ...]
@@ -153,6 +157,13 @@ class Replica(NamedTuple):
     service: ServiceKey
     name: str
     revision: str = ""
+    is_extra: bool = False
+    """Whether its group is beyond the replicas that the workload wants, or has been."""
+
+    @property
+    def cohort(self) -> tuple[str, bool]:
+        """What replicas have in common that a rollout keeps or removes together."""
+        return self.revision, self.is_extra
 
 
 class ReplicaInput(NamedTuple):

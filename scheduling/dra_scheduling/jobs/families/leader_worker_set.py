@@ -36,6 +36,8 @@ class LeaderWorkerSets(family.WorkloadFamily):
             GroupedBy.SPEC,
             "leaderworkersets",
             replacement=Replacement.FREE,
+            rolling_update="spec.rolloutStrategy.rollingUpdateConfiguration",
+            updates_in_place=True,
         ),
     )
     lifetimes = family.services("leaderworkerset.x-k8s.io", "LeaderWorkerSet")

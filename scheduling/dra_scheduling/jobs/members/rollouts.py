@@ -1,0 +1,128 @@
+"""The services that are being rolled out: those with replicas of several cohorts, of which one runs.
+
+A cohort is a revision, or the extra groups of a LeaderWorkerSet, which go only after all others are updated. Any cohort
+may be the one that stays, since a rollout can be undone.
+"""
+
+from collections.abc import Callable, Iterable, Mapping
+from enum import IntEnum
+from itertools import takewhile
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.jobs.families.built_in import DEPLOYMENT
+from dra_scheduling.jobs.families.family import OwnerKind
+from dra_scheduling.jobs.kept_queues import is_loose
+from dra_scheduling.jobs.members.membership import Membership
+from dra_scheduling.jobs.services import Replica, ServiceIndex, ServiceKey
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import Deployment, DeploymentSpec, OwnerObject
+
+
+class RolloutRole(IntEnum):
+    """What a replica is to a rollout. The lowest gets quota first."""
+
+    SUCCESSOR = -1
+    """It is one of as many as the service wants, and takes over the quota of an old one."""
+    NONE = 0
+    SURGE = 1
+
+
+class Rollout(NamedTuple):
+    """The pods of a service that are not terminating, and the `roles` of the replicas that came with the rollout."""
+
+    service: ServiceKey
+    kind: OwnerKind
+    replicas: Mapping[Replica, list[ObjectKey]]
+    roles: Mapping[Replica, RolloutRole]
+    wanted: int
+    """The replicas at its end; 0 if that is unknown."""
+    has_spares: bool
+    is_paused: bool
+
+    @property
+    def is_under_way(self) -> bool:
+        """Whether a controller has replicas to remove. Extra groups that a scale-up has kept are a cohort for good."""
+        return self.has_spares or len({one.revision for one in self.replicas}) > 1
+
+
+class PodFacts(NamedTuple):
+    """What the index of jobs knows of a pod."""
+
+    kind: Callable[[Pod], OwnerKind]
+    is_spare: Callable[[Pod], bool]
+    membership: Callable[[Pod], Membership | None]
+
+
+class Rollouts:
+    """Derives a rollout when it is asked for. A service with one cohort costs nothing."""
+
+    def __init__(self, services: ServiceIndex, pods: Mapping[ObjectKey, Pod], facts: PodFacts) -> None:
+        self._services, self._pods, self._facts = services, pods, facts
+        self._specs: dict[ServiceKey, DeploymentSpec] = {}
+        self._rollouts: dict[ServiceKey, Rollout | None] = {}
+        self.mixed: set[ServiceKey] = set()
+        """The services with several cohorts."""
+        self.watchers: list[Callable[[ServiceKey], object]] = []
+        """Each is called with a service whose rollout may have changed, and must not ask for it yet."""
+        services.watchers.append(self.touch)
+
+    def get(self, service: ServiceKey) -> Rollout | None:
+        """Return the rollout of a service, if there is one."""
+        if service in self.mixed and service not in self._rollouts:
+            self._rollouts[service] = self._derive(service)
+        return self._rollouts.get(service)
+
+    def of(self, pod: Pod) -> Rollout | None:
+        """Return the rollout of the pod's service, if there is one."""
+        replica = self._services.replica_of(pod) if self.mixed else None
+        return self.get(replica.service) if replica else None
+
+    def role_of(self, pod: Pod) -> RolloutRole:
+        """Return the role of the pod's replica."""
+        if (rollout := self.of(pod)) and (replica := self._services.replica_of(pod)):
+            return rollout.roles.get(replica, RolloutRole.NONE)
+        return RolloutRole.NONE
+
+    def pods(self, keys: Iterable[ObjectKey]) -> list[Pod]:
+        """Return those of the pods that exist and are not terminating."""
+        return [pod for key in keys if (pod := self._pods.get(key)) and not pod.metadata.is_deleting]
+
+    def set_deployment(self, key: ObjectKey, value: OwnerObject | None) -> None:
+        """Take over a Deployment, or with None forget it."""
+        service = ServiceKey(key.namespace, DEPLOYMENT.kind, key.name)
+        spec = value.spec if isinstance(value, Deployment) else None
+        if exchange(self._specs, service, spec) != spec:
+            self.touch(service)
+
+    def touch(self, service: ServiceKey) -> None:
+        """Note that a service has changed."""
+        if (is_mixed := self._services.cohorts(service) > 1) or service in self.mixed:
+            (self.mixed.add if is_mixed else self.mixed.discard)(service)
+            self._rollouts.pop(service, None)
+            for watcher in self.watchers:
+                watcher(service)
+
+    def _derive(self, service: ServiceKey) -> Rollout | None:
+        facts, known = self._facts, self._services.replicas(service)
+        living = {one: pods for one, keys in known.items() if (pods := self.pods(sorted(keys)))}
+        ages = {one: min((not pod.spec.node_name, pod.rank[1]) for pod in pods) for one, pods in living.items()}
+        order = sorted(living, key=lambda one: (ages[one], not self._services.is_ready(one), one))
+        old = list(takewhile(lambda one: one.cohort == order[0].cohort and not ages[one][0], order))
+        if not old or all(one.cohort == old[0].cohort for one in order):
+            return None
+        new = sorted(order[len(old) :], key=lambda one: not self._services.is_ready(one))
+        kind, spec = facts.kind(living[old[0]][0]), self._specs.get(service, DeploymentSpec(replicas=0))
+        spares = {one.name for one, pods in living.items() if one.is_extra and facts.is_spare(pods[0])}
+        wanted = len({one.name for one in known} - spares) if kind.updates_in_place else spec.wanted
+        # The pods of a gang are protected together.
+        gangs = {member.job for one in new if (member := facts.membership(living[one][0])) and not is_loose(member)}
+        joined = (one for one in old if (member := facts.membership(living[one][0])) and member.job in gangs)
+        roles, count = dict.fromkeys(joined, RolloutRole.SUCCESSOR), 0
+        for place, one in enumerate((*old, *new)):
+            count += 1 if kind.updates_in_place else len(living[one])
+            if place >= len(old):
+                roles[one] = RolloutRole.SUCCESSOR if count <= wanted else RolloutRole.SURGE
+        replicas = {one: [pod.key for pod in living[one]] for one in order}
+        return Rollout(service, kind, replicas, roles, wanted, bool(spares), spec.paused)

@@ -1,0 +1,312 @@
+"""Rollouts of non-preemptible services at their quota, each with and without restarts of the scheduler."""
+
+import json
+
+import pytest
+
+from dra_cases.command import as_list, dra
+from dra_cli.emulation.complete import complete
+from dra_cli.emulation.loaded_manifests import FILE_SETTINGS
+from dra_cli.manifests.load import Manifest, RawManifests
+from dra_cli.simulation.cluster import SimulatedCluster
+from dra_cli.simulation.rolling_updates import rolling_updates
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.status.wait_messages import wait_message
+from dra_scheduling.grouping.pod_grouper import updated
+from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_NAME, LWS_SIZE, LWS_WORKER, REVISION
+from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
+from dra_scheduling.model.crds.podgroups import QUEUE_LABEL, PodGroup
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from kube_cel.quantity import NANO_PER_UNIT
+
+NOW, GPU = "2026-03-01T10:00:00Z", "nvidia.com/gpu"
+SAFE = {"kai.scheduler/preemptibility": "non-preemptible"}
+
+
+def manifest(kind, name, owner=None, metadata=None, **fields):
+    version, kind = kind.split()
+    metadata = {"name": name, "uid": f"{kind}-{name}", "creationTimestamp": "2026-03-01T00:00:00Z", **(metadata or {})}
+    if owner:
+        known = owner | owner["metadata"] | {"controller": True}
+        metadata["ownerReferences"] = [{key: known[key] for key in ("apiVersion", "kind", "name", "uid", "controller")}]
+    return {"apiVersion": version, "kind": kind, "metadata": metadata, **fields}
+
+
+def queue(name, quota, limit=-1):
+    return manifest("scheduling.run.ai/v2 Queue", name, spec={"resources": {"gpu": {"quota": quota, "limit": limit}}})
+
+
+def cluster(gpus=8, quota=2, limit=-1, other=0):
+    node = manifest("v1 Node", "n", status={"allocatable": {"cpu": 9, "pods": 99, GPU: gpus}})
+    return [node, queue("web", quota, limit), queue("lab", other)]
+
+
+def template(gpus=1, labels=None, **spec):
+    containers = [{"name": "main", "image": "i", "resources": {"limits": {GPU: gpus}}}]
+    spec = {"schedulerName": "dra-scheduler", "containers": containers, **spec}
+    return {"metadata": {"labels": {QUEUE_LABEL: "web", **(labels or {})}}, "spec": spec}
+
+
+def pod(name, state, pattern, owner=None, hour=9):
+    """The state is R for ready, U for unready, or P for pending."""
+    metadata = pattern["metadata"] | {"creationTimestamp": f"2026-03-01T0{hour}:00:00Z"}
+    made = manifest("v1 Pod", name, owner, metadata, spec=pattern["spec"])
+    status = {"phase": "Running", "conditions": [{"type": "Ready", "status": str(state == "R")}]}
+    return made if state == "P" else made | {"spec": made["spec"] | {"nodeName": "n"}, "status": status}
+
+
+def training(name, state, gpus=1, of="lab"):
+    return pod(name, state, template(gpus, {QUEUE_LABEL: of}))
+
+
+def deployment(*revisions, name="chat", gpus=1, to="web", steps=None, **spec):
+    """Each revision has the states of its pods. The last has so many `gpus`, in the queue `to`."""
+    spec = {"replicas": 2, "strategy": {"rollingUpdate": steps or {}}, **spec}
+    found = [top := manifest("apps/v1 Deployment", name, spec=spec)]
+    for number, states in enumerate(revisions, 1):
+        size, of = (gpus, to) if number == len(revisions) else (1, "web")
+        pattern = template(size, {**SAFE, QUEUE_LABEL: of, "pod-template-hash": f"v{number}"}, priority=90)
+        notes = {"annotations": {"deployment.kubernetes.io/revision": str(number)}}
+        found.append(owner := manifest("apps/v1 ReplicaSet", f"{name}-v{number}", top, notes))
+        found += (pod(f"{name}-v{number}-{index}", one, pattern, owner, number) for index, one in enumerate(states))
+    return found
+
+
+def leader_worker_set(*groups, replicas=2):
+    """Each group of two pods has a state, a revision, and the hour of its creation."""
+    spec = {"replicas": replicas, "leaderWorkerTemplate": {"size": 2, "workerTemplate": template(labels=SAFE)}}
+    top = manifest("leaderworkerset.x-k8s.io/v1 LeaderWorkerSet", "llm", spec=spec)
+    found = [top, owner := manifest("apps/v1 StatefulSet", "llm", top, spec={"template": template()})]
+    for index, (state, revision, hour) in enumerate(groups):
+        for worker in "01":
+            labels = {LWS_NAME: "llm", LWS_GROUP: str(index), LWS_WORKER: worker, REVISION: revision}
+            pattern = template(labels=SAFE | labels)
+            pattern["metadata"]["annotations"] = {LWS_SIZE: "2"}
+            found.append(pod(f"llm-{index}-{worker}", state, pattern, owner, hour))
+    return found
+
+
+def objects_of(manifests):
+    found = complete(RawManifests(manifests=tuple(Manifest(file="-", raw=one) for one in manifests)), now=NOW)
+    assert not found.problems
+    return found.objects
+
+
+class World:
+    def __init__(self, manifests, restarts, rolls):
+        self.played = SimulatedCluster(objects_of(manifests), FILE_SETTINGS, (), NOW)
+        self._restarts, self._rolls, self.evicted, self.most_protected = restarts, rolls, [], 0
+        self.run(8 if rolls else 2)
+
+    def run(self, turns=2):
+        for _ in range(turns):
+            if self._restarts:
+                api = self.played.api
+                self.played = SimulatedCluster(reversed(api.objects.values()), FILE_SETTINGS, (), time_of(api.time))
+            self.played.updates = rolling_updates(self.played.api) if self._rolls else ()
+            self.played.run_for(20)
+            self.evicted += (one.pod.key.name for one in self.played.evictions.done)
+            self.played.evictions.done.clear()
+            protected = self.played.cluster.charges.non_preemptible("web").get("gpu", 0) // NANO_PER_UNIT
+            self.most_protected = max(self.most_protected, protected)
+
+    def put(self, *manifests):
+        for one in objects_of(manifests):
+            self.played.api.put(one)
+        self.run()
+
+    @property
+    def running(self):
+        return [one.key.name for one in self.played.api.of(Pod) if one.spec.node_name]
+
+    def message(self, name):
+        return wait_message(self.played.cluster, self.played.outcomes[ObjectKey("default", name)])
+
+
+@pytest.fixture(params=[False, True], ids=["steady", "restarts"])
+def play(request):
+    return lambda *manifests, rolls=False: World(manifests, request.param, rolls)
+
+
+@pytest.mark.parametrize("steps", [{}, {"maxSurge": "900%", "maxUnavailable": 0}])
+def test_two_rollouts_at_their_quota_end_on_one_idle_gpu(play, steps):
+    both = *deployment("RR", "P", steps=steps), *deployment("RR", "P", name="rank", steps=steps)
+    world = play(*cluster(5, quota=4), *both, rolls=True)
+
+    assert world.running == ["chat-v2-0", "chat-v2-1", "rank-v2-0", "rank-v2-1"]
+    assert (world.evicted, world.most_protected) == ([], 4)
+
+
+def test_a_rollout_that_is_undone_ends(play):
+    manifests = deployment("RP", "R")
+    manifests[1]["metadata"]["annotations"]["deployment.kubernetes.io/revision"] = "3"
+
+    assert play(*cluster(), *manifests, rolls=True).running == ["chat-v1-0", "chat-v1-1"]
+
+
+@pytest.mark.parametrize("of", ["web", "lab"])
+@pytest.mark.parametrize(("quota", "evicted"), [(2, []), (3, ["fit"])])
+def test_a_surge_evicts_only_within_the_quota(play, of, quota, evicted):
+    assert play(*cluster(3, quota), *deployment("RR", "P"), training("fit", "R", of=of)).evicted == evicted
+
+
+@pytest.mark.parametrize(
+    ("revisions", "replicas", "evicted"),
+    [
+        (("RR", "UR"), 2, "chat-v2-0"),
+        (("RR", "RU"), 2, "chat-v2-1"),
+        (("RR", "UR"), 4, "chat-v2-0"),
+        (("RR", "U", "R"), 2, "chat-v2-0"),
+    ],
+)
+def test_a_stuck_rollout_is_reclaimed_from_its_unready_pod_on(play, revisions, replicas, evicted):
+    world = play(*cluster(4, other=2), *deployment(*revisions, replicas=replicas), training("fit", "P"))
+
+    assert (world.evicted, world.most_protected) == ([evicted], 2)
+
+
+@pytest.mark.parametrize(
+    ("change", "running"),
+    [
+        ({"gpus": 2}, ["chat-v1-1", "chat-v2-0"]),
+        ({"gpus": 3}, ["chat-v1-0", "chat-v1-1"]),
+        ({"to": "lab"}, ["chat-v1-0", "chat-v1-1"]),
+        ({"replicas": 4, "steps": {"maxUnavailable": 2}}, ["chat-v2-0", "chat-v2-1"]),
+    ],
+)
+def test_the_new_revision_must_fit_the_quota_by_itself(play, change, running):
+    world = play(*cluster(), *deployment("RR", "P", **change), rolls=True)
+
+    assert world.running == running
+    assert world.most_protected <= 2
+
+
+def test_the_quota_that_a_larger_replica_will_need_is_kept_for_it(play):
+    world = play(*cluster(), *deployment("R", "U", gpus=2, replicas=1), pod("late", "P", template(labels=SAFE)))
+
+    assert "quota for non-preemptible pods: 3 > 2" in world.message("late")
+
+
+def test_a_new_replica_inherits_the_quota_before_a_service_that_borrows(play):
+    borrower = pod("demo", "R", template(labels={"dra-scheduler.dev/serves": "true"}), hour=1)
+
+    assert play(*cluster(3, other=1), *deployment("R", "U"), borrower, training("fit", "P")).evicted == ["demo"]
+
+
+def test_a_waiting_pod_starts_once_it_is_part_of_a_rollout(play):
+    top, old_set, *rest = deployment("RR", "P")
+    world = play(*cluster(), top, *rest, *deployment("PP", name="api"))
+    assert world.running == ["chat-v1-0", "chat-v1-1"]
+
+    world.put(old_set)
+    assert world.running == ["chat-v1-0", "chat-v1-1", "chat-v2-0"]
+
+
+@pytest.mark.parametrize("bound", ["limit", "gpus"])
+@pytest.mark.parametrize(("old", "replicas", "gpus", "helps"), [("RR", 2, 1, 1), ("RRR", 3, 2, 2), ("RRR", 4, 1, 2)])
+def test_the_message_names_the_least_max_unavailable_that_helps(play, bound, old, replicas, gpus, helps):
+    def allowing(count):
+        rollout = deployment(old, "P", replicas=replicas, gpus=gpus, steps={"maxUnavailable": count})
+        return play(*cluster(quota=len(old), **{bound: len(old)}), *rollout, rolls=True)
+
+    said = allowing(helps - 1).message("chat-v2-0")
+
+    assert f"the rollout of Deployment chat waits for it: set maxUnavailable: {helps}" in said
+    assert "chat-v2-0" in allowing(helps).running
+
+
+def explained(*manifests):
+    return json.loads(dra("explain", "pod/chat-v2-0", "-f", "-", "--now", NOW, text=as_list(manifests)).out)["wait"]
+
+
+@pytest.mark.parametrize("room", [cluster(limit=2), cluster(2), cluster(2)[:1]], ids=["limit", "full", "no queues"])
+def test_nobody_counts_on_the_end_of_an_old_pod(play, room):
+    rollout = deployment("RR", "P")
+    rollout[0]["metadata"]["annotations"] = {"dra-scheduler.dev/expected-run-time": "1h"}
+    found, world = explained(*room, *rollout), play(*room, *rollout)
+    world.played.run_for(1800)
+
+    assert found["cause"].endswith("the rollout of Deployment chat waits for it")
+    assert found["remedies"][0]["text"].startswith("set maxUnavailable: 1 in spec.strategy.rollingUpdate")
+    assert "chat-v1" not in json.dumps(found)
+    assert "2026" not in found["start"]
+    assert not world.played.cluster.holds
+
+
+def test_the_advice_names_a_pause_and_an_outage():
+    assert explained(*cluster(1), *deployment("R", "P", replicas=1, paused=True))["remedies"][0]["text"] == (
+        "resume it and set maxUnavailable: 1 in spec.strategy.rollingUpdate, "
+        "which stops the service until a new replica is ready"
+    )
+
+
+@pytest.mark.parametrize("groups", ["Ra1 Ra1 Pb2", "Ra1 Pb3 Rb2", "Pb4 Rb3 Rb2"])
+def test_each_step_of_a_leader_worker_set_borrows_or_says_what_helps(play, groups):
+    manifests = leader_worker_set(*groups.split())
+    world, limited = play(*cluster(quota=4), *manifests), play(*cluster(quota=4, limit=4), *manifests)
+
+    assert (len(world.running), world.most_protected) == (6, 4)
+    said = limited.message(f"llm-{groups.index('P') // 4}-0")
+    assert "the rollout of LeaderWorkerSet llm waits for it: set maxUnavailable: 1 and maxSurge: 0" in said
+
+
+def test_a_scale_up_that_keeps_the_surge_group_protects_no_more_than_the_quota(play):
+    groups = "Ub4", "Rb3", "Rb2"
+    world = play(*cluster(6, quota=4, other=2), *leader_worker_set(*groups))
+    for one in objects_of(leader_worker_set(*groups, replicas=3)):
+        if isinstance(one, PodGroup):
+            world.played.api.put(updated(world.played.api.get(PodGroup, one.key), one))
+    world.put(training("fit", "P"))
+
+    assert (sorted(world.evicted), world.most_protected) == (["llm-0-0", "llm-0-1"], 4)
+
+
+def test_a_second_revision_of_knative_borrows(play):
+    manifests = []
+    for name, revisions in (("one", ("RR",)), ("two", ("", "PPP"))):
+        _, *rest = deployment(*revisions, name=name)
+        manifests += [manifest("apps/v1 Deployment", name, manifest("serving.knative.dev/v1 Revision", name)), *rest]
+    for one in manifests:
+        one["metadata"].setdefault("labels", {})["serving.knative.dev/service"] = "chat"
+    world = play(*cluster(), *manifests)
+
+    assert (len(world.running), world.most_protected) == (4, 2)
+
+
+def test_the_second_cluster_of_a_ray_service_borrows(play):
+    manifests = [top := manifest("ray.io/v1 RayService", "chat", metadata={"labels": SAFE})]
+    workers = {"groupName": "gpu", "replicas": 1, "minReplicas": 1, "template": template()}
+    for hour, state in enumerate("RP"):
+        spec = {"headGroupSpec": {"template": template()}, "workerGroupSpecs": [workers]}
+        manifests.append(owner := manifest("ray.io/v1 RayCluster", f"c{hour}", top, spec=spec))
+        for kind, group in (("head", "headgroup"), ("worker", "gpu")):
+            labels = {"ray.io/cluster": f"c{hour}", "ray.io/node-type": kind, "ray.io/group": group}
+            manifests.append(pod(f"c{hour}-{kind}", state, template(labels=labels), owner, hour))
+    world = play(*cluster(), *manifests)
+
+    assert (len(world.running), world.most_protected) == (4, 2)
+
+
+def test_a_deployment_that_is_a_gang_rolls_out(play):
+    manifests = deployment("RR", "P")
+    manifests[0]["metadata"]["annotations"] = {MIN_MEMBER_ANNOTATION: "2"}
+    world = play(*cluster(), *manifests, rolls=True)
+
+    assert (world.running, world.most_protected) == (["chat-v2-0", "chat-v2-1"], 2)
+
+
+@pytest.mark.parametrize(("spec", "placed"), [({}, 3), ({"paused": True}, 1)])
+def test_dra_simulate_gives_each_new_pod_a_claim_of_its_own(spec, placed):
+    rollout, api = deployment("RRR", "P", replicas=3, **spec), "resource.k8s.io/v1"
+    rollout[-1]["spec"]["resourceClaims"] = [{"name": "nic", "resourceClaimTemplateName": "nic"}]
+    claim = {"devices": {"requests": [{"name": "nic", "exactly": {"deviceClassName": "nic"}}]}}
+    pool = {"name": "n", "generation": 1, "resourceSliceCount": 1}
+    devices = {"driver": "example.com", "nodeName": "n", "pool": pool, "devices": [{"name": f"nic-{n}"} for n in "abc"]}
+    specs = {"DeviceClass": {}, "ResourceClaimTemplate": {"spec": claim}, "ResourceSlice": devices}
+    given = [*cluster(quota=3), *rollout, *(manifest(f"{api} {kind}", "nic", spec=one) for kind, one in specs.items())]
+
+    out = dra("simulate", "-", "--for", "5m", text=as_list(given)).out
+
+    assert not json.loads(out)["pending"]
+    assert sum(f"nic-{n}" in out for n in "abc") == placed
