@@ -11,14 +11,17 @@ class Harm(IntEnum):
     """The least first. Several pods together can cause an outage that none does alone, which `ServiceOutages` finds."""
 
     RESTART = 0
-    FEWER_REPLICAS = 1
-    END = 2
-    OUTAGE = 3
+    UNREADY_REPLICA = 1
+    FEWER_REPLICAS = 2
+    END = 3
+    OUTAGE = 4
 
 
 def harm_of(jobs: JobIndex, pod: Pod, job: Job) -> Harm:
     """Return the harm of evicting a running pod. A gang's Job needs a retry for each member."""
     if (replica := jobs.services.replica_of(pod)) is not None:
+        if replica.service in jobs.rollouts.mixed and not jobs.services.is_ready(replica):
+            return Harm.UNREADY_REPLICA
         return Harm.OUTAGE if pod.key in jobs.services.indispensable(replica.service) else Harm.FEWER_REPLICAS
     if not (pod.metadata.owner_references or pod.metadata.labels):
         return Harm.END
