@@ -20,6 +20,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from kube_cel.quantity import NANO_PER_UNIT
 
+pytestmark = pytest.mark.slow
+
 NOW, GPU = "2026-03-01T10:00:00Z", "nvidia.com/gpu"
 SAFE = {"kai.scheduler/preemptibility": "non-preemptible"}
 
