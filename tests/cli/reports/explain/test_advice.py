@@ -31,4 +31,5 @@ def test_the_whole_job_starts_with_each_remedy():
             assert started(changed) >= wanted, (flaws, wait["cause"], remedy)
             seen[remedy["kind"]] += not wait["isForNextPod"]
 
-    assert set(+seen) == set(RemedyKind)
+    # A Job has no rollout. `test_rollouts.py` follows that remedy.
+    assert set(+seen) == set(RemedyKind) - {RemedyKind.ALLOW_UNAVAILABLE}
