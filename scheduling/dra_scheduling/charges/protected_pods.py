@@ -6,6 +6,8 @@ needs quota for its minimum, and its surplus is preemptible. Both follow from th
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
+from itertools import takewhile
+from operator import eq
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import exchange
@@ -229,9 +231,11 @@ class ProtectedPods:
             _, _, service, now = self.readings.get(subject, _NOTHING)
             if service and self._first[service] == subject:
                 now = (now[0]._replace(rank=now[0].rank._replace(is_further=False)), *now[1:])
-            if (before := exchange(self._entered, subject, now or None) or ()) != now:
-                old += before
-                new += now
+            before = exchange(self._entered, subject, now or None) or ()
+            # Each depends only on those before it.
+            same = sum(takewhile(bool, map(eq, before, now)))
+            old += before[same:]
+            new += now[same:]
         for one in old:
             self._quotas[one.top_queue].remove(one)
             if not self._quotas[one.top_queue].replicas:

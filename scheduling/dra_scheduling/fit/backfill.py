@@ -15,7 +15,7 @@ from dra_scheduling.basics.mappings import exchange, plus
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.old_methods import OldReservedNodes
-from dra_scheduling.jobs.job import GUEST_QUEUE, Job
+from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job, is_cpu_pod
 from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
@@ -61,6 +61,8 @@ class JobRank(NamedTuple):
     has_devices: bool = False
     gives_way: bool = False
     guarantors: frozenset[str] = frozenset()
+    is_in_quota: bool = False
+    """Whether it is a replica that will be protected."""
 
     def is_ahead_of(self, other: "JobRank") -> bool:
         """Whether the job passes the other's reservation."""
@@ -101,24 +103,29 @@ def passes_reservation(  # noqa: PLR0913 - the loop and the forecast each find t
     *,
     is_needed: bool = False,
     is_borrower: Callable[[], bool] = bool,
+    wins_tie: Callable[[], bool] = bool,
 ) -> bool:
     """Whether a pod of the job, which would `end` then, may use the room that another job has reserved.
 
     `is_ahead` is asked for a job of another queue: whether its `JobRank` is better than that of the `holder`, or
     without Queues its priority. `is_borrower` is the answer of `ReservedNodes.is_borrower`.
-    `is_needed` says whether a running job needs the pod in order to end.
+    `is_needed` says whether a running job needs the pod in order to end. `wins_tie` is asked at equal priority.
     """
     if is_needed or (lent_until is not None and end <= lent_until):
         return True
     owner = pod.metadata.controller
     is_agent = (owner is not None and owner.kind == DAEMON_SET) or is_system_pod(pod)
-    return is_agent or _outranks(pod, job, holder, is_ahead) or is_borrower()
+    return is_agent or _outranks(pod, job, holder, is_ahead, wins_tie) or is_borrower()
 
 
-def _outranks(pod: Pod, job: Job, holder: Job | ReservationTerms, is_ahead: Callable[[], bool]) -> bool:
+def _outranks(
+    pod: Pod, job: Job, holder: Job | ReservationTerms, is_ahead: Callable[[], bool], wins_tie: Callable[[], bool]
+) -> bool:
     if GUEST_QUEUE in {job.queue, holder.queue}:
         return pod.spec.priority > holder.priority
-    return job.priority > holder.priority if job.queue == holder.queue else is_ahead()
+    if job.queue != holder.queue:
+        return is_ahead()
+    return wins_tie() if job.priority == holder.priority else job.priority > holder.priority
 
 
 class JobReservation(NamedTuple):
@@ -246,6 +253,7 @@ class ReservedNodes(OldReservedNodes):
                 partial(is_ahead, job, pod, terms),
                 is_needed=blocking is not None and key not in blocking,
                 is_borrower=partial(self.is_borrower if lends_to_victims else self._is_brief, pod, terms),
+                wins_tie=partial(self.wins_tie, job, pod, key),
             )
         ]
 
@@ -304,7 +312,16 @@ class ReservedNodes(OldReservedNodes):
 
     def outranks(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         """Whether the pod's job passes a reservation however long it runs: by priority, or by its queue's share."""
-        return _outranks(pod, job, terms, partial(self._is_ahead, job, pod, terms))
+        ties = (self.wins_tie(job, pod, key) for key, one in self.terms.items() if one.number == terms.number)
+        return _outranks(pod, job, terms, partial(self._is_ahead, job, pod, terms), partial(any, ties))
+
+    def wins_tie(self, job: Job, pod: Pod, holder: _Key) -> bool:
+        """Whether the pod is of a replica that fits the quota, and could preempt the holder once that has started."""
+        jobs = self.sources.jobs
+        if job.names_priority or not self._charges.protection.may_borrow(pod, job):
+            return False
+        others = jobs.members(Job(key=JobKey(*holder))) if self.job_rank_of(job, pod).is_in_quota else ()
+        return bool(others) and not jobs.serves(others[0]) and self._charges.is_preemptible(others[0])
 
     def _is_ahead(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         if not self.sources.tree:
@@ -337,6 +354,10 @@ class ReservedNodes(OldReservedNodes):
         if key not in self._ranks:
             demand, gives_way = self.demand_of(job, pod), gives_way_to_devices(self.sources.jobs, job, pod)
             self._ranks[key] = job_rank(self._shares.current(), job.queue, demand, gives_way=gives_way)
+            protection = self._charges.protection
+            if protection.may_borrow(pod, job) and (book := self._charges.book()):
+                is_in_quota = pod.key in protection.in_quota or protection.has_room(book, job, demand)
+                self._ranks[key] = self._ranks[key]._replace(is_in_quota=is_in_quota)
         return self._ranks[key]
 
     def refresh(self) -> None:

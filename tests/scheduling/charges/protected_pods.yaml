@@ -117,3 +117,16 @@ the surplus of a semi-preemptible gang can be a subgroup, also without queues:
   steps:
     more than the surplus: {pods: {big: {priority: 75, gpus: 3}}, waits: {big: "not preemptible: 2"}}
     the surplus: {pods: {high: {priority: 76}}, evicts: 2 x-*, binds: high@n1}
+
+a replica within the quota passes the reservation of equal training:
+  world: &half {nodes: {n1: {gpus: 4}}, quotas: {a: 4}, pods: {a-old: {runs: n1, priority: 1}}}
+  steps:
+    reserves: {pods: {a-big: {gpus: 4}}, seconds: 2000, waits: {a-big: is reserved for it}}
+    training: {pods: {a-plain: {}}, waits: {a-plain: reserved}}
+    a replica: {removes: [Pod/a-plain], pods: {a-serve: {}}, binds: a-serve@n1}
+
+it does not pass that of another service:
+  world: *half
+  steps:
+    reserves: {pods: {a-big-serve: {gpus: 4}}, seconds: 2000, waits: {a-big-serve: is reserved for it}}
+    asks: {pods: {a-serve: {}}, waits: {a-serve: reserved}}

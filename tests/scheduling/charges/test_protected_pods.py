@@ -15,9 +15,10 @@ from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scenarios.offline import LibraryRun
 from dra_scenarios.scenario import Scenario, differences
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.jobs.owners.job_labels import SERVES_LABEL
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.wire import key_of, write
+from dra_scheduling.wire import key_of, write, write_value
 
 pytestmark = pytest.mark.slow
 
@@ -165,3 +166,13 @@ def test_after_any_changes_the_same_pods_are_protected_as_after_a_restart(seed):
         assert answers(cluster) == answers(cluster_with(known.values()))
         seen.add(frozenset(cluster.charges.protection.in_quota))
     assert len(seen) > 2, "the changes must move the protection"
+
+
+def test_the_status_of_a_semi_preemptible_group_has_only_its_minimum_as_non_preemptible():
+    group = {"min": 2, "queue": "a", "spec": {"preemptibility": "semi-preemptible"}}
+    pods = {"p": {"runs": {"n": 3}, "gpus": 1, "group": "g"}}
+    world = {"nodes": {"n": {"gpus": 3}}, "quotas": {"a": 3}, "groups": {"g": group}, "pods": pods}
+    cluster = cluster_with(objects_of(world))
+    found = write_value(group_report(cluster, *cluster.jobs, {}).resources)
+
+    assert (found["allocated"]["gpu"], found["allocatedNonPreemptible"]["gpu"]) == ("3", "2")

@@ -227,12 +227,20 @@ class _Forecaster:
         for other, nodes, lent_until, _ in self._reserved.values():
             is_needed = blocking is not None and other.job.key not in blocking
             is_ahead = partial(self._is_ahead, attempt, other)
+            tie = partial(self._cluster.reservations.wins_tie, job, pod, other.job.key)
             passes = (
                 other is attempt
                 # It is taken to fit into what the reserving job leaves over.
                 or (other.has_devices and not attempt.has_devices)
                 or passes_reservation(
-                    pod, job, end.time if end else inf, other.job, lent_until, is_ahead, is_needed=is_needed
+                    pod,
+                    job,
+                    end.time if end else inf,
+                    other.job,
+                    lent_until,
+                    is_ahead,
+                    is_needed=is_needed,
+                    wins_tie=tie,
                 )
             )
             if not passes:

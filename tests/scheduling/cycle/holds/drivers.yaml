@@ -18,7 +18,7 @@ a burst of drivers leaves room for executors, and starts in waves:
 
 drivers get half of what services leave:
   nodes: *node
-  pods: {web: {cpu: 4, runs: a, moves: true}}
+  pods: {web: {cpu: 4, runs: a, replicaOf: web}}
   steps: [{add: {pods: *burst}, started: {d1: a}}]
 
 drivers get half of the nodes that they can use:
@@ -92,7 +92,7 @@ a later application passes as soon as its driver is awaited:
     - *reserves
     - {add: {pods: {d1: *d1}}, started: {d1: a}}
     - {add: {pods: {e1: *gpu1}}, wait: 1}
-    - {add: {pods: {web: {cpu: 2, runs: a, moves: true}}}, end: [x], started: {e1: a}}
+    - {add: {pods: {web: {cpu: 2, runs: a, replicaOf: web}}}, end: [x], started: {e1: a}}
     - {end: [d1, e1], started: {big: a}}
 
 an executor takes reserved room only if it fits nowhere else:
