@@ -5,11 +5,13 @@ the quota without the others, and what the largest one will need is kept from ot
 """
 
 from collections.abc import Mapping
+from itertools import chain
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.charges.cluster_charges import ClusterCharges
-from dra_scheduling.jobs.services import ServiceKey
+from dra_scheduling.jobs.services import Replica, ServiceKey
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 
@@ -26,6 +28,7 @@ class RolloutQuota:
 
     def __init__(self, charges: ClusterCharges) -> None:
         self._charges, self._jobs, self._tree = charges, charges.sources.jobs, charges.sources.tree
+        self._last: tuple[object, _Use] = None, _Use({}, {})
 
     def still_to_come(self, pod: Pod, queue: str, resource: str) -> int:
         """Return by how much the ends of rollouts change the use of a quota, if the pod's own cohort stays."""
@@ -42,11 +45,18 @@ class RolloutQuota:
         return total
 
     def _use(self, service: ServiceKey) -> _Use:
+        rollout = self._jobs.rollouts.get(service)
+        if self._last[0] != (state := (self._charges.revision, rollout)):
+            self._last = state, self._summed(rollout.replicas if rollout else {})
+        return self._last[1]
+
+    def _summed(self, replicas: Mapping[Replica, list[ObjectKey]]) -> _Use:
         charges, rollouts = self._charges, self._jobs.rollouts
-        replicas = rollout.replicas if (rollout := rollouts.get(service)) else {}
         cohorts = {
             cohort: rollouts.pods(key for one in some for key in replicas[one])
             for cohort, some in grouped_by(replicas, lambda one: one.cohort).items()
         }
-        protected = [pod for pods in cohorts.values() for pod in pods if not charges.is_preemptible(pod)]
+        entries = book.pods if (book := charges.book()) else {}
+        every = chain.from_iterable(cohorts.values())
+        protected = [pod for pod in every if (entry := entries.get(pod.key)) and not entry.own.payer.is_preemptible]
         return _Use(charges.freed_by(protected), {cohort: charges.freed_by(pods) for cohort, pods in cohorts.items()})

@@ -30,6 +30,8 @@ class ServiceIndex:
         self._indispensable: dict[ServiceKey, set[ObjectKey]] = {}
         self._cohorts: dict[ServiceKey, dict[tuple[str, bool], int]] = {}
         self.unbound: dict[ServiceKey, set[ObjectKey]] = {}
+        self.on_replica: Callable[[Replica], object] = lambda _replica: None
+        """Is called, before the watchers, with each replica whose pods have changed."""
         self.watchers: list[Callable[[ServiceKey], object]] = []
         """Each is called with a service whose pods have changed, which may be before the placements see that."""
 
@@ -104,10 +106,12 @@ class ServiceIndex:
         if before == member:
             return
         if before:
+            self.on_replica(before.replica)
             move_member(self._replicas[before.replica.service], key, before.replica, None)
             move_member(self.unbound, key, None if before.state[1] else before.replica.service, None)
             add_count(self._cohorts[before.replica.service], before.replica.cohort, -1)
         if member:
+            self.on_replica(member.replica)
             move_member(self._replicas.setdefault(member.replica.service, {}), key, None, member.replica)
             move_member(self.unbound, key, None, None if member.state[1] else member.replica.service)
             add_count(self._cohorts.setdefault(member.replica.service, {}), member.replica.cohort, 1)

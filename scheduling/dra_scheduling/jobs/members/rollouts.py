@@ -6,12 +6,14 @@ may be the one that stays, since a rollout can be undone.
 
 from collections.abc import Callable, Iterable, Mapping
 from enum import IntEnum
-from itertools import takewhile
+from itertools import accumulate, takewhile
+from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT
 from dra_scheduling.jobs.families.family import OwnerKind
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.kept_queues import is_loose
 from dra_scheduling.jobs.members.membership import Membership
 from dra_scheduling.jobs.services import Replica, ServiceIndex, ServiceKey
@@ -55,6 +57,16 @@ class PodFacts(NamedTuple):
     membership: Callable[[Pod], Membership | None]
 
 
+class _Reading(NamedTuple):
+    """A replica's pods that are not terminating. The oldest that runs sorts first."""
+
+    is_pending: bool
+    created: str
+    is_unready: bool
+    replica: Replica
+    pods: list[ObjectKey]
+
+
 class Rollouts:
     """Derives a rollout when it is asked for. A service with one cohort costs nothing."""
 
@@ -66,6 +78,8 @@ class Rollouts:
         """The services with several cohorts."""
         self.watchers: list[Callable[[ServiceKey], object]] = []
         """Each is called with a service whose rollout may have changed, and must not ask for it yet."""
+        self._readings: dict[Replica, _Reading] = {}
+        services.on_replica = lambda one: self._readings.pop(one, None)
         services.watchers.append(self.touch)
 
     def get(self, service: ServiceKey) -> Rollout | None:
@@ -104,25 +118,33 @@ class Rollouts:
             for watcher in self.watchers:
                 watcher(service)
 
+    def _read(self, replica: Replica, keys: Iterable[ObjectKey]) -> _Reading:
+        pods = self.pods(sorted(keys))
+        age = min(((not pod.spec.node_name, pod.metadata.creation_timestamp) for pod in pods), default=(True, ""))
+        found = _Reading(*age, not self._services.is_ready(replica), replica, [pod.key for pod in pods])
+        return self._readings.setdefault(replica, found)
+
     def _derive(self, service: ServiceKey) -> Rollout | None:
-        facts, known = self._facts, self._services.replicas(service)
-        living = {one: pods for one, keys in known.items() if (pods := self.pods(sorted(keys)))}
-        ages = {one: min((not pod.spec.node_name, pod.rank[1]) for pod in pods) for one, pods in living.items()}
-        order = sorted(living, key=lambda one: (ages[one], not self._services.is_ready(one), one))
-        old = list(takewhile(lambda one: one.cohort == order[0].cohort and not ages[one][0], order))
-        if not old or all(one.cohort == old[0].cohort for one in order):
+        facts, pods, known = self._facts, self._pods, self._services.replicas(service)
+        every = [self._readings.get(one) or self._read(one, keys) for one, keys in known.items()]
+        order = sorted([one for one in every if one.pods])
+        first = order[0].replica.cohort if order else None
+        old = list(takewhile(lambda one: one.replica.cohort == first and not one.is_pending, order))
+        new = sorted(order[len(old) :], key=attrgetter("is_unready"))
+        if not old or all(one.replica.cohort == first for one in new):
             return None
-        new = sorted(order[len(old) :], key=lambda one: not self._services.is_ready(one))
-        kind, spec = facts.kind(living[old[0]][0]), self._specs.get(service, DeploymentSpec(replicas=0))
-        spares = {one.name for one, pods in living.items() if one.is_extra and facts.is_spare(pods[0])}
+        kind, spec = facts.kind(pods[old[0].pods[0]]), self._specs.get(service, DeploymentSpec(replicas=0))
+        spares = {one.replica.name for one in order if one.replica.is_extra and facts.is_spare(pods[one.pods[0]])}
         wanted = len({one.name for one in known} - spares) if kind.updates_in_place else spec.wanted
         # The pods of a gang are protected together.
-        gangs = {member.job for one in new if (member := facts.membership(living[one][0])) and not is_loose(member)}
-        joined = (one for one in old if (member := facts.membership(living[one][0])) and member.job in gangs)
-        roles, count = dict.fromkeys(joined, RolloutRole.SUCCESSOR), 0
-        for place, one in enumerate((*old, *new)):
-            count += 1 if kind.updates_in_place else len(living[one])
-            if place >= len(old):
-                roles[one] = RolloutRole.SUCCESSOR if count <= wanted else RolloutRole.SURGE
-        replicas = {one: [pod.key for pod in living[one]] for one in order}
+        gangs = set(filter(None, map(self._gang_of, new)))
+        roles = {one.replica: RolloutRole.SUCCESSOR for one in old if gangs and self._gang_of(one) in gangs}
+        counts = list(accumulate([1 if kind.updates_in_place else len(one.pods) for one in (*old, *new)]))
+        for one, count in zip(new, counts[len(old) :], strict=True):
+            roles[one.replica] = RolloutRole.SUCCESSOR if count <= wanted else RolloutRole.SURGE
+        replicas = {one.replica: one.pods for one in order}
         return Rollout(service, kind, replicas, roles, wanted, bool(spares), spec.paused)
+
+    def _gang_of(self, reading: _Reading) -> JobKey | None:
+        member = self._facts.membership(self._pods[reading.pods[0]])
+        return member.job if member and not is_loose(member) else None
