@@ -276,16 +276,25 @@ def test_a_second_revision_of_knative_borrows(play):
     assert (len(world.running), world.most_protected) == (4, 2)
 
 
-def test_the_second_cluster_of_a_ray_service_borrows(play):
+def ray_service(states):
     manifests = [top := manifest("ray.io/v1 RayService", "chat", metadata={"labels": SAFE})]
     workers = {"groupName": "gpu", "replicas": 1, "minReplicas": 1, "template": template()}
-    for hour, state in enumerate("RP"):
+    for hour, state in enumerate(states):
         spec = {"headGroupSpec": {"template": template()}, "workerGroupSpecs": [workers]}
         manifests.append(owner := manifest("ray.io/v1 RayCluster", f"c{hour}", top, spec=spec))
         for kind, group in (("head", "headgroup"), ("worker", "gpu")):
             labels = {"ray.io/cluster": f"c{hour}", "ray.io/node-type": kind, "ray.io/group": group}
             manifests.append(pod(f"c{hour}-{kind}", state, template(labels=labels), owner, hour))
-    world = play(*cluster(), *manifests)
+    return manifests
+
+
+@pytest.mark.parametrize(("states", "idle"), [("RU", "c1-worker"), ("RR", "c0-worker")])
+def test_a_reclaim_takes_the_ray_cluster_that_gets_no_requests(play, states, idle):
+    assert play(*cluster(4, other=1), *ray_service(states), training("fit", "P")).evicted == [idle]
+
+
+def test_the_second_cluster_of_a_ray_service_borrows(play):
+    world = play(*cluster(), *ray_service("RP"))
 
     assert (len(world.running), world.most_protected) == (4, 2)
 

@@ -67,6 +67,13 @@ class _Reading(NamedTuple):
     pods: list[ObjectKey]
 
 
+def _has_switched(old: list[_Reading], new: list[_Reading]) -> bool:
+    """Whether one new revision is ready in full size. KubeRay and Knative then send it all requests."""
+    return len(new) >= len(old) and all(
+        not one.is_unready and one.replica.cohort == new[0].replica.cohort for one in new
+    )
+
+
 class Rollouts:
     """Derives a rollout when it is asked for. A service with one cohort costs nothing."""
 
@@ -142,6 +149,8 @@ class Rollouts:
         counts = list(accumulate([1 if kind.updates_in_place else len(one.pods) for one in (*old, *new)]))
         for one, count in zip(new, counts[len(old) :], strict=True):
             roles[one.replica] = RolloutRole.SUCCESSOR if count <= wanted else RolloutRole.SURGE
+        if not wanted and _has_switched(old, new):
+            roles = {one.replica: RolloutRole.SURGE for one in old}
         replicas = {one.replica: one.pods for one in order}
         return Rollout(service, kind, replicas, roles, wanted, bool(spares), spec.paused)
 
