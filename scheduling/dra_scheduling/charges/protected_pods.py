@@ -11,6 +11,7 @@ from operator import eq
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.charges.entries import ChargeSources
@@ -20,7 +21,7 @@ from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.members.minimum_and_surplus import Parts, minimum_and_surplus
 from dra_scheduling.jobs.members.readiness import is_up
 from dra_scheduling.jobs.members.rollouts import RolloutRole
-from dra_scheduling.jobs.services import ServiceKey
+from dra_scheduling.jobs.services import WHOLE, ServiceKey
 from dra_scheduling.model.crds.podgroups import SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -35,6 +36,13 @@ class _Reading(NamedTuple):
     surplus: frozenset[ObjectKey] = frozenset()
     service: ServiceKey | None = None
     replicas: tuple[PlacedReplica, ...] = ()
+    head_created: float = 0.0
+    """When its head was created, if all its pods are ready. The newest such job gets all requests of the service."""
+
+    @property
+    def turn(self) -> tuple[RolloutRole, float, ReplicaRank]:
+        """The lowest has the first replica of its service."""
+        return self.replicas[0].rank.role, -self.head_created, self.replicas[0].rank
 
 
 _NOTHING = _Reading()
@@ -52,7 +60,7 @@ class ProtectedPods:
         """The pods and held places of the protected replicas."""
         self._surplus: set[ObjectKey] = set()
         self._subjects: dict[ObjectKey, Subject] = {}
-        self._ranks: dict[ServiceKey, dict[Subject, ReplicaRank]] = {}
+        self._ranks: dict[ServiceKey, dict[Subject, tuple[RolloutRole, float, ReplicaRank]]] = {}
         self._first: dict[ServiceKey, Subject] = {}
         self._entered: dict[Subject, tuple[PlacedReplica, ...]] = {}
         self._quotas: dict[str, ReplicaQuota] = {}
@@ -213,7 +221,7 @@ class ProtectedPods:
             self._subjects.update(dict.fromkeys(now.pods, subject))
             if now.service:
                 services.add(now.service)
-                self._ranks.setdefault(now.service, {})[subject] = now.replicas[0].rank
+                self._ranks.setdefault(now.service, {})[subject] = now.turn
         return {*found, *(one for service in services for one in self._choose_first(service, found))}
 
     def _choose_first(self, service: ServiceKey, changed: dict[Subject, _Reading]) -> Iterable[Subject]:
@@ -228,7 +236,7 @@ class ProtectedPods:
         """Hand the subjects' replicas to their top queues, and return these."""
         old, new = list[PlacedReplica](), list[PlacedReplica]()
         for subject in subjects:
-            _, _, service, now = self.readings.get(subject, _NOTHING)
+            _, _, service, now, _ = self.readings.get(subject, _NOTHING)
             if service and self._first[service] == subject:
                 now = (now[0]._replace(rank=now[0].rank._replace(is_further=False)), *now[1:])
             before = exchange(self._entered, subject, now or None) or ()
@@ -275,7 +283,9 @@ class ProtectedPods:
         if replica is not None and book is not None:
             replicas = tuple(self._replicas(book, subject, job, parts)) if placed else ()
             others = frozenset(pod.key for pod in pods if not jobs.serves(pod))
-            return _Reading(keys, others, replica.service if replicas else None, replicas)
+            is_complete = replica.name == WHOLE and pods[1:] and all(pod.spec.node_name and is_up(pod) for pod in pods)
+            since = seconds_of(pods[0].metadata.creation_timestamp) if is_complete else 0.0
+            return _Reading(keys, others, replica.service if replicas else None, replicas, since)
         if job.preemptibility != SEMI_PREEMPTIBLE:
             return _NOTHING
         # Until the minimum is placed, any waiting member may become part of it.

@@ -7,6 +7,7 @@ import msgspec
 import pytest
 
 from dra_builders.gpu_worlds import GPU_NAME, NOW
+from dra_builders.shorthand import merged
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_with, gpus, objects, objects_of
 from dra_cases.model_worlds import WAYS, model_world, settled
@@ -18,7 +19,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.jobs.owners.job_labels import SERVES_LABEL
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.wire import key_of, write, write_value
+from dra_scheduling.wire import key_of, read, write, write_value
 
 pytestmark = pytest.mark.slow
 
@@ -176,3 +177,21 @@ def test_the_status_of_a_semi_preemptible_group_has_only_its_minimum_as_non_pree
     found = write_value(group_report(cluster, *cluster.jobs, {}).resources)
 
     assert (found["allocated"]["gpu"], found["allocatedNonPreemptible"]["gpu"]) == ("3", "2")
+
+
+@pytest.mark.parametrize(("unready", "safe"), [("", "new"), ("new-gpu-1", "old")])
+def test_the_quota_follows_the_requests_to_the_second_cluster_of_a_ray_service(unready, safe):
+    owner = {"apiVersion": "ray.io/v1", "kind": "RayService", "name": "w", "uid": "w", "controller": True}
+    cluster = cluster_with(objects_of({"nodes": {"n": {"has": {GPU_NAME: 8}}}, "quotas": {"a": 2}}))
+    for name, created in (("old", NOW - 600), ("new", NOW)):
+        meta = {"name": name, "uid": name, "labels": {"kai.scheduler/queue": "a"}, "ownerReferences": [owner]}
+        spec = WORKLOADS["ray.io/v1 RayService"]["rayClusterConfig"]
+        raw = {"apiVersion": "ray.io/v1", "kind": "RayCluster", "metadata": meta, "spec": spec}
+        for one in map(write, complete(RawManifests(manifests=(Manifest(file="-", raw=raw),))).objects):
+            ready = {"type": "Ready", "status": str(one["metadata"]["name"] != unready)}
+            runs = {"spec": {"nodeName": "n"}, "status": {"phase": "Running", "conditions": [ready]}}
+            runs["metadata"] = {"creationTimestamp": time_of(created)}
+            cluster.apply(read(merged(one, runs) if one["kind"] == "Pod" else one))
+
+    kept = (key.name for key, pod in cluster.placements.pods.items() if not cluster.charges.is_preemptible(pod))
+    assert [name.partition("-")[0] for name in kept] == [safe, safe]
