@@ -94,6 +94,15 @@ CASES = {
         LARGE._replace(gpus=3, size=1),
         nodes=WITH_MIG[1:],
     ),
+    **{
+        f"nor do overlapping pods keep whole GPUs {kind}": plan(
+            Wish("old", "Pod", gpus=2),
+            SMALL._replace(size=17, run_time=300, every=200),
+            LARGE._replace(gpus=2, size=1),
+            nodes=(node,),
+        )
+        for kind, node in {"of a plugin": NODES[0], "of a driver": NODES[1], "with MIG": WITH_MIG[1]}.items()
+    },
     "a job does not starve at its limit": plan(
         SMALL._replace(queue="a"), LARGE._replace(queue="a", size=1), queues=LIMITED
     ),

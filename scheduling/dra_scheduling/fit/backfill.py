@@ -205,14 +205,26 @@ class ReservedNodes(OldReservedNodes):
             terms = self.terms[key]
             is_needed = blocking is not None and key not in blocking
             (lent if is_needed or self.is_borrower(pod, terms) else closed).add(terms.number)
+        lent.update(self._outranked_by(pod, closed | lent))
         return ReservedAccess(sorted(closed), sorted(lent))
+
+    def _outranked_by(self, pod: Pod, judged: set[int]) -> Iterator[int]:
+        """Yield the numbers of the other reservations that the pod passes by its rank alone."""
+        if self._is_waived or len(judged) == len(self.terms):
+            return
+        job, end = self.sources.jobs.job_of(pod), end_of(self.sources.jobs, pod, self.now)
+        for key, terms in self.terms.items():
+            if key != job.key and terms.number not in judged and self.outranks(job, pod, terms):
+                is_in_time = end is not None and end.time <= (terms.lent_until or -inf)
+                if not (is_in_time or self._is_brief(pod, terms)):
+                    yield terms.number
 
     def closed_to(self, pod: Pod) -> list[int]:
         """Return the numbers of the reservations that keep the pod out, sorted."""
         return self.access_of(pod).closed
 
     def would_be_victim(self, pod: Pod, node: str) -> bool:
-        """Whether the pod passes the node's reservation only because it is needed, or that job may evict it."""
+        """Whether the pod passes the node's reservation only by its rank, as a needed pod, or as a victim."""
         hold = self.on(node)
         return bool(hold and hold.reservation and hold.reservation.terms.number in self.access_of(pod).lent)
 

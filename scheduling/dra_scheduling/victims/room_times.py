@@ -6,7 +6,7 @@ Counting proposes the nodes, and the rules confirm them in a trial in which the 
 import heapq
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from math import inf
 from typing import NamedTuple
 
@@ -59,6 +59,13 @@ class _KeptSlots(NamedTuple):
     job: tuple[JobKey, float] | None
 
 
+class DrainedDevices(NamedTuple):
+    """The DRA devices of a node that are kept whole, and the `amounts` of its device plugins."""
+
+    names: Sequence[str]
+    amounts: Mapping[str, int]
+
+
 class FreeRoom(NamedTuple):
     """By node, how many pods of a job it will take, and which pods leave before.
 
@@ -70,8 +77,8 @@ class FreeRoom(NamedTuple):
     assignments: tuple[Assignment, ...] = ()
     is_counted: bool = True
     """Whether counting alone finds this room."""
-    draining: Mapping[str, Sequence[str]] = {}
-    """By node, further devices that are kept whole, because they may be free before those of the `assignments`."""
+    draining: Mapping[str, DrainedDevices] = {}
+    """By node, the devices that are kept because they may be free before those of the `assignments`."""
 
     @property
     def ends(self) -> list[PodEnd]:
@@ -222,6 +229,18 @@ class RoomTimes:
     def ends_of(self, occupants: Iterable[Occupant]) -> list[PodEnd]:
         """Return those of these occupants that will leave, the first one first."""
         return _leaving(map(self._end_if_lent, occupants))
+
+    def uncertain_nodes(self, room: FreeRoom) -> Iterator[str]:
+        """Yield the nodes where, by counting, other devices could replace those of an awaited pod of unknown end."""
+        for node, awaited in room.awaited.items():
+            unknown = [one.occupant for one in awaited if one.time == inf and one.occupant.size]
+            if not (unknown and room.pods[node]) or (counts := self._counts.get(node)) is None:
+                continue
+            gains = [one.occupant.gain for one in self.ends_on(node)]
+            most = {name: free + sum(one.get(name, 0) for one in gains) for name, free in counts.free.items()}
+            beside = ({name: free - one.gain.get(name, 0) for name, free in most.items()} for one in unknown)
+            if any(pods_within(counts.need, free) >= room.pods[node] for free in beside):
+                yield node
 
     def stays(self, one: Occupant) -> bool:
         """Whether an occupant is not expected to leave by itself."""

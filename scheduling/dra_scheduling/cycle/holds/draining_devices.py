@@ -1,60 +1,74 @@
-"""The partly used devices that a job reserves besides its own, while nobody knows which will be free first.
+"""The devices that a job reserves besides its own, while nobody knows which will be free first.
 
-A whole device is free between two pods, and the job takes it then. Overlapping shares and partitions leave no gap.
+If they were left over, overlapping small pods could keep them busy for as long as the job awaits an older pod.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
-from math import inf
+from collections import Counter
+from collections.abc import Iterator, Sequence
 
+from dra_scheduling.allocation.allocator import survey
+from dra_scheduling.allocation.outcomes import Chosen
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.device_criteria import DeviceCriteria
-from dra_scheduling.devices.node_view import PoolOnNode
+from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_needs import ExtendedNeed
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.state.node_state import NodeState, charge_of
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.room_times import TRIAL_STEPS, FreeRoom, RoomTimes
+from dra_scheduling.victims.room_times import TRIAL_STEPS, DrainedDevices, FreeRoom, RoomTimes
 from dra_scheduling.victims.search.trials import Trials
 
 
 def devices_to_drain(
     cluster: Cluster, preemptor: Preemptor, times: RoomTimes, room: FreeRoom
-) -> Mapping[str, Sequence[str]]:
-    """Return, by node, the devices that the job could use but for the shares and partitions of pods that will end."""
-    found: dict[str, Sequence[str]] = {}
-    for node, awaited in room.awaited.items() if room.assignments else ():
-        if all(one.time < inf for one in awaited) or not (used := list(_partly_used(cluster, preemptor, room, node))):
-            continue
-        leaving = [one.occupant for one in times.ends_on(node)]
-        with cluster.statement() as statement:
-            trials = Trials(cluster, statement, preemptor.pods, SearchBudget(steps=TRIAL_STEPS))
-            trials.evict_only(leaving)
-            names = {
-                f"{pool.key}/{pool.device(number).name}"
-                for pool, criteria, devices in used
-                for number in members(devices & pool.available_for(criteria, pool.free_devices(cluster.ledger)))
-            }
-        times.steps += trials.steps
-        if names:
-            found[node] = sorted(names)
+) -> dict[str, DrainedDevices]:
+    """Return, by node, all devices of the kinds that the job lacks there, except those of pods that stay."""
+    found = {}
+    for node in times.uncertain_nodes(room):
+        state, placed = cluster.nodes[node], [one for one in room.assignments if one.node == node]
+        asked = sum((Counter(charge_of(one.pod, one.of_node).amounts) for one in placed), Counter[str]())
+        of_plugins = (name for name in asked if name in state.offered and is_extended_name(name))
+        amounts = {name: state.allocatable[name] for name in of_plugins if asked[name] > state.free.get(name, 0)}
+        lacking = list(_lacking(cluster, preemptor, state, placed))
+        names = _usable_later(cluster, preemptor, times, state, lacking) if lacking else []
+        if names or amounts:
+            found[node] = DrainedDevices(names, amounts)
     return found
 
 
-def _partly_used(
-    cluster: Cluster, preemptor: Preemptor, room: FreeRoom, node: str
-) -> Iterator[tuple[PoolOnNode, DeviceCriteria, int]]:
-    """Yield the other devices of which too little is left, for each request whose own devices are not free yet."""
-    state = cluster.nodes[node]
+def _lacking(
+    cluster: Cluster, preemptor: Preemptor, state: NodeState, placed: Sequence[Assignment]
+) -> Iterator[DeviceCriteria]:
+    """Yield the criteria whose chosen devices are busy, unless the free ones would do as well."""
     pools = {pool: pool.free_devices(cluster.ledger) for pool in cluster.pools.on_node(state.place)}
-    used = {pool: mask for pool, free in pools.items() if (mask := free.charged | free.exhausted | free.apart)}
-    if not used:
-        return
-    allocations = (each for one in room.assignments if one.node == node for each in allocations_of(one))
-    own = {result.device_id for one in allocations for result in one.devices.results}
+    own = {result.device_id for one in placed for each in allocations_of(one) for result in each.devices.results}
     needs = (one.needs.on(state.offered, cluster.classes) for one in preemptor.classes)
-    queries = (need.query for need in needs if isinstance(need, ExtendedNeed) and need.query)
-    for criteria in dict.fromkeys(one for query in queries for one in query.all_criteria):
-        busy = {pool: pool.verdict(criteria).usable & ~pool.available_for(criteria, pools[pool]) for pool in pools}
-        if any(busy[pool] & pool.among(own) for pool in pools):
-            yield from ((pool, criteria, mask) for pool in used if (mask := used[pool] & busy[pool] & ~pool.among(own)))
+    for query in (need.query for need in needs if isinstance(need, ExtendedNeed) and need.query):
+        fits = isinstance(survey(query, state.place, cluster.pools, cluster.ledger), Chosen)
+        for criteria in query.all_criteria:
+            chosen = {pool: pool.verdict(criteria).usable & pool.among(own) for pool in pools}
+            free = {pool: pool.available_for(criteria, pools[pool]) for pool in pools}
+            has_enough = fits and sum(free[pool].bit_count() - chosen[pool].bit_count() for pool in pools) >= 0
+            if not has_enough and any(chosen[pool] & ~free[pool] for pool in pools):
+                yield criteria
+
+
+def _usable_later(
+    cluster: Cluster, preemptor: Preemptor, times: RoomTimes, state: NodeState, lacking: Sequence[DeviceCriteria]
+) -> list[str]:
+    """Return the devices that these criteria could get once only the staying pods are left."""
+    leaving = [one.occupant for one in times.ends_on(state.place.name)]
+    with cluster.statement() as statement:
+        trials = Trials(cluster, statement, preemptor.pods, SearchBudget(steps=TRIAL_STEPS))
+        trials.evict_only(leaving)
+        names = {
+            f"{pool.key}/{pool.device(number).name}"
+            for pool in cluster.pools.on_node(state.place)
+            for criteria in lacking
+            for number in members(pool.available_for(criteria, pool.free_devices(cluster.ledger)))
+        }
+    times.steps += trials.steps
+    return sorted(names)

@@ -53,13 +53,16 @@ def store_claims(
     _store_quota(cluster, record, claims, terms)
     if former is not None and is_more_open(terms, former):
         book.wake(ClusterEvent.NODE)
-    if any(_whole_devices(hold) < _whole_devices(before.get(hold.node, hold)) for hold in holds):
-        book.wake(ClusterEvent.DEVICES)
+    if any(_keeps_less(hold.reservation, before.get(hold.node, hold).reservation) for hold in holds):
+        book.wake(ClusterEvent.DEVICES | ClusterEvent.ROOM)
     return terms
 
 
-def _whole_devices(hold: Hold) -> int:
-    return sum(not shares for shares in hold.reservation.devices.values()) if hold.reservation else 0
+def _keeps_less(room: ReservedRoom | None, before: ReservedRoom | None) -> bool:
+    if room is None or before is None:
+        return False
+    whole, whole_before = (sum(not shares for shares in one.devices.values()) for one in (room, before))
+    return whole < whole_before or any(room.amounts.get(name, 0) < amount for name, amount in before.amounts.items())
 
 
 def _terms(cluster: Cluster, preemptor: Preemptor, claims: JobClaims) -> ReservationTerms:
@@ -129,8 +132,9 @@ def holds_for(
             awaited = old.awaited
         old = old if room.pods[node] else ReservedRoom(is_emptied=True)
         taken = _taken_by(placed[node], terms) if node in placed or old is None else old
-        if node in room.draining:
-            taken = replace(taken, devices=taken.devices | {name: {} for name in room.draining[node]})
+        if drained := room.draining.get(node):
+            devices = taken.devices | {name: {} for name in drained.names}
+            taken = replace(taken, devices=devices, amounts={**taken.amounts, **drained.amounts})
         reserved = replace(taken, terms=terms, awaited=awaited, passers=passers if node == first else ())
         yield Hold(kind=RESERVATION, id=node, node=node, reason=f"for {key}", beneficiary=job, reservation=reserved)
 

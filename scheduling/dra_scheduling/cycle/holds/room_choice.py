@@ -224,6 +224,9 @@ class ClaimChoice:
         """Return the room that is free first. The rules are not asked again about the same room."""
         best = self._counted[0][0] if self._counted and not (self.is_free or self._chooses_models) else None
         is_same = self._known is not None and best is not None and self._known.counted == best.pods
+        if best and is_same and any(self._times.uncertain_nodes(best)):
+            # Which devices are drained follows from the trial.
+            is_same = False
         if best and is_same and (self._reserved.holds_of(self._job.key) or self._limits.along_with(best) is None):
             return best
         return self._times.soonest(self._counted, may_search=True)

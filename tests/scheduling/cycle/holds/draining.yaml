@@ -1,4 +1,4 @@
-# Partly used cards beside an awaited pod whose end is unknown. The words are those of reservations.yaml.
+# Devices beside an awaited pod whose end is unknown. The words are those of reservations.yaml.
 
 overlapping shares do not keep a card from the job:
   nodes: &node {a: {cpu: 8}}
@@ -51,3 +51,37 @@ a card is not drained for a job that lacks only CPUs:
     - *first
     - {<<: *big, add: {pods: {big: {<<: *whole, cpu: 5}}}}
     - *joins
+
+the card that the job awaits is drained too:
+  nodes: *node
+  slices: [{name: a, pool: a, node: a, devices: [{name: g, shared: true, has: {memory: "10"}}]}]
+  steps:
+    - {<<: *old, add: {pods: {old: *half}}}
+    - {<<: *first, add: {pods: {part: &fifth {wants: [{name: r, takes: {memory: "2"}}]}}}}
+    - {<<: *big, add: {pods: {big: *half}}}
+    - {<<: *kept, add: {pods: {next: *fifth}}}
+    - {end: [part], started: {big: a}}
+
+a GPU is not drained if the job needs the awaited pod's in any case:
+  nodes: {a: {gpus: 4}}
+  pods: {old: {gpus: 3, runs: a}, big: {gpus: 2}}
+  steps:
+    - &reserves {wait: 16, reserved: {a: big}}
+    - &one-joins {<<: *joins, add: {pods: {next: {gpus: 1}}}}
+
+nor if enough GPUs are free:
+  nodes: {a: {gpus: 4, cpu: 8}}
+  pods: {old: {gpus: 1, runs: a, started: 60}, wide: {cpu: 4, runs: a, started: 0}, big: {gpus: 1, cpu: 5}}
+  steps: [*reserves, *one-joins]
+
+a plugin's GPUs are drained from when the awaited end is unknown until it is known:
+  nodes: {a: {has: {nvidia.com/gpu: 4}}}
+  pods:
+    old: &two {gpus: 2, by: plugin, runs: a, started: 60, takes: 20}
+    part: {gpus: 1, by: plugin, runs: a, started: 0}
+    big: {gpus: 2, by: plugin}
+  steps:
+    - *reserves
+    - {wait: 60}
+    - {<<: *kept, add: {pods: {next: {gpus: 1, by: plugin}}}}
+    - {change: {pods: {old: {<<: *two, takes: 600}}}, started: {next: a}}

@@ -939,3 +939,12 @@ room is lent no more once the job's queue has used up the quota for taking it ba
     - {add: {pods: {own: {gpus: 1, queue: q}}}, started: {own: b}}
     - {add: {pods: {guest: {gpus: 2, queue: r}}}, says: {guest: reserved for Pod default/big}}
     - {end: [x], started: {big: a}}
+
+a higher priority passes only if no other node fits, or it ends in time:
+  nodes: {a: {gpus: 4}, b: {gpus: 4}}
+  pods: {x: {gpus: 2, runs: a, started: 0, limit: 60}, y: {gpus: 1, runs: b, started: 0, limit: 900}, big: {gpus: 4}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {short: {<<: *vip, limit: 30}}}, started: {short: a}}
+    - {add: {pods: {p1: *vip, p2: *vip, p3: *vip}}, started: {p1: b, p2: b, p3: b}}
+    - {add: {pods: {p4: *vip}}, started: {p4: a}}
