@@ -6,7 +6,13 @@ awaits-ray-head.yaml: {bound: child-1 child-2}
 awaits-spark-driver.yaml: {bound: child-1 child-2}
 brake-counts-partitions.yaml: {evicted: hit-n1 hit-n2, bound: hit-n1 hit-n2}
 card-small-one-eats-the-limit.yaml: {bound: serve-0 serve-1 serve-2 serve-3}
-cost-quarter-is-not-moved.yaml: {evicted: part-*, bound: part-* urgent}
+cost-quarter-is-not-moved.yaml:
+  # As services, each would keep its only replica in place.
+  adds:
+    - {apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: serve-0, uid: serve-0, labels: &batch {dra-scheduler.dev/serves: "false"}}}
+    - {apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: serve-1, uid: serve-1, labels: *batch}}
+  evicted: part-*
+  bound: part-* urgent
 cost-whole-gpu-for-a-quarter.yaml: {evicted: part-*, bound: urgent}
 dead-node-gang-at-the-limit.yaml: {bound: next, nodes: n3}
 dead-node-replica-at-the-limit.yaml: {bound: next, nodes: n3}

@@ -88,9 +88,12 @@ def test_every_input_of_features_in_combination_has_an_answer():
 
 @pytest.mark.parametrize("restarts", RESTARTS)
 @pytest.mark.parametrize("name", COMBINED)
-def test_features_in_combination_get_the_right_answer(name, restarts, monkeypatch, capsys):
+def test_features_in_combination_get_the_right_answer(name, restarts, monkeypatch, capsys, tmp_path):
     monkeypatch.chdir((FAULTS / "combined" / name).parent)
     case, (encoding, words) = COMBINED[name], command_of(Path(name).name)
+    if "adds" in case:
+        (added := tmp_path / "added.yaml").write_text("\n---\n".join(map(json.dumps, case["adds"])))
+        words.insert(1, str(added))
     # `explain` is always a new scheduler. Only a simulation in time binds pods, and so leaves something to a successor.
     is_simulation = words[0] == "simulate"
     if is_simulation and RESTARTS[restarts] and {"--jobs", "--for"}.isdisjoint(words):

@@ -664,7 +664,9 @@ class JobIndex:
             return Replacement.NONE
         is_gone = known is None or known.metadata.uid != pod.metadata.uid
         member = None if is_gone else self._memberships.get(pod.key)
-        if member is None or member.source is not GroupSource.OWNER:
+        source = member and member.source
+        is_known = source is GroupSource.OWNER or (source is GroupSource.MEMORY and self._grouping is not Grouping.OFF)
+        if not is_known and pod.metadata.owner_references:
             member = self._former_membership(pod)
         stages, place = (self._lifecycles.described(member.job), member.place) if member else (None, MemberPlace())
         # The copy in a hold does not show that the pod has ended.

@@ -116,6 +116,8 @@ class Topic(StrEnum):
     RESERVED_NODE = "reservedNode"
     MOVES = "moves"
     """Why no other pods can be moved."""
+    REPLICAS = "replicas"
+    """Why a replica that could make room is not moved."""
     REPORTED_VICTIMS = "reportedVictims"
     """Who would be evicted if evictions were on."""
 

@@ -133,7 +133,7 @@ class _Searches(msgspec.Struct):
     def result(self) -> SearchResult:
         """Return the victims under the first kind of rights that has any, else why each has none."""
         failures: dict[str, NoVictims] = {}
-        delay = None
+        delay, unmoved = None, set[str]()
         if isinstance(awaited := self.among_leaving(), Victims):
             return SearchResult(victims=awaited, steps=self.steps, placements=self.placements)
         for rights in self._in_turn(failures):
@@ -147,12 +147,14 @@ class _Searches(msgspec.Struct):
                     continue
                 return SearchResult(victims=found, steps=self.steps, placements=self.placements)
             failures[rights.title] = found
+            unmoved |= rights.unmoved
         if delay:
             return delayed_result(delay, self.steps)
         # One that took several attempts stays at its end. If it started over, two of them might never end together.
         searched = {name: one.searched for name, one in failures.items() if one.is_cut or name in self.attempt.searched}
         # Reclaim has said already who stays.
         parts = tuple(_part(title, one) for title, one in failures.items() if title != ReclaimAndMove.title)
+        parts += (RemarkPart((f"a pod in its way is {min(unmoved)}",), Topic.REPLICAS),) if unmoved else ()
         return SearchResult(
             message="; ".join(part.forms[-1] for part in parts),
             parts=parts,

@@ -50,6 +50,8 @@ class Rights:
         self._preemptor = preemptor
         self._placed: Sequence[Assignment] = ()
         self.outages = ServiceOutages(self._cluster)
+        self.unmoved: set[str] = set()
+        """Why replicas were out of turn, for the job's message."""
         self.verdicts = {attributes: self._verdict(attributes) for attributes in occupants.attribute_counts}
         self.tiers = {attributes: tier for attributes, tier in self.verdicts.items() if isinstance(tier, Tier)}
 
@@ -77,7 +79,8 @@ class Rights:
         pods = {unit: unit.pods for unit in units if unit.tier != FREE and any(map(services.replica_of, unit.pods))}
         found = {} if self.most_outages is None else self.outages.beyond(self.most_outages, pods)
         if pods and (moved := {unit: pods.pop(unit) for unit in self.voluntary_among(units) if unit in pods}):
-            found |= self.outages.out_of_turn(moved, (pod for some in pods.values() for pod in some))
+            found |= (waiting := self.outages.out_of_turn(moved, (pod for some in pods.values() for pod in some)))
+            self.unmoved.update(waiting.values())
         return found
 
     def limited_to(self, outages: int, priority: int) -> "Rights":

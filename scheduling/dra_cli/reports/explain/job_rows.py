@@ -20,7 +20,7 @@ from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Refused
+from dra_scheduling.state.assignments import Refused, Topic
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.preemptor import preemptor_of, refused_among
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -54,6 +54,8 @@ class JobExplanation(Value, frozen=True, kw_only=True):
     guest: bool = False
     reclaims_at: str = ""
     """The end of its delay, if it spares costly victims."""
+    unmoved: str = ""
+    """Why a replica that could make room is not moved."""
 
 
 def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: float) -> JobExplanation | None:
@@ -79,6 +81,7 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
         gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
         preemption=cluster.jobs.named(search.message) if victims is None else choice_text(victims),
         victims=victims,
+        unmoved=next((one.forms[0] for one in search.parts if one.topic is Topic.REPLICAS), ""),
         reclaims_at=time_of(search.delay.until) if search.delay and search.delay.spared_work else "",
     )
 

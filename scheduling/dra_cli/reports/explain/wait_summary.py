@@ -372,7 +372,7 @@ def _never(cluster: Cluster, found: Explanation, effort: int) -> str:
 
 def _start_of(found: Explanation, eviction: EvictionSettings, never: Callable[[], str]) -> str:
     """Return when a job starts that does not fit. `never` has the answer where waiting cannot help."""
-    start = _start(found.line)
+    start = _start(found.line) + (f"; {found.job.unmoved}" if found.job and found.job.unmoved else "")
     if found.job and (choice := found.job.victims):
         evicted = f"the eviction of {in_short(choice.victims, SHOWN)}" if choice.victims else "terminating pods end"
         return (

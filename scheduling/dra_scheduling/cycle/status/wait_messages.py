@@ -301,6 +301,8 @@ def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause
 
 
 def _of_victims(part: RemarkPart) -> Clause:
+    if part.topic is Topic.REPLICAS:
+        return Clause([Form(Keep.OTHER_CAUSE, part.forms[0])])
     if part.topic is Topic.REPORTED_VICTIMS:
         # Nothing else names them.
         return Clause(list(map(Form, (Keep.ESSENTIAL, Keep.CAUSE, Keep.DETAIL), part.forms)))
