@@ -9,6 +9,7 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.jobs.owners.job_labels import SERVES_LABEL
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
@@ -290,7 +291,7 @@ def test_one_subgroup_does_not_get_the_place_of_another():
 
 def test_a_moved_gang_gets_its_new_places_although_its_controller_is_made_anew(restart):
     world = {"nodes": {"n": {"gpus": 5}, "a": {"gpus": 2}, "b": {"gpus": 2}}, "quotas": {"default-queue": 99}}
-    gang = Gang(restart=restart, world=world, rival={"gpus": 5})
+    gang = Gang(restart=restart, world=world, rival={"gpus": 5}, member={"labels": {SERVES_LABEL: "false"}})
     assert sorted(gang.victims) == list(NAMES)
     gang.finish_evictions()
     gang.put(*objects({"pods": {"late": {"gpus": 1, "priority": 50}}}))
