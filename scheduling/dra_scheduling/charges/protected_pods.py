@@ -36,6 +36,7 @@ class _Reading(NamedTuple):
     surplus: frozenset[ObjectKey] = frozenset()
     service: ServiceKey | None = None
     replicas: tuple[PlacedReplica, ...] = ()
+    founded: str = ""
     head_created: float = 0.0
     """When its head was created, if all its pods are ready. The newest such job gets all requests of the service."""
 
@@ -127,13 +128,20 @@ class ProtectedPods:
     def given_back_to(self, pod: Pod, queue: str, resource: str) -> int:
         """Return how much of a quota goes back to a non-preemptible service, from replicas that came after it.
 
-        Otherwise it would lose its quota to a borrower whenever one of its pods is replaced.
+        Otherwise it would lose its quota to a borrower whenever one of its pods is replaced. Its only replica also goes
+        before the further ones of any service.
         """
         quota = self._quotas.get(self._tree.path(queue)[-1])
-        if quota is None or not (self._jobs.serves(pod) and (created := self._jobs.owner_created(pod))):
+        jobs, own = self._jobs, self._jobs.services.replica_of(pod)
+        if quota is None or own is None or not (created := jobs.service_created(pod)):
             return 0
-        later = (one for one in quota.protected.values() if one.rank.created > created and not one.rank.role)
-        return sum(one.own.get((queue, resource), 0) for one in later)
+        others = (keys for one, keys in jobs.services.replicas(own.service).items() if one != own)
+        is_only = not any(self._stays(other) for keys in others for other in jobs.rollouts.pods(keys))
+        return sum(
+            one.own.get((queue, resource), 0)
+            for one in quota.protected.values()
+            if not one.rank.role and (one.rank.created > created or (is_only and one.rank.is_further))
+        )
 
     def touch(self, keys: Iterable[ObjectKey]) -> None:
         """Note that these pods or held places, or their charges, may have changed."""
@@ -236,9 +244,10 @@ class ProtectedPods:
         """Hand the subjects' replicas to their top queues, and return these."""
         old, new = list[PlacedReplica](), list[PlacedReplica]()
         for subject in subjects:
-            _, _, service, now, _ = self.readings.get(subject, _NOTHING)
+            _, _, service, now, founded, _ = self.readings.get(subject, _NOTHING)
             if service and self._first[service] == subject:
-                now = (now[0]._replace(rank=now[0].rank._replace(is_further=False)), *now[1:])
+                rank = now[0].rank._replace(is_further=False, founded=founded or now[0].rank.created)
+                now = (now[0]._replace(rank=rank), *now[1:])
             before = exchange(self._entered, subject, now or None) or ()
             # Each depends only on those before it.
             same = sum(takewhile(bool, map(eq, before, now)))
@@ -285,7 +294,8 @@ class ProtectedPods:
             others = frozenset(pod.key for pod in pods if not jobs.serves(pod))
             is_complete = replica.name == WHOLE and pods[1:] and all(pod.spec.node_name and is_up(pod) for pod in pods)
             since = seconds_of(pods[0].metadata.creation_timestamp) if is_complete else 0.0
-            return _Reading(keys, others, replica.service if replicas else None, replicas, since)
+            founded = min(map(jobs.service_created, parts[0] or placed), default="")
+            return _Reading(keys, others, replica.service if replicas else None, replicas, founded, since)
         if job.preemptibility != SEMI_PREEMPTIBLE:
             return _NOTHING
         # Until the minimum is placed, any waiting member may become part of it.
@@ -302,8 +312,9 @@ class ProtectedPods:
         holds = self._sources.holds.held_for(subject) if self._sources.holds and isinstance(subject, JobKey) else ()
         held = [one.key for one in holds if one.key in book.pods]
         # A head without devices serves nobody by itself.
-        if parts[1:] and not any(map(has_devices, _charges(book, job, [pod.key for pod in parts[0]]).values())):
-            parts = [parts[0] + parts[1], *parts[2:]]
+        charged = (_charges(book, job, [pod.key for pod in pods]).values() for pods in parts)
+        if parts[1:] and (at := next((at for at, some in enumerate(charged) if any(map(has_devices, some))), 1)):
+            parts = [parts[0] + parts[at], *parts[1:at], *parts[at + 1 :]]
         is_surge = not job.is_preemptible and job.preemptibility != SEMI_PREEMPTIBLE
         first: PlacedReplica | None = None
         for number, pods in enumerate(filter(None, parts)):
@@ -318,8 +329,9 @@ class ProtectedPods:
             role = max(map(self._jobs.rollouts.role_of, pods)) if is_surge else RolloutRole.NONE
             rank = ReplicaRank(
                 max(role, first.rank.role) if first else role,
-                is_unready,
                 is_further=True,
+                is_unready=is_unready,
+                founded="",
                 created=created,
                 job=subject,
                 part=number,

@@ -21,9 +21,11 @@ class ReplicaRank(NamedTuple):
     """The lowest gets quota first."""
 
     role: RolloutRole
-    is_unready: bool
     is_further: bool
     """Whether another replica of its service comes before it."""
+    is_unready: bool
+    founded: str
+    """When the service of a first replica was created, so that it keeps its quota when its pods are replaced."""
     created: str
     job: tuple[str, ...]
     part: int

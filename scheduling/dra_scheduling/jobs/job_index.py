@@ -11,7 +11,7 @@ from dra_scheduling.basics.mappings import add_count, exchange, keep_bounded, mo
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.drivers import DriverIndex
-from dra_scheduling.jobs.families.family import Lifetime, MemberPlace, Replacement
+from dra_scheduling.jobs.families.family import BUILD, Lifetime, MemberPlace, Replacement
 from dra_scheduling.jobs.job import (
     COMPOSITE_GROUP,
     KUEUE_WORKLOAD,
@@ -313,9 +313,10 @@ class JobIndex:
         # The group's owner can write its time, and must not extend a min-runtime with that.
         return min(max(seconds_of(job.last_start), min(times)), max(times))
 
-    def owner_created(self, pod: Pod) -> str:
-        """Return when the pod's topmost known owner was created; empty if it has none."""
-        return self._owners.lineage(pod).created
+    def service_created(self, pod: Pod) -> str:
+        """Return when the pod's topmost known owner was created; empty for a notebook, which may have been stopped."""
+        lineage = self._owners.lineage(pod)
+        return "" if lineage.default_class == BUILD else lineage.created
 
     def owner_times(self, pod: Pod) -> TimeTerms:
         """Return what the owners of a pod say about its run."""

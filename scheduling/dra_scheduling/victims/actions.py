@@ -174,7 +174,7 @@ class _Searches(msgspec.Struct):
         if (failure := failures.get(reclaim.title)) is not None and not failure.is_cut:
             # If counting has ruled out every domain, only further candidates can help.
             others = (one for one, why in reclaim.verdicts.items() if isinstance(why, str))
-            if failure.searched or any(one.is_preemptible and one.state is OccupantState.RUNNING for one in others):
+            if failure.searched or any(one.may_move and one.state is OccupantState.RUNNING for one in others):
                 both = ReclaimAndMove(self.occupants, self.preemptor, reclaim)
                 yield from (both,) if both.is_relevant else ()
 

@@ -19,7 +19,7 @@ from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.devices.pool_shares import ONE, PARENT, part_of_resource, part_of_result
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.node_counts import DEVICES
-from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey
+from dra_scheduling.jobs.job import LONE_POD, NON_PREEMPTIBLE_PRIORITY, DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.priority_classes import names_priority
@@ -69,6 +69,12 @@ class VictimAttributes(NamedTuple):
     is_in_quota: bool = False
     """Whether it is not preemptible only because its replica has quota."""
     harm: Harm = Harm.RESTART
+
+    @property
+    def may_move(self) -> bool:
+        """Whether it is preemptible, or would be without its quota. Such replicas move in turn, with no outage."""
+        is_by_default = not self.is_preemptibility_set and self.priority < NON_PREEMPTIBLE_PRIORITY
+        return self.is_preemptible or (self.is_in_quota and is_by_default)
 
 
 class Occupant:

@@ -144,8 +144,9 @@ class Rights:
         """Return why such pods stay, whichever queue they are in; empty if they need not."""
         if attributes.manager == GUESTS and self._cluster.queues and not self._job.manager:
             return GUEST
+        may_go = attributes.may_move if self.has_moves else attributes.is_preemptible
         # Without queues, a priority of 100 is as good as any other, as in kube-scheduler.
-        if not attributes.is_preemptible and (attributes.is_preemptibility_set or self._cluster.queues):
+        if not may_go and (attributes.is_preemptibility_set or self._cluster.queues):
             return IN_QUOTA if attributes.is_in_quota else NOT_PREEMPTIBLE
         return INFRASTRUCTURE if attributes.is_infrastructure else ""
 

@@ -11,7 +11,10 @@ from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.rolling_updates import rolling_updates
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.charges.rollout_quota import RolloutQuota
+from dra_scheduling.cycle.attempts.job_attempts import JobAttempts
 from dra_scheduling.cycle.status.wait_messages import wait_message
+from dra_scheduling.gangs.lost_places import standing_in
 from dra_scheduling.grouping.pod_grouper import updated
 from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_NAME, LWS_SIZE, LWS_WORKER, REVISION
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
@@ -321,3 +324,37 @@ def test_dra_simulate_gives_each_new_pod_a_claim_of_its_own(spec, placed):
 
     assert not json.loads(out)["pending"]
     assert sum(f"nic-{n}" in out for n in "abc") == placed
+
+
+def counted(monkeypatch, kind, name):
+    calls, method = [], getattr(kind, name)
+    monkeypatch.setattr(kind, name, lambda *given: (calls.append(given), method(*given))[1])
+    return calls
+
+
+def test_a_replica_that_gets_ready_costs_one_attempt_for_all_that_wait(monkeypatch):
+    world = World(
+        [*cluster(gpus=9, quota=8), *deployment("R" * 8, "U" + "P" * 7, replicas=8)], restarts=False, rolls=False
+    )
+    attempts = counted(monkeypatch, JobAttempts, "_attempt")
+    world.put(*deployment("", "R", replicas=8))
+    assert len(attempts) == 1
+
+
+def test_a_pod_of_another_queue_adds_up_no_rollout(monkeypatch):
+    world = World([*cluster(other=2), *deployment("RR", "U")], restarts=False, rolls=False)
+    first, second = (pod(name, "P", template(labels=SAFE | {QUEUE_LABEL: "lab"})) for name in "ab")
+    world.put(first)
+    sums = counted(monkeypatch, RolloutQuota, "_summed")
+    world.put(second)
+    assert ("b" in world.running, sums) == (True, [])
+
+
+def test_a_trial_with_stand_ins_wakes_nobody(monkeypatch):
+    groups = leader_worker_set(("R", "v1", 1), ("R", "v1", 1), ("P", "v2", 2))
+    world = World([*cluster(gpus=4, quota=4, other=1), *groups, training("t", "P")], restarts=False, rolls=False)
+    attempts, state = counted(monkeypatch, JobAttempts, "_attempt"), world.played.cluster
+    with standing_in(state, [state.pod(ObjectKey("default", "llm-0-1"))]):
+        pass
+    world.put(manifest("v1 Namespace", "other"))
+    assert not attempts

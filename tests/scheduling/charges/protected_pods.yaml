@@ -130,3 +130,29 @@ it does not pass that of another service:
   steps:
     reserves: {pods: {a-big-serve: {gpus: 4}}, seconds: 2000, waits: {a-big-serve: is reserved for it}}
     asks: {pods: {a-serve: {}}, waits: {a-serve: reserved}}
+
+the only replica has the quota while it starts, before the second of another service:
+  world:
+    nodes: {n1: {gpus: 3}}
+    quotas: {a: 2, b: 1}
+    pods:
+      a-serve: {runs: n1, status: {conditions: [{type: Ready, status: "False"}]}}
+      a-web: {runs: {n1: 2}, replicaOf: web}
+  steps:
+    asks: {pods: {b: {priority: 100}}, evicts: a-web-*, reason: Reclaim, binds: b@n1}
+
+a replica that is safe by default still moves in turn:
+  world:
+    nodes: {n1: {gpus: 8}, n2: {gpus: 8}}
+    quotas: {a: 8, b: 8}
+    pods: {a-web: {runs: {n1: 1, n2: 1}, replicaOf: web, started: 60}}
+  steps:
+    asks: {pods: {b: {gpus: 8}}, evicts: a-web-*, reason: Consolidate, binds: "b, a-web-*"}
+
+a semi-preemptible replica within the quota does not move:
+  world:
+    nodes: {n1: {gpus: 8}, n2: {gpus: 8}}
+    quotas: {a: 8, b: 8}
+    pods: {a-web: {runs: {n1: 1, n2: 1}, replicaOf: web, started: 60, is: semi-preemptible}}
+  steps:
+    asks: {pods: {b: {gpus: 8}}, waits: {b: serving within}}

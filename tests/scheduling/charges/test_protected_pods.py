@@ -118,6 +118,62 @@ def test_only_an_older_non_preemptible_service_takes_its_quota_back(created, bin
     play({"world": world, "steps": {"asks": {"binds": binds}}}, restarts=False, more=service)
 
 
+def test_workers_without_gpus_do_not_cost_a_ray_service_its_protection(monkeypatch):
+    name, cpus = "ray.io/v1 RayService", WORKERS | {"groupName": "cpu", "template": template(0)}
+    monkeypatch.setitem(WORKLOADS[name]["rayClusterConfig"], "workerGroupSpecs", [cpus, WORKERS])
+    asks = {"pods": {"a-high": {"priority": 75}}, "waits": {"a-high": "serving within"}}
+    world = {"nodes": {"n1": {"gpus": 4}}, "quotas": {"a": 4}}
+    play(
+        {"world": world, "steps": {"starts": {"binds": "5 w-*"}, "asks": asks}}, restarts=False, more=workload(name)[0]
+    )
+
+
+def owned(name, age=0, kind="apps/v1 StatefulSet"):
+    owner = dict(zip(("apiVersion", "kind"), kind.split(), strict=True), name=name, uid=name, controller=True)
+    return {"metadata": {"creationTimestamp": time_of(NOW - age), "ownerReferences": [owner]}}
+
+
+def stateful_set(name, age, of="example.com/v1 Model"):
+    meta = owned(name, age, of)["metadata"] | {"name": name, "namespace": "default", "uid": name}
+    return {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": meta}
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_service_keeps_its_quota_when_its_pod_is_replaced(restarts):
+    pods = {"a-old": owned("old", 900) | {"runs": "n1"}, "a-late": owned("late", 500) | {"runs": "n1"}}
+    steps = {
+        "update": {"removes": ["Pod/a-old"], "pods": {"a-new": owned("old")}, "binds": "a-new@n1"},
+        "asks": {"pods": {"a-high": {"priority": 75}}, "evicts": "a-late", "binds": "a-high@n1"},
+    }
+    world = {"nodes": {"n1": {"gpus": 2}}, "quotas": {"a": 1}, "pods": pods}
+    play({"world": world, "steps": steps}, restarts, [stateful_set("old", 900), stateful_set("late", 500)])
+
+
+def test_an_old_notebook_that_is_resumed_takes_no_quota_from_a_service():
+    world = {"nodes": {"n1": {"gpus": 8}}, "quotas": {"a": 2}, "priorities": SHIPPED}
+    world["pods"] = {"a-web": {"runs": {"n1": 2}, "replicaOf": "web"}}
+    steps = {"asks": {"pods": {"a-book": owned("book")}, "waits": {"a-book": "3 > 2"}}}
+    play({"world": world, "steps": steps}, restarts=False, more=[stateful_set("book", 900, "kubeflow.org/v1 Notebook")])
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_non_preemptible_service_gets_one_replica_before_an_older_service_has_two(restarts):
+    chat = owned("chat") | {"priority": 125}
+    pods = {"a-old": owned("old", 900) | {"runs": {"n1": 3}}, "a-chat": chat | {"runs": "n1"}}
+    steps = {"drain": {"removes": ["Pod/a-chat"], "pods": {"a-new": chat | {"count": 2}}, "binds": "a-new-*"}}
+    world = {"nodes": {"n1": {"gpus": 8}}, "quotas": {"a": 3}, "pods": pods}
+    play({"world": world, "steps": steps}, restarts, [stateful_set("old", 900), stateful_set("chat", 500)])
+
+
+def test_a_service_that_gets_quota_back_does_not_wait_behind_an_equal_one_that_does_not():
+    pods = {"a-book": {"runs": "n1", "priority": 100}, "a-web": owned("web", 500) | {"runs": "n1"}}
+    pods |= {f"a-{name}": owned(name, age) | {"priority": 125} for name, age in (("x", 9), ("y", 8), ("old", 1))}
+    steps = {"wait": {}, "free": {"removes": ["Pod/a-book"], "binds": "a-old@n1"}}
+    world = {"nodes": {"n1": {"gpus": 8}}, "quotas": {"a": 1}, "pods": pods}
+    owners = map(stateful_set, ("web", "x", "y", "old"), (500, 9, 8, 900))
+    play({"world": world, "steps": steps}, restarts=False, more=owners)
+
+
 @pytest.mark.parametrize("way", WAYS, ids="-".join)
 @pytest.mark.parametrize(("on_big", "victims"), [({}, ["abig"]), ({"priority": 5}, [])])
 def test_a_replica_preempts_equals_only_on_a_model_with_quota(way, on_big, victims):

@@ -91,9 +91,11 @@ class Evictions:
         job = preemptor.gang.workload
         if preemptor.node and not preemptor.gang.is_in_part:
             yield "right", f"for the replacement of {eviction.preemptor}, whose gang needs none"
+        may_move = eviction.reason == ev.MOVED and is_safe_in_quota(books, victim) and not victim.is_semi
+        is_exempt = job.is_system or may_move
         if preemptor.gang is pod.gang:
             yield "right", "for its own gang"
-        elif not job.is_system and is_safe(books, pod.gang, preemptor.gang) and not self._is_marked_surplus(pod):
+        elif not is_exempt and is_safe(books, pod.gang, preemptor.gang) and not self._is_marked_surplus(pod):
             yield "right", "though it is not preemptible"
         elif (victim.is_guest or job.is_guest) and (eviction.reason == ev.MOVED or not books.outranks(job, victim)):
             yield "right", f"for {eviction.preemptor}, though guests only preempt and are only preempted"
