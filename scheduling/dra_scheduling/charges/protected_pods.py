@@ -71,10 +71,12 @@ class ProtectedPods:
         """The pods whose answer differs from what the watchers know."""
         self._paid: dict[ObjectKey, bool] = {}
         self._mark = 0
+        """How far the book's touched queues were read; -1 if all count as touched."""
+        self.on_rollout_charges: Callable[[Iterable[ObjectKey]], object] = lambda _keys: None
+        """While any service is rolled out, it is called with the pods whose charges may have changed, in trials too."""
         self._roles: dict[ServiceKey, dict[ObjectKey, RolloutRole]] = {}
         self._rolled: set[ServiceKey] = set()
         self._jobs.rollouts.watchers.append(self._touch_rollout)
-        """How far the book's touched queues were read; -1 if all count as touched."""
 
     def __bool__(self) -> bool:
         return bool(self.readings or self._stale or (self._jobs.services and self._tree))
@@ -102,14 +104,10 @@ class ProtectedPods:
         job = self._jobs.job_of(pod)
         return not (job.is_preemptible or job.manager or job.preemptibility == SEMI_PREEMPTIBLE)
 
-    def surging(self) -> set[ServiceKey]:
-        """Return the services with a placed pod that `is_surge`, and is above the quota."""
-        pods = self._jobs.rollouts.pods
-        return {
-            service
-            for service, roles in self._roles.items()
-            if any(self._stays(pod) and self.is_surge(pod) for pod in pods(roles.keys() - self.in_quota))
-        }
+    def is_surging(self, service: ServiceKey) -> bool:
+        """Whether the service has a placed pod that `is_surge`, and is above the quota."""
+        pods = self._jobs.rollouts.pods(self._roles.get(service, {}).keys() - self.in_quota)
+        return any(self._stays(pod) and self.is_surge(pod) for pod in pods)
 
     def has_room(self, book: ChargeBook, job: Job, amounts: Amounts) -> bool:
         """Whether a new replica with this charge would be protected, at no other replica's cost."""
@@ -146,7 +144,9 @@ class ProtectedPods:
     def touch(self, keys: Iterable[ObjectKey]) -> None:
         """Note that these pods or held places, or their charges, may have changed."""
         if self:
-            self._touched.update(keys)
+            self._touched.update(keys := list(keys))
+            if self._roles:
+                self.on_rollout_charges(keys)
 
     def touch_group(self, key: JobKey) -> None:
         """Note that a group has changed, or what is held for it."""

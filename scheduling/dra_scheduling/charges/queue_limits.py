@@ -213,9 +213,7 @@ class QueueLimits:
 
     def has_room(self, pod: Pod, amounts: Amounts, besides: QueueSums) -> bool:
         """Whether the pod's queues could be charged these amounts, on top of their charges and of other sums."""
-        book = self._charges.book()
-        entry = None if book is None else book.pods.get(pod.key)
-        for one in self._ceilings(book, entry.own.payer, sorted(amounts)) if book and entry else ():
+        for one in self.ceilings(pod, amounts):
             more = besides.get(one.queue, Figure.CHARGED if one.reason == OVER_LIMIT else Figure.NON_PREEMPTIBLE)
             if one._replace(used=one.used + more.get(one.resource, 0)).is_exceeded_by(amounts):
                 return False

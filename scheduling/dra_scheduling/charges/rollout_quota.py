@@ -4,23 +4,28 @@ Its new replicas may borrow meanwhile, and are non-preemptible again when one co
 the quota without the others, and what the largest one will need is kept from other non-preemptible pods.
 """
 
-from collections.abc import Mapping
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from functools import reduce
 from itertools import chain
+from operator import or_
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.charges.cluster_charges import ClusterCharges
-from dra_scheduling.jobs.services import Replica, ServiceKey
+from dra_scheduling.jobs.members.rollouts import Rollout
+from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import Amounts
 
-ByQueue = Mapping[str, Amounts]
+ByQuota = Counter[tuple[str, str]]
+"""By queue and resource. A queue includes those below it."""
 
 
 class _Use(NamedTuple):
-    protected: ByQueue
-    cohorts: Mapping[tuple[str, bool], ByQueue]
+    protected: ByQuota
+    cohorts: Mapping[tuple[str, bool], ByQuota]
+    to_come: ByQuota
 
 
 class RolloutQuota:
@@ -28,30 +33,43 @@ class RolloutQuota:
 
     def __init__(self, charges: ClusterCharges) -> None:
         self._charges, self._jobs, self._tree = charges, charges.sources.jobs, charges.sources.tree
-        self._last: tuple[object, _Use] = None, _Use({}, {})
+        self._uses: dict[ServiceKey, _Use] = {}
+        self._to_come = ByQuota()
+        self._stale: set[ServiceKey] = set()
+        self._jobs.rollouts.watchers.append(self._outdate)
+        charges.protection.on_rollout_charges = self._charged
 
     def still_to_come(self, pod: Pod, queue: str, resource: str) -> int:
         """Return by how much the ends of rollouts change the use of a quota, if the pod's own cohort stays."""
+        self._charges.book()
+        while self._stale:
+            if rollout := self._jobs.rollouts.get(service := self._stale.pop()):
+                self._uses[service] = self._summed(rollout)
+                self._to_come += self._uses[service].to_come
+        key, own = (queue, resource), self._jobs.services.replica_of(pod)
+        if own is None or not self._charges.protection.is_surge(pod):
+            return self._to_come[key]
+        protected, cohorts, to_come = self._uses[own.service]
+        return self._to_come[key] - to_come[key] + cohorts[own.cohort][key] - protected[key]
 
-        def below(by_queue: ByQueue) -> int:
-            return sum(some.get(resource, 0) for leaf, some in by_queue.items() if queue in self._tree.path(leaf))
+    def _charged(self, keys: Iterable[ObjectKey]) -> None:
+        for pod in self._jobs.rollouts.pods(keys):
+            if replica := self._jobs.services.replica_of(pod):
+                self._outdate(replica.service)
 
-        own, total = self._jobs.services.replica_of(pod) if self._charges.protection.is_surge(pod) else None, 0
-        if own is not None:
-            use = self._use(own.service)
-            total = below(use.cohorts.get(own.cohort, {})) - below(use.protected)
-        for use in map(self._use, self._charges.protection.surging() - {own and own.service}):
-            total += max(max(map(below, use.cohorts.values()), default=0) - below(use.protected), 0)
-        return total
+    def _outdate(self, service: ServiceKey) -> None:
+        if use := self._uses.pop(service, None):
+            self._to_come -= use.to_come
+        (self._stale.add if service in self._jobs.rollouts.mixed else self._stale.discard)(service)
 
-    def _use(self, service: ServiceKey) -> _Use:
-        rollout = self._jobs.rollouts.get(service)
-        if self._last[0] != (state := (self._charges.revision, rollout)):
-            self._last = state, self._summed(rollout.replicas if rollout else {})
-        return self._last[1]
+    def _held_by(self, pods: Iterable[Pod]) -> ByQuota:
+        found = ByQuota()
+        for leaf, some in self._charges.freed_by(pods).items():
+            found.update({(queue, name): amount for queue in self._tree.path(leaf) for name, amount in some.items()})
+        return found
 
-    def _summed(self, replicas: Mapping[Replica, list[ObjectKey]]) -> _Use:
-        charges, rollouts = self._charges, self._jobs.rollouts
+    def _summed(self, rollout: Rollout) -> _Use:
+        charges, rollouts, replicas = self._charges, self._jobs.rollouts, rollout.replicas
         cohorts = {
             cohort: rollouts.pods(key for one in some for key in replicas[one])
             for cohort, some in grouped_by(replicas, lambda one: one.cohort).items()
@@ -59,4 +77,6 @@ class RolloutQuota:
         entries = book.pods if (book := charges.book()) else {}
         every = chain.from_iterable(cohorts.values())
         protected = [pod for pod in every if (entry := entries.get(pod.key)) and not entry.own.payer.is_preemptible]
-        return _Use(charges.freed_by(protected), {cohort: charges.freed_by(pods) for cohort, pods in cohorts.items()})
+        kept, held = self._held_by(protected), {cohort: self._held_by(pods) for cohort, pods in cohorts.items()}
+        is_surging = charges.protection.is_surging(rollout.service)
+        return _Use(kept, held, reduce(or_, held.values()) - kept if is_surging else ByQuota())

@@ -147,7 +147,7 @@ a replica that is safe by default still moves in turn:
     quotas: {a: 8, b: 8}
     pods: {a-web: {runs: {n1: 1, n2: 1}, replicaOf: web, started: 60}}
   steps:
-    asks: {pods: {b: {gpus: 8}}, evicts: a-web-*, reason: Consolidate, binds: "b, a-web-*"}
+    asks: {pods: {b: {gpus: 8}}, evicts: a-web-*, reason: Consolidate, binds: "b@*, a-web-*"}
 
 a semi-preemptible replica within the quota does not move:
   world:

@@ -46,7 +46,9 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     users = Counter(key for pod in pods for key in claim_keys(pod).values())
     shared = sorted(key for key, count in users.items() if count > 1)
     serves = ("serves", job.names_priority) if cluster.charges.protection.may_borrow(pods[0], job) else ()
-    replica = jobs.services.replica_of(pods[0]) if jobs.rollouts.of(pods[0]) else None
+    # The quota that a service gets back from other replicas, or from its own old ones, is no other service's.
+    has_own_quota = (not job.is_preemptible and cluster.charges.protection.readings) or jobs.rollouts.of(pods[0])
+    replica = jobs.services.replica_of(pods[0]) if has_own_quota else None
     rolled = (replica.service, replica.cohort, jobs.rollouts.role_of(pods[0])) if replica else ()
     return EquivalenceKey(
         pods=digest_of((sorted(filter(None, members)), job.root, *shared, *rolled)),

@@ -125,8 +125,8 @@ class VictimChanges(LoopPart):
             self._note(NEW_RANK)
 
     def _service_changed(self, _: object) -> None:
-        # It may be the turn of another replica to move.
-        if self._cluster.queues:
+        # It may be the turn of another replica to move. The stand-ins of a trial change nothing.
+        if self._cluster.queues and not self._cluster.journal.is_open:
             self._note(ClusterEvent.VICTIMS)
 
     def _note(self, wake: ClusterEvent) -> None:

@@ -59,6 +59,7 @@ class PendingPods(LoopPart, OldPendingPods):
         cluster.refused_evictions.state = known.refused_evictions
         self._regrouped: list[Pod] = []
         cluster.jobs.watchers.append(self._regrouped.extend)
+        self._rolled_out: dict[ServiceKey, None] = {}
         cluster.jobs.rollouts.watchers.append(self._rolled)
         cluster.jobs.relatives.on_needed = self.queue.retry
 
@@ -114,6 +115,9 @@ class PendingPods(LoopPart, OldPendingPods):
         if self._regrouped:
             self.queue.retry(self._regrouped, change.now)
             self._regrouped.clear()
+        while self._rolled_out:
+            jobs, (service, _) = self._cluster.jobs, self._rolled_out.popitem()
+            self.queue.retry_alike(jobs.rollouts.pods(sorted(jobs.services.unbound.get(service, ()))), change.now)
 
     def observe_event(self, event: Event, now: float) -> None:
         """Follow the writes of decisions about pods."""
@@ -188,8 +192,8 @@ class PendingPods(LoopPart, OldPendingPods):
 
     def _rolled(self, service: ServiceKey) -> None:
         """Retry the waiting pods of a rollout. What they may borrow, and what would help them, follows its replicas."""
-        jobs = self._cluster.jobs
-        self._regrouped.extend(jobs.rollouts.pods(sorted(jobs.services.unbound.get(service, ()))))
+        if not self._cluster.journal.is_open:
+            self._rolled_out[service] = None
 
     def _tenant_of(self, pod: Pod) -> tuple[str, int]:
         """Return the pod's tenant and its job's priority. One that running or evicted pods wait for has none."""

@@ -15,7 +15,7 @@ import msgspec
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.keyed_heap import KeyedHeap
-from dra_scheduling.basics.mappings import remove_member
+from dra_scheduling.basics.mappings import grouped_by, remove_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.cycle.old_methods import OldSchedulingQueue
@@ -272,6 +272,18 @@ class SchedulingQueue(OldSchedulingQueue):
         for entry in filter(None, map(self.entry, pods)):
             self._single_out(entry)
             self.activate_entry(entry, now, at_once=False)
+
+    def retry_alike(self, pods: Iterable[Pod], now: float) -> None:
+        """Like `retry`, after a change that is the same for all: a set of only these pods has one attempt."""
+        entries = filter(None, map(self.entry, pods))
+        for some in grouped_by(entries, lambda one: one.seat and one.seat.likeness).values():
+            equal = self.sets.of(some[0])
+            if equal is None or len(equal.jobs) == 1 or len(some) < sum(map(len, equal.jobs.values())):
+                self.retry([one.pod for one in some], now)
+            else:
+                equal.terms.is_owed_turn = True
+                for entry in equal.first:
+                    self.activate_entry(entry, now, at_once=False)
 
     def activate_entry(self, entry: QueueEntry, now: float, *, at_once: bool) -> None:
         """Make a waiting pod ready, `at_once` or after its retry interval. It stays in its set of equal jobs."""
