@@ -114,6 +114,16 @@ def test_a_typo_in_a_model_of_that_walk_is_pointed_out(words: tuple[str, ...]) -
     assert ["no ready node has a device of l4" in one for one in (right, wrong)] == [False, True]
 
 
+def test_the_walk_with_a_service_depends_on_the_label_that_it_shows() -> None:
+    (labels,) = blocks("docs/use/serving.md", "yaml")
+    text = "---\n".join(text_of(f"docs/examples/serving/{name}.yaml") for name in ("cluster", "chat", "job"))
+    without = text.replace(labels, "labels: {kai.scheduler/queue: apps}\n")
+
+    results = [json.loads(dra("simulate", "-", "--evict", text=one).out) for one in (text, without)]
+
+    assert [len(one["bindRequests"]) for one in results] == [2, 0]
+
+
 def test_the_patch_of_the_page_about_devices_ends_the_wait_that_it_names() -> None:
     page = "docs/use/devices.md"
     pod, *_ = blocks(page, "yaml")
