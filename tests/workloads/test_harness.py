@@ -34,6 +34,10 @@ lives:
   crowded:
     nodes: {a1: 1}
     steps: [{pods: {low: {}}, running: {low: 2}}]
+  down:
+    service: low
+    nodes: {a1: 1}
+    steps: [{pods: {low: {}}, running: {low: 1}}, {drain: [a1]}]
   unadmitted:
     nodes: {a1: 1}
     steps:
@@ -68,6 +72,7 @@ def reports(cluster):
         ("evicted", "step 2: low was evicted"),
         ("started", "step 1: low was bound, though no pod of low is to run"),
         ("crowded", "step 1: intruder was bound to crowded-a1, which has no GPU for it"),
+        ("down", "step 2: low fell to 0 ready replicas"),
         ("unadmitted", "step 2: Workload low is not Admitted; low lacks the marks of an admission by team"),
     ],
 )

@@ -1,4 +1,4 @@
-"""Ray's dashboard, as far as KubeRay needs it to end a RayJob. KubeRay reaches it as its HTTP proxy."""
+"""Ray's dashboard, as far as KubeRay needs it for a RayJob and a RayService. KubeRay reaches it as its HTTP proxy."""
 
 import threading
 from collections.abc import Iterator
@@ -9,18 +9,28 @@ from urllib.parse import urlsplit
 
 import orjson
 
-from dra_controlplane.client import ApiClient
+from dra_cluster.mirror import PODS
+from dra_controlplane.client import ApiClient, Json
+from dra_workloads.life import KINDS
+from dra_workloads.replicas import RAY_CLUSTER, ready_replicas
 
 
 @contextmanager
 def ray_dashboard(api: ApiClient) -> Iterator[str]:
-    """The URL of a server for which a Ray job has succeeded once a submitter in its namespace has."""
+    """The URL of a server that answers for every Ray cluster."""
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self):
-            namespace = urlsplit(self.path).hostname.split(".")[1]
-            is_done = any(job["status"].get("succeeded") for job in api.items("batch/v1/jobs", namespace=namespace))
-            self.answer({"status": "SUCCEEDED" if is_done else "RUNNING"})
+            url = urlsplit(self.path)
+            head, namespace, *_ = url.hostname.split(".")
+            if url.path.startswith("/api/serve/"):
+                self.answer(_applications(api, namespace, head.removesuffix("-head-svc")))
+            else:
+                self.answer(_job(api, namespace))
+
+        def do_PUT(self):
+            self.rfile.read(int(self.headers["Content-Length"]))
+            self.answer({})
 
         def do_POST(self):
             self.answer({"stopped": True})
@@ -39,3 +49,17 @@ def ray_dashboard(api: ApiClient) -> Iterator[str]:
             yield f"http://127.0.0.1:{server.server_port}"
         finally:
             server.shutdown()
+
+
+def _job(api: ApiClient, namespace: str) -> Json:
+    """A Ray job has succeeded once a submitter in its namespace has."""
+    is_done = any(job["status"].get("succeeded") for job in api.items("batch/v1/jobs", namespace=namespace))
+    return {"status": "SUCCEEDED" if is_done else "RUNNING"}
+
+
+def _applications(api: ApiClient, namespace: str, name: str) -> Json:
+    """A cluster's application runs while its minimum of workers is ready. An upgrade waits for that."""
+    cluster = api.find(KINDS["RayCluster"], name, namespace=namespace)
+    pods = [pod for pod in api.items(PODS, namespace=namespace) if pod["metadata"]["labels"].get(RAY_CLUSTER) == name]
+    runs = cluster and ready_replicas(pods) >= sum(one["minReplicas"] for one in cluster["spec"]["workerGroupSpecs"])
+    return {"applications": {"model": {"status": "RUNNING" if runs else "DEPLOYING"}}}

@@ -11,6 +11,7 @@ GPU = "nvidia.com/gpu"
 LIFE = "example.com/life"
 RACK = "example.com/rack"
 PART = "example.com/part"
+LOADING = "example.com/loading-seconds"
 BROKEN = "example.com/broken"
 QUEUE = "kai.scheduler/queue"
 CLAIMS = "resource.k8s.io/v1/resourceclaims"
@@ -52,6 +53,9 @@ class Ground:
             pool, devices = manifests.pool(name), manifests.numbered(gpus)
             self._api.create(manifests.resource_slice(name, driver=DRIVER, pool=pool, devices=devices, nodeName=name))
 
+    def cordon(self, short_name: str) -> None:
+        self._api.patch(path_of("v1/nodes", f"{self.name}-{short_name}"), {"spec": {"unschedulable": True}})
+
     def remove_node(self, short_name: str) -> None:
         """Deletes a node, and leaves its pods to Kubernetes' garbage collector."""
         name = f"{self.name}-{short_name}"
@@ -70,10 +74,8 @@ class Ground:
 
     def create_pod(self, name: str, stranger: Stranger) -> None:
         template = PodTemplate(part=stranger.part or name, gpus=stranger.gpus, priorityClassName=stranger.priority)
-        pod = self._template(PodTemplate(template | stranger.spec))
+        pod = self._template(PodTemplate(template | stranger.spec, node=stranger.node))
         pod["metadata"] = self._metadata(name, stranger, pod["metadata"]["labels"])
-        if stranger.node:
-            pod["spec"]["nodeSelector"][manifests.HOSTNAME] = f"{self.name}-{stranger.node}"
         self._api.create({"apiVersion": "v1", "kind": "Pod", **pod}, namespace=self.name)
 
     def create_workload(self, name: str, workload: Workload) -> None:
@@ -91,6 +93,16 @@ class Ground:
             for path, value in values.items()
         ]
         self._api.patch(path_of(self.workloads[name], name, namespace=self.name), patch, content_type=JSON_PATCH)
+
+    def scale_workload(self, name: str, replicas: int) -> None:
+        """Writes what an autoscaler would. That of Ray edits the RayService's active cluster."""
+        resource = self.workloads[name]
+        path, field = path_of(resource, name, namespace=self.name, subresource="scale"), "/spec/replicas"
+        if resource == KINDS["RayService"]:
+            active = self._api.get(resource, name, namespace=self.name)["status"]["activeServiceStatus"]
+            path = path_of(KINDS["RayCluster"], active["rayClusterName"], namespace=self.name)
+            field = "/spec/workerGroupSpecs/0/replicas"
+        self._api.patch(path, [{"op": "add", "path": field, "value": replicas}], content_type=JSON_PATCH)
 
     def remove_workload(self, name: str) -> None:
         # By default, a Job leaves its pods behind.
@@ -140,6 +152,10 @@ class Ground:
         scheduler = {} if self._life.opted_in else {"schedulerName": manifests.SCHEDULER}
         spec = {**scheduler, "nodeSelector": {LIFE: self.name}, **template}
         metadata = {"labels": {PART: spec.pop("part")}, "annotations": spec.pop("annotations", {})}
+        if node := spec.pop("node", ""):
+            spec["nodeSelector"][manifests.HOSTNAME] = f"{self.name}-{node}"
+        if seconds := spec.pop("loads", 0):
+            metadata["annotations"] = {**metadata["annotations"], LOADING: str(seconds)}
         gpus = spec.pop("gpus", 1)
         if gpus and self._life.devices == "claims":
             spec["resourceClaims"] = [manifests.from_template("gpu", f"gpus-{gpus}")]

@@ -9,7 +9,7 @@ from dra_cluster.mirror import CLAIMS, PODS
 from dra_cluster.witness import exclusive_devices
 from dra_controlplane.client import STRATEGIC_PATCH, ApiClient, ApiError, Json, path_of
 from dra_soak.kubelet import claim_names, ended, gates_opened, is_finished, is_restarted, started
-from dra_workloads.ground import GPU
+from dra_workloads.ground import GPU, LOADING
 
 ENDING_SECONDS = 1.0
 TERMINATED = 143
@@ -23,6 +23,7 @@ class Kubelet:
         self._devices: dict[str, set[object]] = {}
         self._over: set[str] = set()
         self._ends_at: dict[str, float] = {}
+        self._ready_at: dict[str, float] = {}
         self.lingering: dict[str, float] = {}
         """By UID, how many seconds a pod takes to end once it is deleted."""
         self.lost: set[str] = set()
@@ -41,6 +42,9 @@ class Kubelet:
                 self._stop(uid, pod)
             elif uid not in self._devices and uid not in self._over:
                 self._start(uid, pod)
+            elif uid in self._devices and self._ready_at.get(uid, float("inf")) <= time.monotonic():
+                del self._ready_at[uid]
+                self._report(pod, started(pod, _now()))
 
     def make_ready(self, pod: Json) -> None:
         """Opens the readiness gates of a running pod."""
@@ -60,7 +64,9 @@ class Kubelet:
             return
         assert not (twice := devices & self._in_use()), f"{name} was given {twice}, in which another pod runs"
         self._devices[uid] = devices
-        self._report(pod, started(pod, _now()))
+        if seconds := pod["metadata"].get("annotations", {}).get(LOADING):
+            self._ready_at[uid] = time.monotonic() + float(seconds)
+        self._report(pod, started(pod, _now(), is_ready=not seconds))
 
     def _claimed(self, pod: Json) -> set[object]:
         devices = set()

@@ -16,6 +16,7 @@ KINDS = {
     "LeaderWorkerSet": "leaderworkerset.x-k8s.io/v1/leaderworkersets",
     "RayCluster": "ray.io/v1/rayclusters",
     "RayJob": "ray.io/v1/rayjobs",
+    "RayService": "ray.io/v1/rayservices",
     "MPIJob": "kubeflow.org/v2beta1/mpijobs",
 }
 # The other kinds are kube-controller-manager's.
@@ -24,6 +25,7 @@ CONTROLLERS = {
     "LeaderWorkerSet": "lws",
     "RayCluster": "kuberay",
     "RayJob": "kuberay",
+    "RayService": "kuberay",
     "MPIJob": "mpi-operator",
 }
 INTEGRATIONS = (
@@ -41,7 +43,7 @@ class Data(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
 
 
 class PodTemplate(dict):
-    """What the tag `!pod` marks: `part`, `gpus`, `annotations`, and fields of a PodSpec."""
+    """What the tag `!pod` marks: `part`, `gpus`, `node`, `loads`, `annotations`, and fields of a PodSpec."""
 
 
 class Submitted(Data):
@@ -103,12 +105,14 @@ class Step(Data):
     create: dict[str, Workload] = {}
     linger: dict[str, float] = {}
     edit: dict[str, dict[str, Any]] = {}
+    scale: dict[str, int] = {}
     ready: tuple[str, ...] = ()
     taint: tuple[str, ...] = ()
     fail: tuple[str, ...] = ()
     succeed: tuple[str, ...] = ()
     delete: tuple[str, ...] = ()
     remove: tuple[str, ...] = ()
+    drain: tuple[str, ...] = ()
     lose: tuple[str, ...] = ()
 
     running: dict[str, int] = {}
@@ -120,6 +124,7 @@ class Step(Data):
     kueue: dict[str, str] = {}
     evicts: dict[str, int] = {}
     keeps: tuple[str, ...] = ()
+    serving: int = 1
     # Kubernetes takes up to a minute to delete the pods of a lost node, and a Job as long to retry a refused pod.
     patience: float = 120
 
@@ -131,6 +136,7 @@ class Life(Data):
     queues: dict[str, dict[str, Any]] = {}
     exclusive: str = ""
     indivisible: str = ""
+    service: str = ""
     opted_in: bool = False
     kueue: Kueue | None = None
 

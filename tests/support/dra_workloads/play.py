@@ -13,6 +13,7 @@ from dra_workloads.ground import DRIVER, Ground
 from dra_workloads.kubelet import Kubelet
 from dra_workloads.kueue_objects import WORKLOADS
 from dra_workloads.life import Life, Step
+from dra_workloads.replicas import ready_replicas
 from dra_workloads.report import describe_namespace
 from dra_workloads.turns import Turns
 
@@ -39,6 +40,7 @@ class Play:
         self._evicted: set[str] = set()
         self._evictions: Counter[str] = Counter()
         self._kept: set[str] = set()
+        self._serving = 0
         self._began = self._changed = time.monotonic()
         self._history: list[str] = []
 
@@ -53,10 +55,11 @@ class Play:
                 self._come_to_rest(REST_SECONDS, turns)
             self._wait(turns.ask(after_restart=False).is_set)
             self._note(title := "the end")
+            assert self._serving or not self._life.service, f"{self._life.service} has no ready replica"
             strangers = [
                 pod["metadata"]["name"] for pod in self._pods.values() if "ownerReferences" not in pod["metadata"]
             ]
-            self._act(Step(delete=tuple(strangers), remove=tuple(self.ground.workloads)))
+            self._act(Step(delete=tuple(strangers), remove=tuple(self.ground.workloads), serving=0))
             self._come_to_rest(0, turns)
         except (AssertionError, ApiError) as error:
             details = describe_namespace(self._api, self.ground.name, self._kueues_workloads.values())
@@ -79,9 +82,23 @@ class Play:
             self._kubelet.lingering |= {pod["metadata"]["uid"]: seconds for pod in self._running(pattern)}
         for name, values in step.edit.items():
             ground.edit_workload(name, values)
+        for name, replicas in step.scale.items():
+            ground.scale_workload(name, replicas)
         self._act_on_pods(step)
         for name in step.remove:
             ground.remove_workload(name)
+        self._act_on_nodes(step)
+
+    def _act_on_nodes(self, step: Step) -> None:
+        ground, drained = self.ground, []
+        for node in step.drain:
+            ground.cordon(node)
+            name = f"{ground.name}-{node}"
+            drained = drained or [pod for pod in self._pods.values() if pod["spec"].get("nodeName") == name]
+        assert drained or not step.drain, "there is no pod to drain"
+        # Not by the Eviction API, by which the operator's victims are recognized.
+        for pod in drained:
+            self._api.delete(PODS, pod["metadata"]["name"], namespace=ground.name)
         for node in step.lose:
             self._kubelet.lost.add(f"{ground.name}-{node}")
             ground.remove_node(node)
@@ -173,6 +190,15 @@ class Play:
         if node and not (before and before["spec"].get("nodeName")):
             assert self._step.running.get(part), f"{name} was bound, though no pod of {part} is to run"
         assert uid not in self._kept or state == "running", f"{name} was to keep running"
+        if self._life.service:
+            self._watch_service(self._life.service)
+
+    def _watch_service(self, pattern: str) -> None:
+        before = self._serving
+        self._serving = now = ready_replicas(pod for pod in self._pods.values() if matches(pod, pattern))
+        if now != before:
+            self._note(f"{pattern} has {now} ready replicas")
+        assert now >= min(before, self._step.serving), f"{pattern} fell to {now} ready replicas"
 
     def _note(self, line: str) -> None:
         self._history.append(f"{time.monotonic() - self._began:6.1f} {time.strftime('%H:%M:%S', time.gmtime())} {line}")
