@@ -697,7 +697,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.16.0
+          image: dra-scheduler:0.17.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -797,7 +797,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.16.0
+          image: dra-scheduler:0.17.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -897,7 +897,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.16.0
+          image: dra-scheduler:0.17.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -997,7 +997,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.16.0
+          image: dra-scheduler:0.17.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
