@@ -17,6 +17,7 @@ from dra_histories.guest_plans import FIRST_GUESTS
 from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, plan_of
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.rival_plans import FIRST_SHARED
+from dra_histories.service_plans import FIRST_SERVICES
 from dra_histories.slow_plans import FIRST_SLOW
 
 PROGRESS_EVERY = 500
@@ -42,11 +43,13 @@ def summary(seed: int) -> tuple[list[ev.Violation], Counter, Counter]:
 
 
 def with_mixed(seeds: range) -> Iterator[int]:
-    """Yield the seeds, and after every fourth plain one a mixed one, after every eighth one of each other sort."""
+    """Yield the seeds, for four plain ones a mixed one and one with services, and for eight one of each other sort."""
     for seed in seeds:
         yield seed
         if seed < FIRST_MIXED and seed % 4 == 1:
             yield FIRST_MIXED + seed // 4
+        if seed < FIRST_MIXED and seed % 4 == 2:
+            yield FIRST_SERVICES + seed // 4
         if seed < FIRST_MIXED:
             yield OTHER_SORTS[seed % 8] + seed // 8
 

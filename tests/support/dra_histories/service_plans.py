@@ -42,6 +42,10 @@ def serving_plan(seed: int) -> Plan:
     large = Wish("large", kind, dice.choice(names or [""]), priority, gpus=dice.choice([2, 4, 4]))
     others.append(large._replace(size=dice.randint(1, len(nodes))) if kind == "Gang" else large)
     steps = [Step(dice.choice([1, 1, 20]), "submit", one.name) for one in services]
+    if services[0].kind in ROLLING and dice.random() < 0.5:
+        # A rollout that needs more than a strict quota seldom comes by chance.
+        services[0] = services[0]._replace(priority="build")
+        steps.append(Step(dice.choice([25, 150]), dice.choice(["roll", "roll", "misroll"]), services[0].name))
     steps += (Step(dice.choice([0, 30, 200, 600, 900]), "submit", one.name) for one in others)
     for verb in ("restart", *dice.choices([*VERBS], [*VERBS.values()], k=dice.randrange(3))):
         step = Step(dice.choice([32, 160, 201, 410, 601, 1000]), verb)

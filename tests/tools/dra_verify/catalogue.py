@@ -46,7 +46,13 @@ def _on_older_servers(name: str, *words: str) -> list[Suite]:
 
 WORKLOAD_LIVES = "steady and (start-to-end or lost-node or preempted)"
 MACHINE_LIVES = "[claim] or [extended] or [gang] or [finished] or [default-gang]"
-SOAKS = {"soak": (), "neighbours": ("FIRST=6000000",), "guests": ("FIRST=7000000",), "models": ("FIRST=10000000",)}
+SOAKS = {
+    "soak": (),
+    "neighbours": ("FIRST=6000000",),
+    "guests": ("FIRST=7000000",),
+    "models": ("FIRST=10000000",),
+    "services": ("FIRST=12000000",),
+}
 OF_ONE_SIZE = (
     Suite("full", ("make", "test-all", "FULL=1")),
     Suite("brute-force", ("make", "brute-force")),

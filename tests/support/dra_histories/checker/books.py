@@ -85,10 +85,14 @@ class Gang:
         return bool(pods := self.running) and has(pods, self.floor)
 
     @property
+    def is_stuck(self) -> bool:
+        """Whether its leader runs and never gets ready, which looks like a slow start."""
+        return bool(self.needs.later) and [one.runs and one.made.is_broken for one in self.members] == [True]
+
+    @property
     def may_stay_in_part(self) -> bool:
         """Whether the rest may not be evicted, or is a leader that has lost its room or never gets its workers."""
-        is_stuck = self.needs.later and [one.made.is_broken for one in self.members] == [True]
-        return bool(self.workload.budget or self.workload.is_never_stale or self.lost_room or is_stuck)
+        return bool(self.workload.budget or self.workload.is_never_stale or self.lost_room or self.is_stuck)
 
     @property
     def is_in_part(self) -> bool:
@@ -397,7 +401,7 @@ class Books:
     def is_preemptible(self, workload: ev.Submitted) -> bool:
         """Whether it starts without quota. A replica may be safe all the same, and a gang's surplus may not."""
         if workload.is_semi:
-            return workload.serves
+            return workload.serves and bool(self.queues)
         return not (workload.is_system or workload.is_kueues or workload.is_rivals) and (
             not self.queues or workload.is_guest or workload.priority < NON_PREEMPTIBLE
         )

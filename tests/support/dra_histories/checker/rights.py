@@ -112,7 +112,11 @@ class Evictions:
 
     def _is_marked_surplus(self, pod: Member) -> bool:
         gang = pod.gang
-        return gang.workload.is_semi and not gang.workload.serves and has(self._left(gang), gang.floor)
+        return (
+            gang.workload.is_semi
+            and not self._books.is_preemptible(gang.workload)
+            and has(self._left(gang), gang.floor)
+        )
 
     def _reclaimed(self, pod: Member, preemptor: Member) -> Iterator[tuple[str, str]]:
         books, victim, job = self._books, pod.gang.workload, preemptor.gang.workload

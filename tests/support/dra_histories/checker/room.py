@@ -82,15 +82,17 @@ def idle_faults(
             yield "leak", f"{node} is reserved for a job without pending pods"
     names = (name for node, pods in reserved if node.startswith(IN_QUEUES) for name in pods)
     in_queues = {books.pods[name].gang for name in names if name in books.pods and not books.pods[name].node}
+    held = books.held.places if any(one.is_stuck for one in books.gangs.values()) else ()
     for gang in (one for one in books.gangs.values() if not one.workload.is_rivals):
         own = {one.made.pod for one in gang.members}
-        closed = {node for node, pods in reserved if own.isdisjoint(pods)}
+        closed = {node for node, pods in reserved if own.isdisjoint(pods)} | {one.node for one in held}
         ahead = {one for one in in_queues if one is not gang}
         sizes = _replacements(gang) if gang.running else sizes_of(gang)
         for other in ahead:
             running = [one for one in books.pods.values() if one.runs]
             closed |= contested_nodes(books, gang, sum(sizes), other, sum(sizes_of(other)), running)
-        if sizes and _fits(books, gang, sizes, closed, can_mount) and _may(books, gang, sum(sizes), ahead):
+        amount = sum(sizes) + sum(one.gpus for one in held)
+        if sizes and _fits(books, gang, sizes, closed, can_mount) and _may(books, gang, amount, ahead):
             yield "start", f"{gang.name} stays pending, though it has room"
 
 

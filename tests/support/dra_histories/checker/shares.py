@@ -71,6 +71,7 @@ def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[s
             continue
         both = _usable(books, pod.gang, pod.made.gpus) & _usable(books, by.gang, by.made.gpus)
         nodes = {one for one in both if books.account_of(books.nodes[one].model) == account}
+        nodes -= {one.node for one in books.colliding}
         # What a limit keeps idle is not there to be divided.
         nodes = {
             one for one in nodes if all(its.terms(books.nodes[one].model).limit == inf for its in (*ours, *theirs))
