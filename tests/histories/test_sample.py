@@ -16,6 +16,7 @@ from dra_histories.mixed_plans import FIRST_MIXED, mixed_plan, plan_of
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, random_plan
 from dra_histories.rival_plans import FIRST_SHARED
+from dra_histories.service_plans import FIRST_SERVICES
 from dra_histories.slow_plans import FIRST_SLOW
 from dra_scheduling.cycle.background.early_checks import EarlyChecks
 
@@ -59,6 +60,19 @@ def test_they_hold_with_several_models_and_queues_without_gpus():
     assert any(one.is_split for plan in plans.values() for one in plan.nodes)
     assert {one.name for plan in plans.values() for one in plan.wishes} >= {"stuck", "prep"}
     assert {one.verb for plan in plans.values() for one in plan.steps} >= {"mistype", "branch"}
+
+
+def test_they_hold_while_services_roll_out_and_are_drained():
+    plans = {seed: plan_of(seed) for seed in range(FIRST_SERVICES, FIRST_SERVICES + sample_size(45))}
+    played = {seed: judged(plan) for seed, plan in plans.items()}
+    wishes = [one for plan in plans.values() for one in plan.wishes]
+
+    assert {seed: found for seed, (_, found) in played.items() if found} == {}
+    assert any(isinstance(one, ev.Rolled) for history, _ in played.values() for _, one in history)
+    assert {one.verb for plan in plans.values() for one in plan.steps} >= {"misroll", "drain"}
+    assert {one.kind for one in wishes if not one.priority} >= {"Deployment", "LWS", "RayService"}
+    assert any(one.is_semi for one in wishes)
+    assert any(one.further_completions for one in wishes)
 
 
 def test_they_hold_beside_guests():

@@ -9,6 +9,7 @@ import sys
 import pytest
 
 from dra_histories.model_plans import FIRST_MODELS
+from dra_histories.service_plans import FIRST_SERVICES
 from dra_soak.__main__ import main
 from dra_soak.plans import FIRST_MIXED, FIRST_SHARDED
 from dra_soak.planted import PLANTED
@@ -34,7 +35,11 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
         assert re.search(rf"\b[1-9][\d,]* {name}", done.stdout), name
 
 
-@pytest.mark.parametrize("seed", [FIRST_SHARDED, FIRST_MIXED, FIRST_MODELS], ids=["shards", "mixed history", "models"])
+@pytest.mark.parametrize(
+    "seed",
+    [FIRST_SHARDED, FIRST_MIXED, FIRST_MODELS, FIRST_SERVICES],
+    ids=["shards", "mixed history", "models", "services"],
+)
 def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:
     done = soak("--first", seed, "--seeds", 1)
 

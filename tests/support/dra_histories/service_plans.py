@@ -28,7 +28,7 @@ def serving_plan(seed: int) -> Plan:
     """Return services whose queue has about the quota that they need, and work that wants their GPUs."""
     dice = Random(f"serving {seed}")
     dra = dice.choice([0, 0.5, 1])
-    nodes = [NodeSet(f"n{i}", 4, dice.random() < dra, rack=i // 2) for i in range(dice.choice([2, 3, 3]))]
+    nodes = [NodeSet(f"n{i}", 4, dice.random() < dra, rack=i // 2) for i in range(dice.choice([2, 3, 4]))]
     names = dice.choice([[], ["a"], *[["a", "b"]] * 4])
     services = [_service(dice, index, names[:1], nodes) for index in range(dice.choice([1, 1, 2]))]
     quota = min(sum(one.gpus * one.size * one.copies for one in services), 4 * len(nodes))
@@ -44,7 +44,7 @@ def serving_plan(seed: int) -> Plan:
     steps = [Step(dice.choice([1, 1, 20]), "submit", one.name) for one in services]
     if services[0].kind in ROLLING and dice.random() < 0.5:
         # A rollout that needs more than a strict quota seldom comes by chance.
-        services[0] = services[0]._replace(priority="build")
+        services[0] = services[0]._replace(priority="build", surge=dice.choice([1, 1, 2]))
         steps.append(Step(dice.choice([25, 150]), dice.choice(["roll", "roll", "misroll"]), services[0].name))
     steps += (Step(dice.choice([0, 30, 200, 600, 900]), "submit", one.name) for one in others)
     for verb in ("restart", *dice.choices([*VERBS], [*VERBS.values()], k=dice.randrange(3))):
@@ -109,6 +109,8 @@ def _service(dice: Random, index: int, queues: list[str], nodes) -> Wish:
 
 
 def _with_terms(dice: Random, wish: Wish, classes: tuple[str, ...]) -> Wish:
+    if wish.surge:
+        return wish
     if wish.priority == TRAIN and (TRAIN not in classes or dice.random() < 0.5):
         wish = wish._replace(priority="")
     if wish.kind in ROLLING:

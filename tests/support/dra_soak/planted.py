@@ -12,6 +12,7 @@ from dra_binder.outcomes import GiveUp
 from dra_binder.plan import Bound
 from dra_binder.steps import read_pod
 from dra_histories.rival_plans import FIRST_SHARED
+from dra_histories.service_plans import FIRST_SERVICES
 from dra_kube.errors import UnclearError
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
@@ -25,6 +26,7 @@ _COUNT_VOLUMES = NodeVolumes._count  # noqa: SLF001  it is replaced
 _TAKE_TURNS = PodStatusWriter.take_turns
 _MARKS = "dra_operator.roles.scheduler.writers.node_marks"
 _IS_WARNED = "dra_operator.roles.scheduler.samplers.gang_jobs.has_uncounted_fraction"
+_PROTECTION = "dra_scheduling.charges.protected_pods.ProtectedPods"
 _KUEUE = "dra_scheduling.jobs.sources.kueue_workloads"
 
 
@@ -276,5 +278,9 @@ PLANTED = {
         "the template of a fraction outlasts its pods by a day",
         {"dra_operator.roles.scheduler.writers.fraction_templates.KEEP_SECONDS": 86_400},
         FIRST_WITH_GUESTS,
+    ),
+    "no-surge": Plant("a rollout borrows nothing", {f"{_PROTECTION}.is_surge": lambda *_: False}, FIRST_SERVICES),
+    "unsafe-service": Plant(
+        "no quota protects a replica", {f"{_PROTECTION}.has_quota": lambda *_: False}, FIRST_SERVICES
     ),
 }
