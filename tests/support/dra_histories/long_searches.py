@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.loaded_manifests import FILE_SETTINGS
 from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS
-from dra_scheduling.cycle.background import early_checks
+from dra_scheduling.cycle.background.early_checks import EarlyChecks
 from dra_scheduling.cycle.events import SearchEnded
 from dra_scheduling.cycle.scheduler import Scheduler
 
@@ -41,7 +41,7 @@ class SlowScheduler(Scheduler):
         self._now = now
         ended = [event for due, event in self._results if due <= now]
         self._results = [(due, event) for due, event in self._results if due > now]
-        with patch.object(early_checks, "PORTION", 1):
+        with patch(f"{EarlyChecks.__module__}.PORTION", 1):
             for event in ended:
                 self.observe(event, now)
             if any(one.unchecked for one in self._loop.searches.by_key.values()):
