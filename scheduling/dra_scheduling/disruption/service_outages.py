@@ -15,6 +15,8 @@ from dra_scheduling.model.pods import Pod
 
 START_SECONDS = 1_800.0
 """A drifted node waits for a replica that is not ready until that is so old."""
+DRAINED_SHARE = 0.25
+"""So much of a service may be away for drains, as in a default rollout. Else no node with two replicas could go."""
 Part = TypeVar("Part")
 
 
@@ -48,12 +50,17 @@ class ServiceOutages:
                 stopped.update(more)
         return found
 
-    def out_of_turn(self, moved: Mapping[Part, Sequence[Pod]], evicted: Iterable[Pod] = ()) -> dict[Part, str]:
-        """Return the parts that may not move together with the earlier ones and the `evicted` pods, each with why."""
+    def out_of_turn(
+        self, moved: Mapping[Part, Sequence[Pod]], evicted: Iterable[Pod] = (), share: float = 0.0
+    ) -> dict[Part, str]:
+        """Return the parts that may not move together with the earlier ones and the `evicted` pods, each with why.
+
+        Of each service one replica may be away, or this `share` of them.
+        """
         found, gone = dict[Part, str](), self._replicas(evicted)
         for part, pods in moved.items():
             lost = self._replicas(pods)
-            if why := next(self._objections(lost, gone), ""):
+            if why := next(self._objections(lost, gone, share), ""):
                 found[part] = why
             else:
                 gone |= lost
@@ -68,7 +75,9 @@ class ServiceOutages:
         def is_unpaced(pod: Pod) -> bool:
             return not any(one.status.desired_healthy for one in budgets.of(pod))
 
-        found = self.out_of_turn({node: list(filter(is_unpaced, pods)) for node, pods in nodes.items()})
+        found = self.out_of_turn(
+            {node: list(filter(is_unpaced, pods)) for node, pods in nodes.items()}, share=DRAINED_SHARE
+        )
         return {node: f"a pod on it is {why}" for node, why in found.items()}
 
     def is_worth_waiting(self, pods: Sequence[Pod], now: float) -> bool:
@@ -81,12 +90,15 @@ class ServiceOutages:
                 return True
         return False
 
-    def _objections(self, lost: Mapping[ObjectKey, Replica], gone: Mapping[ObjectKey, Replica]) -> Iterator[str]:
+    def _objections(
+        self, lost: Mapping[ObjectKey, Replica], gone: Mapping[ObjectKey, Replica], share: float
+    ) -> Iterator[str]:
         for service in sorted({one.service for one in lost.values()}):
             taken = {one for one in (*lost.values(), *gone.values()) if one.service == service}
-            if len(taken) > 1:
+            most = max(len(self._services.replicas(service)) * share, 1)
+            if len(taken) > most:
                 yield f"one of several replicas of {_name(service)} that would go at once"
-            if self._absent_of(service) - taken:
+            if None in (absent := self._absent_of(service)) or len(absent | taken) > most:
                 yield f"waiting for another replica of {_name(service)} to be ready"
             if not self._survives(service, lost, gone):
                 yield _last_of(service)

@@ -323,6 +323,18 @@ def test_the_nodes_of_a_service_go_in_turn() -> None:
     assert decide(fleet) is None
 
 
+@pytest.mark.parametrize(("nodes", "unready", "going"), [(3, 0, ""), (4, 0, "n0"), (8, 0, "n0 n1"), (8, 1, "n0 n7")])
+def test_drains_take_at_most_a_quarter_of_a_large_service(nodes, unready, going) -> None:
+    fleet = Fleet()
+    for number in range(2 * nodes):
+        if not number % 2:
+            fleet.node(f"n{number // 2}", "gpu-4")
+        phase = "Pending" if number >= 2 * nodes - unready else "Running"
+        fleet.pod(f"p{number}", f"n{number // 2}", gpus=1, serves=True, phase=phase)
+
+    assert " ".join(gone(found) if (found := decide(fleet)) else ()) == going
+
+
 @pytest.mark.parametrize(("replicas", "kept", "goes"), [("x", 0, False), ("xy", 0, False), ("xy", 1, True)])
 def test_a_node_with_all_replicas_goes_only_if_a_budget_keeps_one_up(replicas, kept, goes) -> None:
     fleet = Fleet()
