@@ -27,6 +27,12 @@ CASES = {
         plan(CHAT._replace(is_semi=True), OWNER._replace(gpus=2), steps=(Step(50, "scale", "chat", 4),)),
         {"chat 0": 3, "owner 0": 1},
     ),
+    "a group that has lost a node does not take the place of a ready one": (
+        plan(GROUPS._replace(copies=3, lag=1), steps=(Step(100, "lose", "n0"),))._replace(
+            nodes=tuple(ev.NodeSet(f"n{index}", 1) for index in range(6))
+        ),
+        {"chat 0": 4},
+    ),
     "a RayService outlasts a drain": (
         plan(Wish("chat", "RayService", "a", "", gpus=4, size=2), steps=(Step(50, "drain", "n1"),)),
         {"chat 0": 2},

@@ -322,7 +322,7 @@ class ProtectedPods:
             charges = _charges(book, job, keys)
             if first is None and not self.has_quota(job, sum_of(charges.values())):
                 return
-            is_unready = len(keys) > len(pods) or not all(pod.spec.node_name and is_up(pod) for pod in pods)
+            is_unready = len(keys) > len(pods) or not self._are_ready(pods)
             created = min(pod.metadata.creation_timestamp for pod in pods)
             if first is not None:
                 is_unready, created = is_unready or first.rank.is_unready, max(created, first.rank.created)
@@ -342,6 +342,12 @@ class ProtectedPods:
             own, after = self._needs(job, charges[None]), first.pods[0] if first else None
             yield (replica := PlacedReplica(rank, self._tree.path(job.queue)[-1], keys, own, shared, after))
             first = first or replica
+
+    def _are_ready(self, pods: Sequence[Pod]) -> bool:
+        """Whether the pods are up, and are not the rest of a replica that has lost others."""
+        services = self._jobs.services
+        replicas = set(filter(None, map(services.replica_of, pods)))
+        return all(pod.spec.node_name and is_up(pod) for pod in pods) and all(map(services.is_ready, replicas))
 
     def _is_paid(self, book: ChargeBook, claim: ObjectKey) -> bool:
         """Whether a pod uses the claim that is non-preemptible in any case."""
