@@ -4,7 +4,7 @@ import pytest
 
 from dra_histories.checker import events as ev
 from dra_histories.failures import judged
-from dra_histories.plans import Plan, Step, Wish
+from dra_histories.plans import GUEST, Plan, Step, Wish
 
 NODES = (ev.NodeSet("n0", 4), ev.NodeSet("n1", 4, has_dra=True))
 LARGE = Wish("large", "Gang", gpus=4, size=2, run_time=300)
@@ -39,6 +39,14 @@ def replaced_head(*steps):
 
 
 CASES = {
+    "a guest lends its reserved room to a guest that it may preempt": plan(
+        Wish("long", "Pod", "a", gpus=2, run_time=900),
+        Wish("large", "Pod", "a", "high", gpus=4, source=GUEST),
+        Wish("small", "Pod", "a", source=GUEST),
+        nodes=NODES[:1],
+        queues=LIMITED,
+        reservation_seconds=0,
+    ),
     "a reservation lets the executors of a driver pass": plan(
         Wish("spark", "Spark", head_gpus=1, warm_up=100, run_time=300), LARGE
     ),

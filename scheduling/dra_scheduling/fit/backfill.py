@@ -285,12 +285,12 @@ class ReservedNodes(OldReservedNodes):
         if not terms.takes_back:
             return inf
         job, tree = self.sources.jobs.job_of(pod), self.sources.tree
-        if job.manager or (not self._charges.is_preemptible(pod, job) and (job.preemptibility or tree)):
+        if job.immunity or (not self._charges.is_preemptible(pod, job) and (job.preemptibility or tree)):
             return inf
         if self._charges.may_become_protected(pod, job):
             return inf
         if tree and job.queue != terms.queue:
-            has_right = terms.may_reclaim and self._exceeds_quota(pod, job.queue, terms)
+            has_right = terms.may_reclaim and not job.is_guest and self._exceeds_quota(pod, job.queue, terms)
         else:
             has_right = job.priority < terms.priority
         if not has_right or is_system_pod(pod) or self.is_protected(pod, self.now):
