@@ -40,6 +40,16 @@ CASES = {
         plan([H100], EQUALS, FIRST, STUCK._replace(kind="Gang", size=5), SECOND),
         EVEN,
     ),
+    "a gang is larger than any rack": (
+        plan(
+            [H100._replace(gpus=2), H100._replace(name="n1", gpus=2, rack=1)],
+            EQUALS,
+            FIRST,
+            STUCK._replace(kind="Gang", size=3, in_one_rack=True),
+            SECOND,
+        ),
+        EVEN,
+    ),
     "a model has a limit": (
         plan([H100, T4], [with_h100(A, limit=1, defined_by=ev.BY_SELECTOR)], FIRST._replace(model="", size=8)),
         {"first": 5},

@@ -159,6 +159,15 @@ class CardIndex:
         uncounted = self._grouped("uncounted", lambda node: ((0, node.uncounted),)).get(0, 0)
         return INFINITE if cards & uncounted else cards.bit_count()
 
+    def most_in_domain(self, cards: Cards, level: str) -> int:
+        """Return the highest `count` of the cards on nodes that share a value of the label `level`, if any."""
+        if not level:
+            return self.count(cards)
+        domains = self._by_label(level).values()
+        return self._kept(
+            ("domain", level, cards), lambda: max((self.count(cards & one) for one in domains), default=0)
+        )
+
     def usable(self, wish: Wish, resource: str, count: int) -> Cards:
         """Return the cards of a resource that a pod could use on empty nodes, if it needs so many on one."""
 

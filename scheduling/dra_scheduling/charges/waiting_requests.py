@@ -150,19 +150,21 @@ class WaitingRequests:
     def _claims_of(self, unit: _Unit) -> dict[_Line, int]:
         members, can_start = self._members[unit], True
         if isinstance(gang := unit[1], JobKey):
-            is_doubtful = not self._can_start(members, 0)
+            job = self._sources.jobs.get(gang)
+            level = job.root.constraint.required_topology_level if job else ""
+            is_doubtful = not self._can_start(members, 0, level)
             self._note_doubt(unit, is_doubtful=is_doubtful)
-            if is_doubtful and (job := self._sources.jobs.get(gang)) is not None:
+            if is_doubtful and job is not None:
                 surplus = sum(members.values()) - job.root.lacking(self._sources.jobs.counts(job))
-                can_start = self._can_start(members, max(surplus, 0))
+                can_start = self._can_start(members, max(surplus, 0), level)
         found: dict[_Line, int] = {}
         for user, count in members.items():
             for line, need in self._lines_of(user):
                 add_count(found, line if can_start else line._replace(cards=0), count * need.amount)
         return found
 
-    def _can_start(self, members: Mapping[CardUser, int], surplus: int) -> bool:
-        """Whether the cards and the queues could hold a gang without so many of its members."""
+    def _can_start(self, members: Mapping[CardUser, int], surplus: int, level: str) -> bool:
+        """Whether the cards of one domain and the queues could hold a gang without so many of its members."""
         sizes: dict[str, list[tuple[int, int]]] = {}
         cards: dict[str, Cards] = {}
         for user, count in members.items():
@@ -175,7 +177,8 @@ class WaitingRequests:
             for size, count in sorted(some, reverse=True):
                 least += size * max(count - left_out, 0)
                 left_out = max(left_out - count, 0)
-            room = self._index.count(cards[resource] & self._index.of(resource)) * ONE_DEVICE or INFINITE
+            usable = cards[resource] & self._index.of(resource)
+            room = self._index.most_in_domain(usable, level) * ONE_DEVICE or INFINITE
             if least >= INFINITE or least > min(room, next(iter(members)).bound(self._tree, resource)):
                 return False
         return True
