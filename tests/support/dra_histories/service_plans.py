@@ -113,6 +113,9 @@ def _with_terms(dice: Random, wish: Wish, classes: tuple[str, ...]) -> Wish:
         return wish
     if wish.priority == TRAIN and (TRAIN not in classes or dice.random() < 0.5):
         wish = wish._replace(priority="")
+    if wish.kind == "Gang" and not (wish.queue or wish.priority):
+        # By annotation it would have a default class only while it is scaled to a minimum above 1.
+        wish = wish._replace(has_pod_group=True)
     if wish.kind in ROLLING:
         surge, unavailable = dice.choice([(1, 0), (1, 0), (1, 0), (2, 0), (1, 1), (0, 1)])
         wish = wish._replace(surge=surge, unavailable=unavailable)

@@ -54,7 +54,9 @@ class Evictions:
             left = self._left(gang)
             if (left and gang.is_whole and not has(left, gang.floor)) or {*halves(left)} - {*halves(gang.running)}:
                 yield "part", f"the evictions leave a part of {gang.name} running"
-        for workload in dict.fromkeys(pod.gang.workload for pod in (*self._victims, *self._faulty)):
+        # No budget covers a pod that has not started.
+        started = (one for one in (*self._victims, *self._faulty) if one not in self._books.colliding)
+        for workload in dict.fromkeys(pod.gang.workload for pod in started):
             pods = [one for one in self._books.pods.values() if one.runs and one.gang.workload == workload]
             if len({*pods} - {*self._victims, *self._faulty}) < workload.budget:
                 yield "right", f"the evictions break the budget of {workload.workload}"

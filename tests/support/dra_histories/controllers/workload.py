@@ -200,8 +200,7 @@ class Workload:
     def _default_class(self) -> str:
         wish = self.wish
         name = INFERENCE if wish.kind == "Deployment" else TRAIN
-        is_grouped_by_us = wish.kind in GANGS or (wish.kind == "Gang" and not (wish.has_pod_group or wish.source))
-        applies = (wish.queue or is_grouped_by_us) and wish.source not in {KUEUE, GUEST, RIVAL}
+        applies = (wish.queue or wish.kind in GANGS) and wish.source not in {KUEUE, KUBERNETES, GUEST, RIVAL}
         return name if applies and name in self.world.optional_classes else ""
 
     def _run(self) -> None:
