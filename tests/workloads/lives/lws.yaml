@@ -10,6 +10,7 @@ shapes:
     serve:
       leaderWorkerTemplate.leaderTemplate: !pod {part: new-leader}
       leaderWorkerTemplate.workerTemplate: !pod {part: new-worker}
+  - &low {priorityClassName: train}
   - &urgent {urgent: {priority: build-preemptible}}
 
 lives:
@@ -140,11 +141,12 @@ lives:
       - {create: {serve: *pair}, running: {leader: 1, worker: 1}}
       - {add: {a3: 1}, lose: [a2], running: {leader: 1, worker: 1}, nodes: {serve-*: [a1, a3]}}
 
+  # Without a priority of its own, the set would be safe within its quota.
   preempted:
     devices: extended
     nodes: {a1: 4}
     steps:
-      - {create: {serve: *pairs}, running: {leader: 2, worker: 2}}
+      - {create: {serve: {<<: *pairs, labels: *low}}, running: {leader: 2, worker: 2}}
       - pods: *urgent
         evicts: {leader: 1, worker: 1}
         running: {urgent: 1, leader: 1, worker: 1}
@@ -154,7 +156,7 @@ lives:
   preempted-in-stages:
     nodes: {a1: 3}
     steps:
-      - {create: {serve: *staged}, running: {leader: 1, worker: 2}}
+      - {create: {serve: {<<: *staged, labels: *low}}, running: {leader: 1, worker: 2}}
       - {pods: *urgent, evicts: {leader: 1, worker: 2}, running: {urgent: 1}, pending: {leader: 1}}
       - {delete: [urgent], running: {leader: 1, worker: 2}}
 
@@ -163,6 +165,7 @@ lives:
     queues: {other: {quota: 0}}
     steps:
       - {pods: {filler-a: {node: a1}, filler-b: {node: a2}}, running: {filler-a: 1, filler-b: 1}}
-      - {create: {serve: *pair}, running: {filler-a: 1, filler-b: 1, leader: 1, worker: 1}}
+      - create: {serve: {<<: *pair, labels: {dra-scheduler.dev/serves: "false"}}}
+        running: {filler-a: 1, filler-b: 1, leader: 1, worker: 1}
       - {delete: [filler-*], running: {leader: 1, worker: 1}}
       - {pods: {big: {gpus: 2, queue: other}}, evicts: {leader: 1, worker: 1}, running: {leader: 1, worker: 1, big: 1}}
