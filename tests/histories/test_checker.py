@@ -241,6 +241,7 @@ def moved(*pods):
 UNNAMED = {"queue": "a", "names_priority": False}
 LOADING = [*service(), *replica(1, is_ready=False)]
 SURGED = [B, *rolling(), ev.Bound("s2", "n")]
+BESIDE_SERVICE = [A, B, *service(priority=125, **UNNAMED), 5, *running("w", serves=True, **UNNAMED), ev.Ready("w0"), 10]
 SEMI_GANG = [A, *running("v", 3, minimum=2, queue="a", is_semi=True)]
 # A number is the time of the events after it.
 SERVICE_CASES = {
@@ -257,6 +258,9 @@ SERVICE_CASES = {
         [A, *service(3, **UNNAMED), *preempted("s0", "s1", "s2", queue="a")],
     ),
     "it pays for what training has borrowed": ("outage right", [A, B, *service(**UNNAMED), *GANG, *reclaimed("s0")]),
+    "it pays for the scale-up of an older one": ("outage", [*BESIDE_SERVICE, *replica(1), *reclaimed("w0")]),
+    "the added replica is reclaimed": ("", [*BESIDE_SERVICE, *replica(1), *reclaimed("s1")]),
+    "that replica waits beside room": ("waste", [*BESIDE_SERVICE, replica(1)[0], 400, ev.Stopped()]),
     "without queues it goes for a named priority": ("", [*service(names_priority=False), *preempted("s0")]),
     "it goes for a default class": (
         "outage right",

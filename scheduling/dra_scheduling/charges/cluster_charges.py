@@ -149,8 +149,14 @@ class ClusterCharges:
 
     def is_preemptible(self, pod: Pod, job: Job | None = None) -> bool:
         """Whether the pod may run above its queue's quota, and be evicted. Its `job` saves looking that up."""
-        self.settle_protection()
-        return self.protection.is_preemptible(pod.key, job or self.sources.jobs.job_of(pod))
+        job = job or self.sources.jobs.job_of(pod)
+        if self.protection and not self._journal.is_open:
+            # Only what is placed can be protected, so a waiting pod need not have the book settled.
+            is_waiting = self.sources.placements.commitment_of(pod.key) is None
+            if is_waiting and (job.is_preemptible or self.protection.may_borrow(pod, job)):
+                return True
+            self.book()
+        return self.protection.is_preemptible(pod.key, job)
 
     def would_protect(self, pods: Sequence[Pod], placed: Sequence[Assignment] = ()) -> bool:
         """Whether these waiting pods are a replica that may borrow, but fits the quota; with `placed`, just there."""

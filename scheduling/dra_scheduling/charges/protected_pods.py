@@ -18,7 +18,7 @@ from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.queue_sums import Figure, Stage
 from dra_scheduling.charges.replica_quota import Needs, PlacedReplica, ReplicaQuota, ReplicaRank
 from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey
-from dra_scheduling.jobs.members.minimum_and_surplus import Parts, minimum_and_surplus
+from dra_scheduling.jobs.members.minimum_and_surplus import Parts, minimum_and_surplus, open_end, seniority
 from dra_scheduling.jobs.members.readiness import is_up
 from dra_scheduling.jobs.members.rollouts import RolloutRole
 from dra_scheduling.jobs.services import WHOLE, ServiceKey
@@ -29,6 +29,17 @@ from dra_scheduling.queues.amounts import INFINITE, Amounts, has_devices
 
 Subject = JobKey | ObjectKey
 """What is read at once: a job, or a replica that is a pod by itself."""
+_Turn = tuple[bool, float, ReplicaRank]
+_NOT_YET = "~"
+"""Sorts after every time."""
+
+
+class _End(NamedTuple):
+    """Where a gang can grow without being read again."""
+
+    job: Job
+    last: Pod
+    waiting: dict[ObjectKey, Pod]
 
 
 class _Reading(NamedTuple):
@@ -41,9 +52,10 @@ class _Reading(NamedTuple):
     """When its head was created, if all its pods are ready. The newest such job gets all requests of the service."""
 
     @property
-    def turn(self) -> tuple[RolloutRole, float, ReplicaRank]:
+    def turn(self) -> _Turn:
         """The lowest has the first replica of its service."""
-        return self.replicas[0].rank.role, -self.head_created, self.replicas[0].rank
+        rank = self.replicas[0].rank
+        return rank.role is RolloutRole.SURGE, -self.head_created, rank._replace(role=RolloutRole.NONE)
 
 
 _NOTHING = _Reading()
@@ -59,11 +71,14 @@ class ProtectedPods:
         self.readings: dict[Subject, _Reading] = {}
         self.in_quota: set[ObjectKey] = set()
         """The pods and held places of the protected replicas."""
+        self.ceded: set[ObjectKey] = set()
+        """The pods of non-preemptible services that borrow, because another service's first replica has their quota."""
         self._surplus: set[ObjectKey] = set()
         self._subjects: dict[ObjectKey, Subject] = {}
-        self._ranks: dict[ServiceKey, dict[Subject, tuple[RolloutRole, float, ReplicaRank]]] = {}
+        self._ranks: dict[ServiceKey, dict[Subject, _Turn]] = {}
         self._first: dict[ServiceKey, Subject] = {}
         self._entered: dict[Subject, tuple[PlacedReplica, ...]] = {}
+        self._ends: dict[Subject, _End] = {}
         self._quotas: dict[str, ReplicaQuota] = {}
         self._touched: set[ObjectKey] = set()
         self._stale: set[Subject] = set()
@@ -85,7 +100,7 @@ class ProtectedPods:
         """Whether the job's pod or held place may run above the quota, and be evicted."""
         if key in self.in_quota:
             return False
-        if job.is_preemptible or key in self._surplus:
+        if job.is_preemptible or key in self._surplus or key in self.ceded:
             return True
         return (pod := self._sources.placements.pods.get(key)) is not None and self.may_borrow(pod, job)
 
@@ -123,23 +138,24 @@ class ProtectedPods:
         quota = self._quotas.get(self._tree.path(queue)[-1])
         return 0 if quota is None else quota.used[queue, resource]
 
-    def given_back_to(self, pod: Pod, queue: str, resource: str) -> int:
-        """Return how much of a quota goes back to a non-preemptible service, from replicas that came after it.
+    def passes_replicas(self, pod: Pod, job: Job) -> bool:
+        """Whether the pod is of a non-preemptible service, which replicas that could borrow never keep from starting.
 
-        Otherwise it would lose its quota to a borrower whenever one of its pods is replaced. Its only replica also goes
-        before the further ones of any service.
+        Otherwise it would lose its quota to a borrower whenever one of its pods is replaced.
         """
-        quota = self._quotas.get(self._tree.path(queue)[-1])
-        jobs, own = self._jobs, self._jobs.services.replica_of(pod)
-        if quota is None or own is None or not (created := jobs.service_created(pod)):
+        is_serving = self._tree and not (job.is_preemptible or job.manager) and self._jobs.serves(pod)
+        return bool(is_serving and self._jobs.service_created(pod))
+
+    def correction(self, pod: Pod, queue: str, resource: str) -> int:
+        """Return how much more of a quota is used, for this non-preemptible pod, than the book shows."""
+        quota, key = self._quotas.get(self._tree.path(queue)[-1]), (queue, resource)
+        if quota is None or pod.key in self.in_quota:
             return 0
-        others = (keys for one, keys in jobs.services.replicas(own.service).items() if one != own)
-        is_only = not any(self._stays(other) for keys in others for other in jobs.rollouts.pods(keys))
-        return sum(
-            one.own.get((queue, resource), 0)
-            for one in quota.protected.values()
-            if not one.rank.role and (one.rank.created > created or (is_only and one.rank.is_further))
-        )
+        # What a trial has evicted is out of the book already.
+        gone = (one.key for one in self._jobs.rollouts.pods(self._touched & self.in_quota) if not self._stays(one))
+        freed = sum(one.own.get(key, 0) for one in map(quota.protected.get, gone) if one and not one.rank.role)
+        more = quota.ceded[key] - quota.lent[key] + freed
+        return more if self.passes_replicas(pod, self._jobs.job_of(pod)) else max(more, 0)
 
     def touch(self, keys: Iterable[ObjectKey]) -> None:
         """Note that these pods or held places, or their charges, may have changed."""
@@ -176,7 +192,7 @@ class ProtectedPods:
         changed = set[Subject]()
         # A new surplus changes who pays for shared claims, so their users are read once more.
         while self._touched or self._stale:
-            changed |= self._read_changes(book)
+            changed |= self._grow(book) or self._read_changes(book)
             self._publish(book)
         tops = self._enter(changed)
         released = set(self._flipped)
@@ -207,6 +223,35 @@ class ProtectedPods:
             now = {key: role for one, role in found.roles.items() for key in found.replicas[one]} if found else {}
             before = exchange(self._roles, service, now or None) or {}
             self.reconsider({key for key, _ in before.items() ^ now.items()})
+
+    def _grow(self, book: ChargeBook | None) -> set[Subject]:
+        """Return the gang, if all that has changed is a place for its next surplus pod. These start one by one."""
+        if self._stale or len(self._touched) != 1:
+            return set()
+        jobs, (key,) = self._jobs, self._touched
+        if (end := self._ends.get(subject := self._subjects.get(key, key))) is None or key not in end.waiting:
+            return set()
+        job, pod, known = end.job, end.waiting[key], self.readings[subject]
+
+        def kind(one: Pod) -> tuple[object, ...]:
+            charges = book and _charges(book, job, [one.key])
+            return (
+                self._stays(one),
+                self._subject_of(one.key),
+                jobs.leaf_of(jobs.whole(job), one),
+                jobs.serves(one),
+                charges,
+            )
+
+        is_same = pod is self._sources.placements.pods.get(key) and job == jobs.get(job.key)
+        if not (is_same and kind(pod) == kind(end.last) and seniority(jobs, pod) > seniority(jobs, end.last)):
+            return set()
+        del end.waiting[key]
+        self._ends[subject], self._touched, self._paid = end._replace(last=pod), set(), {}
+        if known.replicas and book is not None:
+            more = self._replicas(book, subject, job, [[pod]], known.replicas)
+            self.readings[subject] = known._replace(replicas=(*known.replicas, *more))
+        return {subject}
 
     def _read_changes(self, book: ChargeBook | None) -> set[Subject]:
         """Read what was touched; return the subjects whose replicas or ranks have changed."""
@@ -255,24 +300,33 @@ class ProtectedPods:
             new += now[same:]
         for one in old:
             self._quotas[one.top_queue].remove(one)
-            if not self._quotas[one.top_queue].replicas:
+            if not self._quotas[one.top_queue]:
                 del self._quotas[one.top_queue]
         for one in new:
             if one.top_queue not in self._quotas:
-                self._quotas[one.top_queue] = ReplicaQuota(partial(self._flip, self.in_quota))
+                self._quotas[one.top_queue] = ReplicaQuota(self._flip_replica)
             self._quotas[one.top_queue].add(one)
         return {one.top_queue for one in (*old, *new)}
+
+    def _flip_replica(self, replica: PlacedReplica) -> None:
+        self._flip(self.ceded if replica.is_firm else self.in_quota, replica.pods)
 
     def _flip(self, marked: set[ObjectKey], keys: Iterable[ObjectKey]) -> None:
         marked.symmetric_difference_update(keys)
         self._flipped.symmetric_difference_update(keys)
+
+    def _may_cede(self, pod: Pod, job: Job) -> bool:
+        return not (job.preemptibility or job.names_priority) and self.passes_replicas(pod, job)
+
+    def _is_ranked(self, pod: Pod, job: Job) -> bool:
+        return self.may_borrow(pod, job) or self._may_cede(pod, job)
 
     def _subject_of(self, key: ObjectKey) -> Subject | None:
         pod = self._sources.placements.pods.get(key)
         if pod is None or not (self._jobs.serves(pod) or self._jobs.membership(pod)):
             return None
         job = self._jobs.job_of(pod)
-        if self.may_borrow(pod, job):
+        if self._is_ranked(pod, job):
             return key if job.is_evicted_singly and not job.is_gang else job.key
         return job.key if job.preemptibility == SEMI_PREEMPTIBLE else None
 
@@ -284,31 +338,41 @@ class ProtectedPods:
         else:
             pods = [at.pods[subject]] if self._subject_of(subject) == subject else []
             job = jobs.job_of(pods[0]) if pods else None
+        self._ends.pop(subject, None)
         if job is None or not pods:
             return _NOTHING
         keys, placed = frozenset(pod.key for pod in pods), list(filter(self._stays, pods))
         parts = minimum_and_surplus(jobs, job, placed) if isinstance(subject, JobKey) else [placed]
-        replica = next((jobs.services.replica_of(pod) for pod in pods if self.may_borrow(pod, job)), None)
-        if replica is not None and book is not None:
+        ranked = next((pod for pod in pods if self._is_ranked(pod, job)), None)
+        if ranked and (replica := jobs.services.replica_of(ranked)) and book is not None:
             replicas = tuple(self._replicas(book, subject, job, parts)) if placed else ()
-            others = frozenset(pod.key for pod in pods if not jobs.serves(pod))
+            others = frozenset(pod.key for pod in pods if not jobs.serves(pod) and self.may_borrow(ranked, job))
             is_complete = replica.name == WHOLE and pods[1:] and all(pod.spec.node_name and is_up(pod) for pod in pods)
             since = seconds_of(pods[0].metadata.creation_timestamp) if is_complete else 0.0
+            self._note_end(job, pods, parts)
             founded = min(map(jobs.service_created, parts[0] or placed), default="")
             return _Reading(keys, others, replica.service if replicas else None, replicas, founded, since)
         if job.preemptibility != SEMI_PREEMPTIBLE:
             return _NOTHING
         # Until the minimum is placed, any waiting member may become part of it.
         has_minimum = job.disruption is not DisruptionMode.ALL and jobs.whole(job).root.is_satisfied(jobs.counts(job))
+        if has_minimum:
+            self._note_end(job, pods, parts)
         among = keys if has_minimum else frozenset(pod.key for pod in placed)
         return _Reading(keys, among.difference(pod.key for pod in parts[0]))
+
+    def _note_end(self, job: Job, pods: Sequence[Pod], parts: Parts) -> None:
+        if parts[0] and (last := open_end(self._jobs, job, parts)):
+            self._ends[job.key] = _End(job, last, {pod.key: pod for pod in pods if not self._stays(pod)})
 
     def _stays(self, pod: Pod) -> bool:
         at, meta = self._sources.placements, pod.metadata
         return at.commitment_of(pod.key) is not None and not (meta.is_deleting or at.is_victim(meta.uid))
 
-    def _replicas(self, book: ChargeBook, subject: Subject, job: Job, parts: Parts) -> Iterator[PlacedReplica]:
-        """Yield the job's minimum with the places that are held for it, and then its surplus."""
+    def _replicas(
+        self, book: ChargeBook, subject: Subject, job: Job, parts: Parts, known: Sequence[PlacedReplica] = ()
+    ) -> Iterator[PlacedReplica]:
+        """Yield the job's minimum with its held places, and then its surplus; or only what follows `known`."""
         holds = self._sources.holds.held_for(subject) if self._sources.holds and isinstance(subject, JobKey) else ()
         held = [one.key for one in holds if one.key in book.pods]
         # A head without devices serves nobody by itself.
@@ -316,9 +380,10 @@ class ProtectedPods:
         if parts[1:] and (at := next((at for at, some in enumerate(charged) if any(map(has_devices, some))), 1)):
             parts = [parts[0] + parts[at], *parts[1:at], *parts[at + 1 :]]
         is_surge = not job.is_preemptible and job.preemptibility != SEMI_PREEMPTIBLE
-        first: PlacedReplica | None = None
-        for number, pods in enumerate(filter(None, parts)):
-            keys = (*sorted(pod.key for pod in pods), *(() if first else held))
+        first = known[0] if known else None
+        for number, pods in enumerate(filter(None, parts), len(known)):
+            is_firm = first.is_firm if first else is_surge and not any(map(self.is_surge, pods))
+            keys = (*sorted(pod.key for pod in pods), *(() if first or is_firm else held))
             charges = _charges(book, job, keys)
             if first is None and not self.has_quota(job, sum_of(charges.values())):
                 return
@@ -340,7 +405,11 @@ class ProtectedPods:
                 key: self._needs(job, one) for key, one in charges.items() if key and not self._is_paid(book, key)
             }
             own, after = self._needs(job, charges[None]), first.pods[0] if first else None
-            yield (replica := PlacedReplica(rank, self._tree.path(job.queue)[-1], keys, own, shared, after))
+            # A shared claim would stay non-preemptible through its other users.
+            may_cede = len(charges) == 1 and self._may_cede(pods[0], job)
+            started = min(pod.status.start_time or _NOT_YET for pod in pods) if may_cede else ""
+            top = self._tree.path(job.queue)[-1]
+            yield (replica := PlacedReplica(rank, top, keys, own, shared, after, is_firm, started))
             first = first or replica
 
     def _are_ready(self, pods: Sequence[Pod]) -> bool:

@@ -144,8 +144,8 @@ class QueueLimits:
 
         A pod that has a place is asked as if it were to move: it fits unless its queue is above a ceiling already.
         """
-        if self._journal.is_open and self._needs_no_charges(pod):
-            # Otherwise the charges of the trial would be derived for this alone, and again after it.
+        if self._needs_no_charges(pod):
+            # Otherwise the charges would be derived for this alone, and those of a trial again after it.
             return None
         book = self._charges.book()
         if book is None or (entry := book.pods.get(pod.key)) is None or entry.own.payer.queue == OTHER_SCHEDULERS:
@@ -234,7 +234,7 @@ class QueueLimits:
         demand = self._charges.demand(pods)
         found = self._ceilings(book, self._payer(entry, pods[0]), sorted(demand))
         if self._sources.jobs.rollouts.role_of(pods[0]) is RolloutRole.SUCCESSOR:
-            found = map(partial(self._given_back, pods[0]), found)
+            found = map(partial(self._beside_replicas, pods[0]), found)
         return any(one.reason == OVER_QUOTA and one.is_exceeded_by(demand) for one in found)
 
     def exceeded_by_guesses(self, pods: Sequence[Pod]) -> Iterator[Ceiling]:
@@ -322,13 +322,13 @@ class QueueLimits:
         if ceiling.reason == OVER_QUOTA and self._sources.jobs.rollouts.mixed:
             more = self._rollouts.still_to_come(pod, ceiling.queue, ceiling.resource)
             ceiling = ceiling._replace(used=ceiling.used + more)
-        return self._given_back(pod, ceiling)
+        return self._beside_replicas(pod, ceiling)
 
-    def _given_back(self, pod: Pod, ceiling: Ceiling) -> Ceiling:
+    def _beside_replicas(self, pod: Pod, ceiling: Ceiling) -> Ceiling:
         protection = self._charges.protection
-        if ceiling.reason != OVER_QUOTA or not protection.in_quota or pod.key in protection.in_quota:
+        if ceiling.reason != OVER_QUOTA or not protection.in_quota:
             return ceiling
-        return ceiling._replace(used=ceiling.used - protection.given_back_to(pod, ceiling.queue, ceiling.resource))
+        return ceiling._replace(used=ceiling.used + protection.correction(pod, ceiling.queue, ceiling.resource))
 
     def _less(self, ceiling: Ceiling, by_queue: Mapping[str, Amounts]) -> Ceiling:
         below = (some for leaf, some in by_queue.items() if ceiling.queue in self._sources.tree.path(leaf))
@@ -403,7 +403,7 @@ class QueueLimits:
             added = {key: one.demand for key, one in claims.items() if _is_added(one.payer, ceiling)}
             demand = ChargeRange.of_all([pod.own.demand, *added.values()])
             if ceiling.is_exceeded_by(demand.least):
-                return self._refusal(book, pod, ceiling, demand.least)
+                return self._refusal(book, asking, ceiling, demand.least)
             if ceiling.is_exceeded_by(demand.most):
                 given = sum_of(one.most for key, one in added.items() if self._has_devices(key))
                 undecided.append(ceiling._replace(used=ceiling.used + given.get(ceiling.resource, 0)))
@@ -425,9 +425,11 @@ class QueueLimits:
                 then = self.without(ceiling, filter(None, map(self._sources.placements.pod_with, uids)))
                 yield then._replace(used=then.used + int(amount), reserved=hold)
 
-    def _refusal(self, book: ChargeBook, pod: PodEntry, ceiling: Ceiling, least: Amounts) -> Refusal:
-        remark = "".join(self._alternatives(book, pod, ceiling.resource))
-        if ceiling.reason == OVER_QUOTA and (used := self._charges.protection.used(ceiling.queue, ceiling.resource)):
+    def _refusal(self, book: ChargeBook, pod: Pod, ceiling: Ceiling, least: Amounts) -> Refusal:
+        remark = "".join(self._alternatives(book, book.pods[pod.key], ceiling.resource))
+        protection = self._charges.protection
+        used = protection.used(ceiling.queue, ceiling.resource) if ceiling.reason == OVER_QUOTA else 0
+        if used and not protection.passes_replicas(pod, self._sources.jobs.job_of(pod)):
             remark += f", of which services within the quota keep {figure(ceiling.resource, used)}"
         refusal = ceiling.refusal(least, remark)
         if ceiling.resource not in self._planned_sums.get(ceiling.queue, Figure.CHARGED):

@@ -75,8 +75,9 @@ class RolloutQuota:
             for cohort, some in grouped_by(replicas, lambda one: one.cohort).items()
         }
         entries = book.pods if (book := charges.book()) else {}
-        every = chain.from_iterable(cohorts.values())
+        every = list(chain.from_iterable(cohorts.values()))
         protected = [pod for pod in every if (entry := entries.get(pod.key)) and not entry.own.payer.is_preemptible]
+        protected += [pod for pod in every if pod.key in charges.protection.ceded]
         kept, held = self._held_by(protected), {cohort: self._held_by(pods) for cohort, pods in cohorts.items()}
         is_surging = charges.protection.is_surging(rollout.service)
         return _Use(kept, held, reduce(or_, held.values()) - kept if is_surging else ByQuota())

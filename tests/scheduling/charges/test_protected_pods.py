@@ -2,6 +2,7 @@
 
 from pathlib import Path
 from random import Random
+from unittest.mock import Mock
 
 import msgspec
 import pytest
@@ -15,7 +16,10 @@ from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scenarios.offline import LibraryRun
 from dra_scenarios.scenario import Scenario, differences
+from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.charges import protected_pods
+from dra_scheduling.cluster.pod_placement import NO_HINTS, decide_pod
 from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.jobs.owners.job_labels import SERVES_LABEL
 from dra_scheduling.model.pods import Pod
@@ -67,6 +71,7 @@ WORKLOADS = {
         "rayClusterConfig": {"headGroupSpec": {"template": template(0)}, "workerGroupSpecs": [WORKERS]}
     },
 }
+KSERVE = "serving.kserve.io/v1beta1 InferenceService"
 SHIPPED = {"train": 50, "build": 100, "inference": 125}
 
 
@@ -110,14 +115,6 @@ def test_a_semi_preemptible_service_loses_the_replica_above_its_quota(name):
     play({"world": world, "steps": steps}, restarts=False, more=service)
 
 
-@pytest.mark.parametrize(("created", "binds"), [(NOW - 60, "2 w-*"), (NOW + 1, "")])
-def test_only_an_older_non_preemptible_service_takes_its_quota_back(created, binds):
-    world = {"nodes": {"n1": {"gpus": 8}}, "quotas": {"a": 4}, "priorities": SHIPPED}
-    world["pods"] = {"a-serve": {"runs": "n1", "gpus": 4}}
-    service, _ = workload("apps/v1 Deployment", created=created)
-    play({"world": world, "steps": {"asks": {"binds": binds}}}, restarts=False, more=service)
-
-
 def test_workers_without_gpus_do_not_cost_a_ray_service_its_protection(monkeypatch):
     name, cpus = "ray.io/v1 RayService", WORKERS | {"groupName": "cpu", "template": template(0)}
     monkeypatch.setitem(WORKLOADS[name]["rayClusterConfig"], "workerGroupSpecs", [cpus, WORKERS])
@@ -157,21 +154,66 @@ def test_an_old_notebook_that_is_resumed_takes_no_quota_from_a_service():
 
 
 @pytest.mark.parametrize("restarts", [False, True])
-def test_a_non_preemptible_service_gets_one_replica_before_an_older_service_has_two(restarts):
-    chat = owned("chat") | {"priority": 125}
-    pods = {"a-old": owned("old", 900) | {"runs": {"n1": 3}}, "a-chat": chat | {"runs": "n1"}}
-    steps = {"drain": {"removes": ["Pod/a-chat"], "pods": {"a-new": chat | {"count": 2}}, "binds": "a-new-*"}}
-    world = {"nodes": {"n1": {"gpus": 8}}, "quotas": {"a": 3}, "pods": pods}
-    play({"world": world, "steps": steps}, restarts, [stateful_set("old", 900), stateful_set("chat", 500)])
+@pytest.mark.parametrize("age", [900, 300], ids=["older", "younger"])
+@pytest.mark.parametrize(
+    ("terms", "webs", "victim"), [({}, 1, "a-new"), ({}, 2, "a-web*"), ({"priority": 125}, 1, "a-web*")]
+)
+def test_a_new_non_preemptible_replica_starts_and_leaves_another_service_one_safe(terms, webs, victim, age, restarts):
+    pods = {"a-web": owned("web", 500) | {"runs": {"n1": webs}}, "a-chat": owned("chat", age) | {"runs": "n1"} | terms}
+    steps = {
+        "starts": {"pods": {"a-new": owned("chat") | terms}, "binds": "a-new@n1"},
+        "reclaim": {"pods": {"b": {"priority": 100}}, "evicts": victim, "reason": "Reclaim", "binds": "b@n1"},
+    }
+    play_beside_chat(pods, steps, age, quota=webs + 1, restarts=restarts)
 
 
-def test_a_service_that_gets_quota_back_does_not_wait_behind_an_equal_one_that_does_not():
+def play_beside_chat(pods, steps, age=900, *, quota, spare=1, restarts=False):
+    """Play with the services `web`, which may borrow, and `chat`, which is non-preemptible by its default class."""
+    world = {"nodes": {"n1": {"gpus": quota + spare}}, "quotas": {"a": quota, "b": 1}, "priorities": SHIPPED}
+    owners = [stateful_set("web", 500), stateful_set("chat", age, KSERVE)]
+    play({"world": world | {"pods": pods}, "steps": steps}, restarts, owners).assert_settled()
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_scale_up_does_not_preempt_the_only_replica_of_another_service(restarts):
+    pods = {"a-web": owned("web", 500) | {"runs": "n1", "gpus": 2}, "a-chat": owned("chat", 900) | {"runs": "n1"}}
+    steps = {
+        "borrows": {"pods": {"a-two": owned("chat")}, "binds": "a-two@n1"},
+        "full": {"pods": {"a-three": owned("chat")}, "waits": {"a-three": "serving within"}},
+        "inherits": {"removes": ["Pod/a-web"], "binds": "a-three@n1"},
+        "is safe": {"pods": {"a-high": {"priority": 200, "is": "preemptible", "gpus": 2}}},
+    }
+    play_beside_chat(pods, steps, quota=3, restarts=restarts)
+
+
+def test_a_replica_that_has_ceded_its_quota_still_counts_against_it():
+    pods = {"a-web": owned("web", 500) | {"runs": "n1"}, "a-chat": owned("chat", 900) | {"runs": "n1"}}
+    late = {"a-more": owned("chat"), "a-book": {"priority": 100}}
+    steps = {
+        "borrows": {"pods": {"a-big": owned("chat") | {"gpus": 3}}, "binds": "a-big@n1"},
+        "others": {"pods": late, "waits": dict.fromkeys(late, "5 > 4")},
+    }
+    play_beside_chat(pods, steps, quota=4, spare=4)
+
+
+@pytest.mark.parametrize(
+    ("age", "started", "count", "victim"),
+    [(900, 800, 2, "a-web"), (900, 9, 1, "a-web"), (300, 200, 1, "a-web"), (300, 9, 1, "a-chat*")],
+    ids=["ran before the service", "only replica of the older", "only replica ran before the pod", "came last"],
+)
+def test_a_non_preemptible_replica_cedes_its_quota_only_to_what_was_there_first(age, started, count, victim):
+    chat = owned("chat", started) | {"runs": {"n1": count}, "started": started}
+    steps = {"asks": {"pods": {"b": {"priority": 100}}, "evicts": victim, "reason": "Reclaim", "binds": "b@n1"}}
+    play_beside_chat({"a-web": owned("web", 100) | {"runs": "n1"}, "a-chat": chat}, steps, age, quota=count)
+
+
+def test_a_service_does_not_wait_behind_equal_pods_that_get_no_quota_from_replicas():
     pods = {"a-book": {"runs": "n1", "priority": 100}, "a-web": owned("web", 500) | {"runs": "n1"}}
     pods |= {f"a-{name}": owned(name, age) | {"priority": 125} for name, age in (("x", 9), ("y", 8), ("old", 1))}
     steps = {"wait": {}, "free": {"removes": ["Pod/a-book"], "binds": "a-old@n1"}}
     world = {"nodes": {"n1": {"gpus": 8}}, "quotas": {"a": 1}, "pods": pods}
-    owners = map(stateful_set, ("web", "x", "y", "old"), (500, 9, 8, 900))
-    play({"world": world, "steps": steps}, restarts=False, more=owners)
+    owners = [stateful_set(name, 9, "kubeflow.org/v1 Notebook") for name in "xy"]
+    play({"world": world, "steps": steps}, restarts=False, more=[*owners, stateful_set("old", 1)])
 
 
 @pytest.mark.parametrize("way", WAYS, ids="-".join)
@@ -193,6 +235,9 @@ def random_change(dice):
     pod |= {"status": {"conditions": [{"type": "Ready", "status": dice.choice(["True", "False"])}]}}
     pod |= dice.choice([{}, {"priority": 100}, {"group": "loose"}, {"group": "gang"}, {"group": "semi", "labels": {}}])
     pod |= {"claims": ["shared"], "queue": "a"} if dice.random() < 0.2 else {}
+    if "priority" in pod and dice.random() < 0.7:
+        pod |= owned(pod["queue"]) | {"priority": 0, "started": 0}
+        return {"pods": {f"{pod['queue']}{dice.randrange(3)}": pod}}
     return {"pods": {f"p{dice.randrange(12)}": pod}}
 
 
@@ -209,7 +254,9 @@ def test_after_any_changes_the_same_pods_are_protected_as_after_a_restart(seed):
         "groups": {name: one | {"queue": "a"} for name, one in groups.items()},
         "claims": {"shared": {"requests": [{"name": "r", "class": "a"}], "has": ["n/g0"]}},
     }
-    dice, known = Random(seed), {(type(one), key_of(one)): one for one in objects_of(world)}
+    owners = [read(stateful_set(name, 0, KSERVE)) for name in "ab"]
+    first = [*objects_of(world | {"priorities": {"inference": 125}}), *owners]
+    dice, known = Random(seed), {(type(one), key_of(one)): one for one in first}
     cluster, seen = cluster_with(known.values()), set()
 
     def answers(one):
@@ -223,6 +270,30 @@ def test_after_any_changes_the_same_pods_are_protected_as_after_a_restart(seed):
         assert answers(cluster) == answers(cluster_with(known.values()))
         seen.add(frozenset(cluster.charges.protection.in_quota))
     assert len(seen) > 2, "the changes must move the protection"
+
+
+@pytest.mark.parametrize("backwards", [False, True])
+@pytest.mark.parametrize("is_serving", [False, True])
+def test_a_gang_that_grows_in_order_is_not_read_again_for_each_pod(monkeypatch, is_serving, backwards):
+    group = {"min": 2, "queue": "a", "spec": {"preemptibility": "semi-preemptible"}}
+    pods = {"p": {"count": 20, "gpus": 1, "group": "g", **(SERVES if is_serving else {})}}
+    world = {"nodes": {"n": {"gpus": 20, "cpu": 64}}, "quotas": {"a": 9}, "groups": {"g": group}, "pods": pods}
+    cluster = cluster_with(objects_of(world))
+    monkeypatch.setattr(protected_pods, "minimum_and_surplus", divide := Mock(wraps=protected_pods.minimum_and_surplus))
+    members = sorted(cluster.pending(), key=lambda pod: pod.rank)
+    for pod in reversed(members) if backwards else members:
+        cluster.assume(decide_pod(cluster, pod, SearchBudget(), NO_HINTS)[0])
+        cluster.charges.settle_protection()
+
+    assert [pod for pod in members if not cluster.charges.is_preemptible(pod)] == members[: 9 if is_serving else 2]
+    assert backwards or divide.call_count < 10
+
+
+def test_a_waiting_replica_learns_that_it_has_no_ceiling_without_the_charges(monkeypatch):
+    cluster = cluster_with(objects_of({"quotas": {"a": 1}, "pods": {"p": {"queue": "a", "gpus": 1, **SERVES}}}))
+    monkeypatch.setattr(cluster.charges, "book", Mock(side_effect=AssertionError))
+
+    assert not cluster.limits.has_ceiling(*cluster.pending())
 
 
 def test_the_status_of_a_semi_preemptible_group_has_only_its_minimum_as_non_preemptible():

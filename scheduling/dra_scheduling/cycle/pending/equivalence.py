@@ -45,10 +45,10 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     # A pod's class does not show whether others use the same claim, and so need no further devices.
     users = Counter(key for pod in pods for key in claim_keys(pod).values())
     shared = sorted(key for key, count in users.items() if count > 1)
-    serves = ("serves", job.names_priority) if cluster.charges.protection.may_borrow(pods[0], job) else ()
-    # The quota that a service gets back from other replicas, or from its own old ones, is no other service's.
-    has_own_quota = (not job.is_preemptible and cluster.charges.protection.readings) or jobs.rollouts.of(pods[0])
-    replica = jobs.services.replica_of(pods[0]) if has_own_quota else None
+    protection = cluster.charges.protection
+    is_replica = protection.may_borrow(pods[0], job) or protection.passes_replicas(pods[0], job)
+    serves = ("serves", job.names_priority) if is_replica else ()
+    replica = jobs.services.replica_of(pods[0]) if jobs.rollouts.of(pods[0]) else None
     rolled = (replica.service, replica.cohort, jobs.rollouts.role_of(pods[0])) if replica else ()
     return EquivalenceKey(
         pods=digest_of((sorted(filter(None, members)), job.root, *shared, *rolled)),

@@ -1,6 +1,7 @@
 """Divides the members of a job into its minimum and the parts that it can lose."""
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from itertools import chain
 
 from dra_scheduling.basics.mappings import grouped_by
@@ -18,11 +19,7 @@ def minimum_and_surplus(jobs: JobIndex, job: Job, placed: Sequence[Pod]) -> Part
     if job.disruption is DisruptionMode.ALL:
         return [list(placed)]
 
-    def seniority(pod: Pod) -> tuple[object, ...]:
-        start, is_down = pod.status.start_time, jobs.serves(pod) and not is_up(pod)
-        return task_order(pod), not pod.spec.node_name, is_down, not start, start, pod.rank
-
-    job, pods = jobs.whole(job), sorted(placed, key=seniority)
+    job, pods = jobs.whole(job), sorted(placed, key=partial(seniority, jobs))
     by_leaf = grouped_by(pods, lambda pod: jobs.leaf_of(job, pod))
     counts = {leaf: len(some) for leaf, some in by_leaf.items()}
     places = {pod.key: place for place, pod in enumerate(pods)}
@@ -43,6 +40,21 @@ def minimum_and_surplus(jobs: JobIndex, job: Job, placed: Sequence[Pod]) -> Part
 
     minimum, *surplus = divided(job.root)
     return [minimum, *sorted(filter(None, surplus), key=lambda part: max(places[pod.key] for pod in part))]
+
+
+def seniority(jobs: JobIndex, pod: Pod) -> tuple[object, ...]:
+    """Return a key by which the members that stay longest sort first."""
+    start, is_down = pod.status.start_time, jobs.serves(pod) and not is_up(pod)
+    return task_order(pod), not pod.spec.node_name, is_down, not start, start, pod.rank
+
+
+def open_end(jobs: JobIndex, job: Job, parts: Parts) -> Pod | None:
+    """Return the last pod, if a junior one of its subgroup would be one more part, and change no other."""
+    match parts:
+        # One alone may be the beginning of an optional subgroup's minimum.
+        case [_, *_, [before], [last]] if jobs.leaf_of(whole := jobs.whole(job), before) == jobs.leaf_of(whole, last):
+            return last
+    return None
 
 
 def _below(group: MemberGroup, by_leaf: Mapping[str, list[Pod]]) -> list[Pod]:

@@ -6,10 +6,10 @@ from math import inf
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
+from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus, halves, has, loads
 from dra_histories.checker.packing import usable_room
 from dra_histories.checker.room import serves, sizes_of
-from dra_histories.checker.services import may_be_safe, may_surge, safe_pods
+from dra_histories.checker.services import is_safe_in_quota, may_be_safe, may_surge, safe_pods
 
 
 class Ask(NamedTuple):
@@ -22,6 +22,8 @@ class Ask(NamedTuple):
     """If set, only the GPUs of this account are looked at."""
     is_borrowing: bool = False
     """It needs no quota for idle room, even if its job is not preemptible."""
+    is_passing: bool = False
+    """On idle room it does not wait for the quota of replicas that could borrow."""
 
     @property
     def job(self) -> ev.Submitted:
@@ -54,6 +56,7 @@ def is_new_replica(books: Books, gang: Gang) -> bool:
 def on_idle_room(books: Books, ask: Ask, staying: Collection[Member]) -> Ask:
     """Return the ask as a borrower's, for a marked gang's surplus or a rollout whose result is within the quota."""
     job = ask.job
+    ask = ask._replace(is_passing=job.serves and job.priority > NON_PREEMPTIBLE and not may_surge(books, job))
     if not (may_surge(books, job) and is_new_replica(books, ask.gang)):
         return ask._replace(is_borrowing=job.is_semi and has(ask.gang.running, ask.gang.needs.minimum))
     others = safe_pods(books, (one for one in staying if one.gang.workload is not job))
@@ -121,6 +124,8 @@ def _domains(books: Books, ask: Ask, staying: Collection[Member]) -> Iterable[li
 def is_allowed(books: Books, ask: Ask, staying: Collection[Member], beside: Ask | None = None) -> bool:
     """Whether limits, and the quotas of non-preemptible jobs, allow the job beside these pods and another job."""
     safe = [] if books.is_preemptible(ask.job) else safe_pods(books, staying)
+    if ask.is_passing:
+        safe = [one for one in safe if not is_safe_in_quota(books, one.gang.workload)]
     for queue in books.path(ask.job.queue):
         amount = sum(ask.sizes) + (sum(beside.sizes) if beside and queue in books.path(beside.job.queue) else 0)
         if gpus(books.below(queue, staying)) + amount > queue.limit:

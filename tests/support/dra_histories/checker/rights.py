@@ -11,7 +11,7 @@ from dra_histories.checker.outages import outages
 from dra_histories.checker.reclaim_delays import must_spare
 from dra_histories.checker.rivals import collisions
 from dra_histories.checker.room import packs, serves
-from dra_histories.checker.services import is_safe, is_safe_in_quota, may_surge
+from dra_histories.checker.services import is_safe, is_safe_in_quota, may_cede, may_surge
 
 GRACE_SECONDS = 60.0
 DELAY_SECONDS = 3600.0
@@ -219,7 +219,8 @@ def _may_preempt(books: Books, job: ev.Submitted, victim: ev.Submitted) -> bool:
 def _may_take(books: Books, job: ev.Submitted, gang: Gang) -> bool:
     """Whether the job may preempt, reclaim or move the gang once that is old enough."""
     victim = gang.workload
-    if job.is_kueues or not (books.is_preemptible(victim) or victim.is_semi or may_surge(books, victim)):
+    may_borrow = victim.is_semi or may_surge(books, victim) or may_cede(books, gang)
+    if job.is_kueues or not (books.is_preemptible(victim) or may_borrow):
         return False
     if job.is_guest or victim.is_guest:
         return books.outranks(job, victim)

@@ -45,7 +45,7 @@ def may_be_safe(books: Books, gang: Gang) -> bool:
 def is_safe(books: Books, gang: Gang, preemptor: Gang, *, as_only_replica: bool = False) -> bool:
     """Whether the gang is not preemptible, or fits the quota beside all pods that might come before it."""
     job = gang.workload
-    if not _depends_on_quota(books, job):
+    if not (_depends_on_quota(books, job) or may_cede(books, gang)):
         return not books.is_preemptible(job)
     placed = (one for one in books.pods.values() if one.node or one.is_nominated or one.nomination[0] == books.now)
     rivals = [
@@ -53,8 +53,10 @@ def is_safe(books: Books, gang: Gang, preemptor: Gang, *, as_only_replica: bool 
         for one in placed
         if (not books.is_preemptible(one.gang.workload) or is_safe_in_quota(books, one.gang.workload))
         and not (one.gang.workload is job and _comes_before(books, gang, one.gang))
-        and (one.node or one.gang is not preemptor or _is_older_service(books, preemptor, gang))
+        and (one.node or one.gang is not preemptor or (preemptor.workload.serves and not may_cede(books, preemptor)))
     ]
+    if as_only_replica and is_safe_in_quota(books, job):
+        rivals = [one for one in rivals if not _surely_cedes(books, one, gang)]
     if as_only_replica:
         own = sorted(gang.running, key=lambda one: -one.made.gpus)[: sum(gang.floor.values())]
         rivals = [one for one in rivals if one.gang.workload is not job or one in own]
@@ -66,10 +68,22 @@ def is_safe(books: Books, gang: Gang, preemptor: Gang, *, as_only_replica: bool 
     )
 
 
-def _is_older_service(books: Books, gang: Gang, replica: Gang) -> bool:
-    """Whether the gang's service may have had the quota before the replica came."""
-    first = min(one.created_at for one in books.known.values() if one.gang.workload is gang.workload)
-    return gang.workload.serves and first <= max(one.created_at for one in replica.members) + 1
+def may_cede(books: Books, gang: Gang) -> bool:
+    """Whether it is a replica that is non-preemptible only by default, beside a service that may take its quota."""
+    job = gang.workload
+    if not job.serves or job.names_priority or job.queue not in books.queues or job.priority <= NON_PREEMPTIBLE:
+        return False
+    top = books.path(job.queue)[-1]
+    return not job.is_semi and any(
+        is_safe_in_quota(books, one.gang.workload) for one in books.below(top, books.pods.values())
+    )
+
+
+def _surely_cedes(books: Books, pod: Member, replica: Gang) -> bool:
+    """Whether the pod came after the replica, and after a ready one of its own service."""
+    own = (one for one in books.pods.values() if one.gang.workload is pod.gang.workload and one.gang is not pod.gang)
+    is_later = may_cede(books, pod.gang) and all(one.created_at < pod.created_at for one in replica.members)
+    return is_later and is_up(books, (one for one in own if one.created_at + 1 < pod.created_at))
 
 
 def _depends_on_quota(books: Books, job: ev.Submitted) -> bool:
@@ -81,6 +95,8 @@ def _comes_before(books: Books, one: Gang, other: Gang) -> bool:
     job = one.workload
     if job is other.workload:
         return is_up(books, one.members) and not any(pod.is_ready for pod in other.members)
+    if may_cede(books, one):
+        return False
     return not (books.is_preemptible(job) or job.is_semi or may_surge(books, job) or may_surge(books, other.workload))
 
 
