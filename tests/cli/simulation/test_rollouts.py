@@ -65,13 +65,14 @@ def training(name, state, gpus=1, of="lab"):
     return pod(name, state, template(gpus, {QUEUE_LABEL: of}))
 
 
-def deployment(*revisions, name="chat", gpus=1, to="web", steps=None, **spec):
+def deployment(*revisions, name="chat", gpus=1, to="web", steps=None, is_named=True, **spec):
     """Each revision has the states of its pods. The last has so many `gpus`, in the queue `to`."""
     spec = {"replicas": 2, "strategy": {"rollingUpdate": steps or {}}, **spec}
     found = [top := manifest("apps/v1 Deployment", name, spec=spec)]
     for number, states in enumerate(revisions, 1):
         size, of = (gpus, to) if number == len(revisions) else (1, "web")
-        pattern = template(size, {**SAFE, QUEUE_LABEL: of, "pod-template-hash": f"v{number}"}, priority=90)
+        labels = {QUEUE_LABEL: of, "pod-template-hash": f"v{number}"}
+        pattern = template(size, SAFE | labels, priority=90) if is_named else template(size, labels)
         notes = {"annotations": {"deployment.kubernetes.io/revision": str(number)}}
         found.append(owner := manifest("apps/v1 ReplicaSet", f"{name}-v{number}", top, notes))
         found += (pod(f"{name}-v{number}-{index}", one, pattern, owner, number) for index, one in enumerate(states))
@@ -197,6 +198,16 @@ def test_a_new_replica_inherits_the_quota_before_a_service_that_borrows(play):
     borrower = pod("demo", "R", template(labels={"dra-scheduler.dev/serves": "true"}), hour=1)
 
     assert play(*cluster(3, other=1), *deployment("R", "U"), borrower, training("fit", "P")).evicted == ["demo"]
+
+
+def test_a_rollout_that_names_no_priority_ends_and_leaves_another_service_its_only_replica(play):
+    demo = pod("demo", "R", template(labels={"dra-scheduler.dev/serves": "true"}), hour=1)
+    others = demo, manifest("scheduling.k8s.io/v1 PriorityClass", "inference", value=125)
+    rolled = play(*cluster(), *others, *deployment("RR", "P", is_named=False), rolls=True)
+    halfway = play(*cluster(3, other=1), *others, *deployment("R", "U", is_named=False), training("fit", "P"))
+
+    assert (rolled.running, rolled.most_protected) == (["chat-v2-0", "chat-v2-1", "demo"], 2)
+    assert halfway.evicted == ["chat-v2-0"]
 
 
 def test_a_waiting_pod_starts_once_it_is_part_of_a_rollout(play):
