@@ -50,6 +50,7 @@ class _Reading(NamedTuple):
     founded: str = ""
     head_created: float = 0.0
     """When its head was created, if all its pods are ready. The newest such job gets all requests of the service."""
+    has_head: bool = False
 
     @property
     def turn(self) -> _Turn:
@@ -289,10 +290,13 @@ class ProtectedPods:
         """Hand the subjects' replicas to their top queues, and return these."""
         old, new = list[PlacedReplica](), list[PlacedReplica]()
         for subject in subjects:
-            _, _, service, now, founded, _ = self.readings.get(subject, _NOTHING)
+            _, _, service, now, founded, _, has_head = self.readings.get(subject, _NOTHING)
             if service and self._first[service] == subject:
                 rank = now[0].rank._replace(is_further=False, founded=founded or now[0].rank.created)
                 now = (now[0]._replace(rank=rank), *now[1:])
+            elif has_head:
+                # Another head gets all requests, so these replicas serve no more than unready ones.
+                now = tuple(one._replace(rank=one.rank._replace(is_unready=True)) for one in now)
             before = exchange(self._entered, subject, now or None) or ()
             # Each depends only on those before it.
             same = sum(takewhile(bool, map(eq, before, now)))
@@ -347,11 +351,12 @@ class ProtectedPods:
         if ranked and (replica := jobs.services.replica_of(ranked)) and book is not None:
             replicas = tuple(self._replicas(book, subject, job, parts)) if placed else ()
             others = frozenset(pod.key for pod in pods if not jobs.serves(pod) and self.may_borrow(ranked, job))
-            is_complete = replica.name == WHOLE and pods[1:] and all(pod.spec.node_name and is_up(pod) for pod in pods)
+            has_head = replica.name == WHOLE
+            is_complete = has_head and pods[1:] and all(pod.spec.node_name and is_up(pod) for pod in pods)
             since = seconds_of(pods[0].metadata.creation_timestamp) if is_complete else 0.0
             self._note_end(job, pods, parts)
             founded = min(map(jobs.service_created, parts[0] or placed), default="")
-            return _Reading(keys, others, replica.service if replicas else None, replicas, founded, since)
+            return _Reading(keys, others, replica.service if replicas else None, replicas, founded, since, has_head)
         if job.preemptibility != SEMI_PREEMPTIBLE:
             return _NOTHING
         # Until the minimum is placed, any waiting member may become part of it.

@@ -307,9 +307,10 @@ def test_the_status_of_a_semi_preemptible_group_has_only_its_minimum_as_non_pree
 
 
 @pytest.mark.parametrize(("unready", "safe"), [("", "new"), ("new-gpu-1", "old")])
-def test_the_quota_follows_the_requests_to_the_second_cluster_of_a_ray_service(unready, safe):
+@pytest.mark.parametrize("workers", [1, 2])
+def test_the_quota_follows_the_requests_to_the_second_cluster_of_a_ray_service(unready, safe, workers):
     owner = {"apiVersion": "ray.io/v1", "kind": "RayService", "name": "w", "uid": "w", "controller": True}
-    cluster = cluster_with(objects_of({"nodes": {"n": {"has": {GPU_NAME: 8}}}, "quotas": {"a": 2}}))
+    cluster = cluster_with(objects_of({"nodes": {"n": {"has": {GPU_NAME: 8}}}, "quotas": {"a": 2 * workers}}))
     for name, created in (("old", NOW - 600), ("new", NOW)):
         meta = {"name": name, "uid": name, "labels": {"kai.scheduler/queue": "a"}, "ownerReferences": [owner]}
         spec = WORKLOADS["ray.io/v1 RayService"]["rayClusterConfig"]
@@ -321,4 +322,4 @@ def test_the_quota_follows_the_requests_to_the_second_cluster_of_a_ray_service(u
             cluster.apply(read(merged(one, runs) if one["kind"] == "Pod" else one))
 
     kept = (key.name for key, pod in cluster.placements.pods.items() if not cluster.charges.is_preemptible(pod))
-    assert [name.partition("-")[0] for name in kept] == [safe, safe]
+    assert [name.partition("-")[0] for name in kept] == [safe] * (1 + workers)
