@@ -28,7 +28,11 @@ from dra_scheduling.jobs.owners.owner_kinds import watched_owners
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.workload_descriptions import CONFIRMED_ANNOTATION, DESCRIPTION_ANNOTATION
+from dra_scheduling.model.metadata.workload_descriptions import (
+    CONFIRMED_ANNOTATION,
+    DESCRIPTION_ANNOTATION,
+    SURGE_ANNOTATION,
+)
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import KubernetesObject, read_as, write, write_value
@@ -47,7 +51,7 @@ WARNING = "PodGrouperWarning"
 LEFT_TO_USERS = ("queue", "markUnschedulable", "schedulingBackoff")
 """As in KAI, these fields of an existing group are not overwritten."""
 NO_POD = "no pod yet"
-ANNOTATIONS = (*DERIVED_ANNOTATIONS, CONFIRMED_ANNOTATION)
+ANNOTATIONS = (*DERIVED_ANNOTATIONS, CONFIRMED_ANNOTATION, SURGE_ANNOTATION)
 MINIMUMS = ("minMember", "minSubGroup", "subGroups")
 
 
@@ -181,8 +185,11 @@ class PodGroupsRole:
     def _wanted(self, key: JobKey, confirmed: str) -> PodGroup | Ungroupable | None:
         """Return the group as it should be. Of one without pods, only description and shard are kept up to date."""
         group, notes = self._grouper.group(key), {CONFIRMED_ANNOTATION: confirmed} if confirmed else {}
+        before = stored.metadata.annotations if (stored := self._stored(key)) else {}
+        # A group outlives its pods, and those for which it is confirmed anew were not part of the surge.
+        if SURGE_ANNOTATION in before and before.get(CONFIRMED_ANNOTATION, confirmed) == confirmed:
+            notes[SURGE_ANNOTATION] = before[SURGE_ANNOTATION]
         if group is None and (description := self._grouper.description_without_pods(key)) is not None:
-            stored = self._stored(key)
             group, notes[DESCRIPTION_ANNOTATION] = stored and self._grouper.in_shard(stored), description
         if not isinstance(group, PodGroup):
             return group

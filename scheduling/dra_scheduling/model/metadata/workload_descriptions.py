@@ -10,7 +10,7 @@ from dra_scheduling.model.workload_specs import MemberTemplate, Replicas
 
 DESCRIPTION_ANNOTATION = "dra-scheduler.dev/workload"
 SURGE_ANNOTATION = "dra-scheduler.dev/surge"
-"""Stays on a group that `is_spare` once: it may have started above the quota, and a scale-up must not protect that."""
+"""Marks a group that `is_spare` until it starts anew: it may run above the quota, which no scale-up must protect."""
 CONFIRMED_ANNOTATION = "dra-scheduler.dev/confirmed-for"
 """The UID of a pod that existed when the group was last compared with its workload."""
 

@@ -14,6 +14,7 @@ from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.model.crds.podgroups import MANAGED_BY
+from dra_scheduling.model.metadata.workload_descriptions import SURGE_ANNOTATION
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
 
@@ -21,6 +22,7 @@ COLLECTION = "/apis/kubeflow.org/v1/paddlejobs"
 WORKLOAD = "/apis/kubeflow.org/v1/namespaces/n/paddlejobs/w"
 GROUP = "/apis/scheduling.run.ai/v2alpha2/namespaces/n/podgroups/pg-w-u"
 OWNER = {"apiVersion": "kubeflow.org/v1", "kind": "PaddleJob", "name": "w", "uid": "u", "controller": True}
+SET = OWNER | {"apiVersion": "leaderworkerset.x-k8s.io/v1", "kind": "LeaderWorkerSet"}
 
 
 def workload(replicas):
@@ -28,8 +30,8 @@ def workload(replicas):
     return {"metadata": metadata, "spec": {"paddleReplicaSpecs": {"Worker": {"replicas": replicas}}}}
 
 
-def pod(name, **annotations):
-    metadata = {"name": name, "namespace": "n", "uid": name, "ownerReferences": [OWNER], "annotations": annotations}
+def pod(name, owner=OWNER, **annotations):
+    metadata = {"name": name, "namespace": "n", "uid": name, "ownerReferences": [owner], "annotations": annotations}
     return read({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"schedulerName": "dra-scheduler"}})
 
 
@@ -47,6 +49,7 @@ class Stage(MemoryApi):
         )
         self.server.serve(custom_kind("kubeflow.org/v1", "PaddleJob"))
         self.put(WORKLOAD, workload(2))
+        self.server.serve(custom_kind(SET["apiVersion"], SET["kind"]))
         self.mute(COLLECTION)
         self.before = self._note_question
         self.server.store.listeners.append(self._show_group)
@@ -125,6 +128,29 @@ async def test_a_running_gang_takes_a_replacement_without_the_role(stage):
     stage.cluster.remove(Pod, first.key)
 
     assert stage.minimum(new) == 2
+
+
+async def test_the_mark_of_a_surge_outlasts_a_scale_up_but_not_its_pods(stage):
+    def scale(replicas):
+        body = workload(replicas) | {"spec": {"replicas": replicas, "leaderWorkerTemplate": {"size": 1}}}
+        stage.put(f"/apis/{SET['apiVersion']}/namespaces/n/leaderworkersets/w", body)
+
+    async def is_marked():
+        return SURGE_ANNOTATION in (await stage.written.get()).metadata.annotations
+
+    scale(0)
+    stage.show(surge := pod("surge", SET))
+    assert await is_marked()
+
+    scale(1)
+    assert await is_marked()
+
+    stage.delete_pod(surge)
+    stage.show(pod("regular", SET))
+    assert not await is_marked()
+
+    scale(0)
+    assert await is_marked()
 
 
 async def test_a_required_level_that_the_group_lacks_is_reported(stage):
