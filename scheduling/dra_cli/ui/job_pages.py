@@ -9,6 +9,7 @@ from dra_cli.reports.eviction_history import Eviction, EvictionHistory, recent_e
 from dra_cli.reports.explain.held_devices import HeldDevice, held_by
 from dra_cli.reports.explain.hold_rows import HoldRow
 from dra_cli.reports.explain.job_reports import JobReport, MemberState, job_report, member_state, pod_report
+from dra_cli.reports.explain.job_rows import replica_safety
 from dra_cli.reports.explain.recorded_evictions import recorded_evictions
 from dra_cli.reports.explain.request_counts import count_cells, wording_below
 from dra_cli.reports.instance_type_tables import SERVES, price_text, reasons_text
@@ -48,6 +49,7 @@ class MemberRow(NamedTuple):
     subgroup: str
     node: str
     devices: tuple[HeldDevice, ...]
+    safety: str
 
 
 def job_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
@@ -177,6 +179,7 @@ def _member(snapshot: Snapshot, report: JobReport, pod: Pod) -> MemberRow:
         cluster.jobs.leaf_of(report.job, pod) if report.job else "",
         pod.spec.node_name or (cluster.placements.node_of(pod.key) if is_placed else ""),
         held_by(cluster, pod),
+        "" if snapshot.is_partial else replica_safety(cluster, pod),
     )
 
 

@@ -22,6 +22,7 @@ from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.kueue import QUEUE_NAME_LABEL
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL, SUBGROUP_LABEL
 from dra_scheduling.model.metadata.fractions import CONTAINER_NAME, FRACTION_ANNOTATIONS, is_gpu_request
+from dra_scheduling.model.metadata.kept_queue import KEPT_QUEUE
 
 SHOWN = 5
 SIMILARITY = 0.9
@@ -37,9 +38,13 @@ FIELDS = {
 }
 PLACES = {key: place for place, fields in FIELDS.items() for key in fields if key != "project"}
 """Where each key belongs. `project` is too common a word to be taken for a mistake."""
+PREFIXES = ("kai.scheduler/", "dra-scheduler.dev/", "dra-scheduler.io/", "dra-scheduler/")
+"""The two that are read, and likely guesses."""
 EQUIVALENTS = {
+    **{one + key.partition("/")[2]: key for key in PLACES if key.startswith(PREFIXES) for one in PREFIXES},
     **{f"kai.scheduler/{key}": key for key in FRACTION_ANNOTATIONS},
     "scheduling.volcano.sh/queue-name": QUEUE_LABEL,
+    KEPT_QUEUE: "",  # The scheduler writes this one.
 }
 
 

@@ -13,6 +13,7 @@ from dra_cli.emulation.ignored_input import left_to_others
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.manifests.names_and_uids import pod_called
 from dra_cli.reports.explain.explain_pod import Explanation, explain, explain_with_supply, most_telling, state_text
+from dra_cli.reports.explain.job_rows import replica_safety
 from dra_cli.reports.explain.position_rows import ignored_times, written_position_row
 from dra_cli.reports.explain.shared_cache import explain_cache
 from dra_cli.reports.explain.wait_summary import summary_in, warnings_about
@@ -73,13 +74,18 @@ def _listing(snapshot: Snapshot) -> Listing:
 def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Pod], why_none: str) -> Listing:
     """Return the pods by state, and the explanation of the one that says most about why they wait."""
     states = {pod.key: "pending" if cluster.is_pending(pod) else state_text(cluster, pod) for pod in pods}
-    by_state = grouped_by(pods, lambda pod: states[pod.key])
+    # Pods of other namespaces may use the quota too.
+    safety = {} if snapshot.is_partial else {pod.key: word for pod in pods if (word := replica_safety(cluster, pod))}
+    by_state = grouped_by(pods, lambda pod: states[pod.key] + (f" ({safety[pod.key]})" if pod.key in safety else ""))
     pending = by_state.get("pending", [])
     summary = _pods_text(cluster, pods) if pods else f"no pods{why_none}"
     item = {
         "workload": title,
         "summary": summary,
-        "pods": [{"pod": str(key), "outcome": state} for key, state in states.items()],
+        "pods": [
+            {"pod": str(key), "outcome": state} | ({"replica": safety[key]} if key in safety else {})
+            for key, state in states.items()
+        ],
     }
     table = Table(headers=("PODS", "STATE"), rows=tuple((first_of(some), state) for state, some in by_state.items()))
     if not pending:

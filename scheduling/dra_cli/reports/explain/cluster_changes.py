@@ -206,10 +206,13 @@ def jobs_ending(trial: JobTrial, room: Room) -> Proposal:
 def _jobs_on(trial: JobTrial, nodes: Sequence[str]) -> dict[JobKey, list[Pod]]:
     """Return the other jobs on these nodes with all their placed pods. Daemons and system pods never end."""
     cluster, found = trial.cluster, dict[JobKey, list[Pod]]()
-    own, rollout = cluster.jobs.job_of(trial.lead).key, cluster.jobs.rollouts.of(trial.lead)
-    # The other replicas of a rollout wait for this one.
-    staying = {key for keys in rollout.replicas.values() for key in keys} if rollout else ()
-    for pod in (pod for node in nodes for pod in cluster.placements.pods_on(node) if pod.key not in staying):
+    own, replica = cluster.jobs.job_of(trial.lead).key, cluster.jobs.services.replica_of(trial.lead)
+    # The service's other replicas would be replaced, or wait for this one in a rollout.
+    siblings = (
+        {key for keys in cluster.jobs.services.replicas(replica.service).values() for key in keys} if replica else ()
+    )
+    pods = (pod for node in nodes for pod in cluster.placements.pods_on(node))
+    for pod in (one for one in pods if one.key not in siblings or one.metadata.is_deleting):
         job, owner = cluster.jobs.job_of(pod), pod.metadata.controller
         if job.key != own and job.key not in found and not (is_system_pod(pod) or (owner and owner.kind == DAEMON_SET)):
             members = cluster.jobs.members(job) if cluster.jobs.get(job.key) else [pod]

@@ -110,6 +110,15 @@ def _search(kept: ExplainCache, tried: JobPlacement, settings: EvictionSettings,
     return SearchResult(message=why) if why else result
 
 
+def replica_safety(cluster: Cluster, pod: Pod) -> str:
+    """Return whether a running pod of a service is safe or preemptible; empty unless Queues decide that."""
+    is_running = pod.spec.node_name and not (pod.is_finished or pod.metadata.is_deleting)
+    is_ours = cluster.queues and pod.spec.scheduler_name in cluster.scheduler_names
+    if not (is_running and is_ours and cluster.jobs.serves(pod)) or cluster.jobs.job_of(pod).manager:
+        return ""
+    return "preemptible" if cluster.charges.is_preemptible(pod) else "safe"
+
+
 def promise_text(cluster: Cluster, pod: Pod) -> str:
     """Return in words the promise that the pod has or is a victim of; empty if there is none."""
     placements = cluster.placements

@@ -25,7 +25,13 @@ from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.jobs.run_times import end_of
 from dra_scheduling.model.claims import EXACT_COUNT, DeviceClaim, ExactDeviceRequest, ResourceClaim, ResourceClaimSpec
-from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL, PodGroup
+from dra_scheduling.model.crds.podgroups import (
+    DEFAULT_QUEUE,
+    PREEMPTIBILITY_LABEL,
+    QUEUE_LABEL,
+    SEMI_PREEMPTIBLE,
+    PodGroup,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import share_named
 from dra_scheduling.model.node_selectors import Toleration
@@ -60,6 +66,7 @@ class RemedyKind(StrEnum):
     JOBS_END = "JobsEnd"
     DECLARE_RUN_TIME = "DeclareRunTime"
     RAISE_LIMIT = "RaiseLimit"
+    BORROW = "Borrow"
     UNCORDON = "Uncordon"
     TOLERATE_TAINT = "TolerateTaint"
     DROP_NODE_SELECTOR = "DropNodeSelector"
@@ -122,18 +129,33 @@ def near_queue(cluster: Cluster, missing: str) -> str:
 
 def in_near_queue(trial: JobTrial, missing: str) -> Iterator[Proposal]:
     """Yield the queue with a similar name in place of a missing one."""
-    if not (name := near_queue(trial.cluster, missing)):
-        return
+    if name := near_queue(trial.cluster, missing):
+        change = _with_label(trial, QUEUE_LABEL, "queue", name)
+        yield Proposal(RemedyKind.CORRECT_QUEUE, f"name the queue {name} instead of {missing}", change)
+
+
+def as_borrower(trial: JobTrial) -> Iterator[Proposal]:
+    """Yield the label with which a service may exceed its quota, unless its owner has chosen another value."""
+    jobs = trial.cluster.jobs
+    job, replica = jobs.job_of(trial.lead), jobs.services.replica_of(trial.lead)
+    if replica and trial.cluster.queues and not (job.is_preemptible or job.preemptibility or job.manager):
+        text = f"label {replica.service.kind} {replica.service.name} with {PREEMPTIBILITY_LABEL}={SEMI_PREEMPTIBLE}"
+        change = _with_label(trial, PREEMPTIBILITY_LABEL, "preemptibility", SEMI_PREEMPTIBLE)
+        yield Proposal(RemedyKind.BORROW, f"{text}: replicas above the quota then borrow, and can be evicted", change)
+
+
+def _with_label(trial: JobTrial, key: str, field: str, value: str) -> TrialChange:
+    """Return the change of a label, and of the PodGroup's field that is derived from it."""
     jobs = trial.cluster.jobs
     labelled: list[BatchJob | Pod | None] = [jobs.batch_job_of(trial.lead), *trial.pods]
     edits = [
-        Edit(one, replace(one, metadata=replace(one.metadata, labels={**one.metadata.labels, QUEUE_LABEL: name})))
+        Edit(one, replace(one, metadata=replace(one.metadata, labels={**one.metadata.labels, key: value})))
         for one in labelled
         if one is not None
     ]
     if isinstance(group := jobs.groups.get(jobs.job_of(trial.lead).key), PodGroup):
-        edits += _of_group(group, queue=name).edits
-    yield Proposal(RemedyKind.CORRECT_QUEUE, f"name the queue {name} instead of {missing}", TrialChange(edits))
+        edits += _of_group(group, **{field: value}).edits
+    return TrialChange(edits)
 
 
 def with_run_time(trial: JobTrial) -> Iterator[Proposal]:

@@ -31,5 +31,5 @@ def test_the_whole_job_starts_with_each_remedy():
             assert started(changed) >= wanted, (flaws, wait["cause"], remedy)
             seen[remedy["kind"]] += not wait["isForNextPod"]
 
-    # A Job has no rollout. `test_rollouts.py` follows that remedy.
-    assert set(+seen) == set(RemedyKind) - {RemedyKind.ALLOW_UNAVAILABLE}
+    # A Job is no service. `test_rollouts.py` and `test_explain_services.py` follow those remedies.
+    assert set(+seen) == set(RemedyKind) - {RemedyKind.ALLOW_UNAVAILABLE, RemedyKind.BORROW}
