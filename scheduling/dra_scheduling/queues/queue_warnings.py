@@ -22,6 +22,7 @@ def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tup
         *_about_children(tree, terms),
         *_about_devices(tree, terms, classes),
         *_about_default(tree, terms),
+        *_about_models(tree, terms),
     )
 
 
@@ -82,6 +83,18 @@ def _about_default(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]
                 f"{in_short(rivals, SHOWN_NAMES)}; set a number"
             )
             yield QueueProblem("DefaultQuotaUnlimited", f"{terms.paths[GPU]}.quota", message)
+
+
+def _about_models(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
+    """Warn a queue that was left out when others got quotas by model."""
+    models = [name for name in tree.models.of_gpu if name in tree.models.with_quota]
+    is_left_out = models and not any(name in terms.paths or terms.allowance(name).quota for name in models)
+    if is_left_out and 0 < terms.allowance(GPU).quota < INFINITE:
+        message = (
+            f"its gpu quota protects nothing on {in_short(models, SHOWN_NAMES)}, of which other queues have quotas; "
+            "write its own, even if that is 0"
+        )
+        yield QueueProblem("NoQuotaOfModels", terms.paths.get(GPU, "$.spec"), message)
 
 
 def _about_limits(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:

@@ -199,7 +199,11 @@ def jobs_ending(trial: JobTrial, room: Room) -> Proposal:
     cluster, namespace = trial.cluster, trial.lead.key.namespace
     names = sorted({cluster.jobs.name_of(key).seen_from(namespace) for key in room.jobs})
     where = f", which makes room in {level_of(cluster.jobs.job_of(trial.lead))} {room.domain}" if room.domain else ""
-    text = f"wait for the end of {in_short(names, SHOWN)}{where}"
+    has_service = any(
+        cluster.jobs.serves(pod) and not pod.metadata.is_deleting for pods in room.jobs.values() for pod in pods
+    )
+    remark = "; a service ends only if it is scaled down" if has_service else ""
+    text = f"wait for the end of {in_short(names, SHOWN)}{where}{remark}"
     return Proposal(RemedyKind.JOBS_END, text, room.change, tuple(names))
 
 

@@ -96,3 +96,31 @@ def test_the_replica_starts_with_the_advised_label():
     given = as_list(list(service("Deployment", dict(advised), running=2)))
 
     assert not json.loads(dra("simulate", "-", text=given).out)["pending"]
+
+
+@pytest.mark.parametrize(("serves", "is_said"), [("true", True), ("false", False)])
+def test_the_advice_to_wait_says_that_a_service_does_not_end(serves, is_said):
+    *world, last = service("StatefulSet", {SERVES: serves}, running=3)
+    containers = [{"name": "main", "image": "i", "resources": {"limits": {"nvidia.com/gpu": 2}}}]
+    spec = last["spec"] | {"nodeName": "", "containers": containers}
+    waiting = manifest("v1", "Pod", "chat", {"labels": {"kai.scheduler/queue": "apps"}}, spec=spec)
+
+    said = explained("pod", [*world, last, waiting])
+
+    assert "wait for the end of" in said
+    assert ("only if it is scaled down" in said) == is_said
+
+
+@pytest.mark.parametrize(
+    ("theirs", "own", "warns"),
+    [({"quota": 2}, [], True), ({"limit": 2}, [], False), ({"quota": 2}, [{"name": "l4", "quota": 0}], False)],
+)
+def test_check_warns_if_quotas_by_model_leave_a_queue_out(theirs, own, warns):
+    queue = next(service("StatefulSet", {}, running=0))
+    queue["spec"]["deviceResources"] = own
+    model = {"name": "l4", "nodeSelector": {"model": "l4"}, **theirs}
+    other = manifest("scheduling.run.ai/v2", "Queue", "vision", spec={"deviceResources": [model]})
+
+    said = dra("check", "-", "-o", "json", text=as_list([queue, other])).out
+
+    assert ("its gpu quota protects nothing on l4" in said) == warns
