@@ -18,6 +18,17 @@ CASES = {
     "a Deployment rolls out at its quota": (AT_QUOTA, {"chat 1": 2}),
     "a LeaderWorkerSet does": (plan(STRICT_GROUPS, steps=(ROLL,)), {"chat 1": 4}),
     "its leaders start first": (plan(STRICT_GROUPS._replace(is_staged=True), steps=(ROLL,)), {"chat 1": 4}),
+    "no new leader starts whose workers would exceed the quota": (
+        plan(STRICT_GROUPS._replace(is_staged=True, surge=2), steps=(Step(45, "quota", "a", 3), MISROLL)),
+        {"chat 0": 4, "chat 1": 1},
+    ),
+    "nor beside the place that is held for another leader's worker": (
+        plan(
+            STRICT_GROUPS._replace(is_staged=True, copies=1),
+            steps=(Step(45, "quota", "a", 3), MISROLL, Step(80, "scale", "chat", 2)),
+        ),
+        {"chat 0": 2, "chat 1": 1},
+    ),
     "a stuck rollout keeps the old replicas": (plan(CHAT, steps=(MISROLL,)), {"chat 0": 2, "chat 1": 1}),
     "it gives back what it has borrowed": (plan(CHAT, OWNER, steps=(MISROLL,)), {"chat 0": 2, "owner 0": 1}),
     "a stuck group does": (plan(STRICT_GROUPS, OWNER, steps=(MISROLL,)), {"chat 0": 4, "owner 0": 1}),

@@ -5,7 +5,7 @@ the quota without the others, and what the largest one will need is kept from ot
 """
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from functools import reduce
 from itertools import chain
 from operator import or_
@@ -13,8 +13,10 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.charges.cluster_charges import ClusterCharges
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.rollouts import Rollout
 from dra_scheduling.jobs.services import ServiceKey
+from dra_scheduling.model.crds.holds import LEADER, Hold
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
@@ -38,6 +40,8 @@ class RolloutQuota:
         self._stale: set[ServiceKey] = set()
         self._jobs.rollouts.watchers.append(self._outdate)
         charges.protection.on_rollout_charges = self._charged
+        if charges.sources.holds is not None:
+            charges.sources.holds.watchers.append(self._held)
 
     def still_to_come(self, pod: Pod, queue: str, resource: str) -> int:
         """Return by how much the ends of rollouts change the use of a quota, if the pod's own cohort stays."""
@@ -57,14 +61,25 @@ class RolloutQuota:
             if replica := self._jobs.services.replica_of(pod):
                 self._outdate(replica.service)
 
+    def _held(self, before: Hold | None, now: Hold | None) -> None:
+        hold = now or before
+        if self._uses and hold and hold.kind == LEADER and (job := self._jobs.get(JobKey(*hold.beneficiary))):
+            self._charged(pod.key for pod in self._jobs.members(job))
+
     def _outdate(self, service: ServiceKey) -> None:
         if use := self._uses.pop(service, None):
             self._to_come -= use.to_come
         (self._stale.add if service in self._jobs.rollouts.mixed else self._stale.discard)(service)
 
-    def _held_by(self, pods: Iterable[Pod]) -> ByQuota:
-        found = ByQuota()
-        for leaf, some in self._charges.freed_by(pods).items():
+    def _held_by(self, pods: Sequence[Pod]) -> ByQuota:
+        """Return the charges of the pods, and of the places that leaders among them hold for their workers."""
+        found, holds, book = ByQuota(), self._charges.sources.holds, self._charges.book()
+        charged = list(self._charges.freed_by(pods).items())
+        if holds and book:
+            gangs = {member.job for pod in pods if (member := self._jobs.membership(pod))}
+            places = (book.pods.get(one.key) for gang in gangs for one in holds.held_for(gang) if one.kind == LEADER)
+            charged += ((one.own.payer.queue, one.own.demand.expected) for one in places if one)
+        for leaf, some in charged:
             found.update({(queue, name): amount for queue in self._tree.path(leaf) for name, amount in some.items()})
         return found
 

@@ -12,7 +12,7 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.foreign_members import is_foreign_member
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.membership import has_completed
-from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in, uid_prefix_for
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey
@@ -62,7 +62,7 @@ def stand_ins_of(cluster: Cluster, job: Job) -> list[StandIn]:
                 part.template.metadata,
                 name=f"{part.leaf or 'member'}-{number} of {leader.metadata.name} (not created yet)",
                 namespace=leader.metadata.namespace,
-                uid=f"{STAND_IN}{leader.metadata.uid} {part.leaf} {number}",
+                uid=f"{uid_prefix_for(leader)}{part.leaf} {number}",
                 creation_timestamp=leader.metadata.creation_timestamp,
             )
             found.append(with_claims(cluster, Pod(metadata, spec)))

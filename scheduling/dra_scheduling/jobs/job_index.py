@@ -46,7 +46,7 @@ from dra_scheduling.jobs.members.raised_minimums import RaisedMinimums
 from dra_scheduling.jobs.members.replicas import lifetime_of, replica_for, takes_requests
 from dra_scheduling.jobs.members.rollouts import PodFacts, Rollouts
 from dra_scheduling.jobs.members.siblings import Siblings
-from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in, uid_prefix_for
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
 from dra_scheduling.jobs.owners.owner_kinds import application_of, is_vital, owner_kind
 from dra_scheduling.jobs.pod_replacements import (
@@ -637,12 +637,21 @@ class JobIndex:
         stages = self._lifecycles.described(member.job) if member else None
         return NO_DESCRIPTION if stages is None else stages.description
 
+    def _leader_of(self, stand_in: Pod, job: JobKey) -> Pod:
+        """Return the member that a stand-in was made for, or else the stand-in itself."""
+        others = self._pods(set(self._members.get(job, ())) - self._stand_ins.get(job, set()))
+        return next((one for one in others if stand_in.metadata.uid.startswith(uid_prefix_for(one))), stand_in)
+
     def _set_replica(self, pod: Pod, lineage: Lineage) -> None:
         member = self.membership(pod)
         description = self._description(member)
-        if takes_requests(pod, lineage, description) and self._is_ours(pod):
+        # A later member has no owner yet that would show its service.
+        is_later = self.services and not pod.metadata.owner_references and is_stand_in(pod)
+        model = self._leader_of(pod, member.job) if member and is_later else pod
+        lineage = lineage if model is pod else self._owners.lineage(model)
+        if takes_requests(model, lineage, description) and self._is_ours(pod):
             job = self._jobs.get(member.job) if member else None
-            replica, needed = replica_for(pod, lineage, description, member, job)
+            replica, needed = replica_for(model, lineage, description, member, job)
             if description.is_spare or (member and _was_spare(self.groups.get(member.job))):
                 replica = replica._replace(is_extra=True)
                 self.rollouts.touch(replica.service)

@@ -16,6 +16,7 @@ from dra_scheduling.jobs.families.family import OwnerKind
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.kept_queues import is_loose
 from dra_scheduling.jobs.members.membership import Membership
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.services import Replica, ServiceIndex, ServiceKey
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -126,7 +127,7 @@ class Rollouts:
                 watcher(service)
 
     def _read(self, replica: Replica, keys: Iterable[ObjectKey]) -> _Reading:
-        pods = self.pods(sorted(keys))
+        pods = sorted(self.pods(sorted(keys)), key=is_stand_in)
         age = min(((not pod.spec.node_name, pod.metadata.creation_timestamp) for pod in pods), default=(True, ""))
         found = _Reading(*age, not self._services.is_ready(replica), replica, [pod.key for pod in pods])
         return self._readings.setdefault(replica, found)

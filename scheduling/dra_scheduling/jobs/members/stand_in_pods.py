@@ -9,3 +9,8 @@ STAND_IN = "later-member "
 def is_stand_in(pod: Pod) -> bool:
     """Whether the pod exists only in the scheduler, so that nothing may be written about it."""
     return pod.metadata.uid.startswith(STAND_IN)
+
+
+def uid_prefix_for(leader: Pod) -> str:
+    """Return how the UIDs of the stand-ins for a leader's later members begin."""
+    return f"{STAND_IN}{leader.metadata.uid} "
