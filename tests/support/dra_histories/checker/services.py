@@ -39,6 +39,9 @@ def may_be_safe(books: Books, gang: Gang) -> bool:
         return True
     own = sorted(own, key=lambda one: one.made.gpus)[: sum(gang.floor.values())]
     before = [one for one in books.pods.values() if one.runs and _comes_before(books, one.gang, gang)]
+    if may_surge(books, job) and all(one.made.revision >= own[0].made.revision for one in before):
+        # A quota that is lowered does not expose what ran before the rollout.
+        return True
     return _fit_quota(books, gang, [*own, *before])
 
 

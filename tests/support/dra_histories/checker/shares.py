@@ -10,6 +10,7 @@ from dra_histories.checker.asks import Ask
 from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.packing import model_room
 from dra_histories.checker.room import serves
+from dra_histories.checker.services import may_be_safe
 
 
 class Parts(NamedTuple):
@@ -77,7 +78,10 @@ def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[s
             one for one in nodes if all(its.terms(books.nodes[one].model).limit == inf for its in (*ours, *theirs))
         }
         wishes = (Member(one.made._replace(gpus=1000), one.gang) for one in books.pods.values() if one.made.gpus)
-        share = fair_shares(books, [*books.pods.values(), *wishes], nodes, account)[loser.name]
+        admitted = (
+            Member(one.made, one.gang, one.nomination[1]) for one in books.promised if one.gang.workload.is_kueues
+        )
+        share = fair_shares(books, [*books.pods.values(), *wishes, *admitted], nodes, account)[loser.name]
         if books.charged(loser, account) + books.held_for_later(loser) + books.held_for_lost(loser) <= floor(share):
             yield "fair", f"{pod.made.pod} goes for {by.made.pod}, though queue {loser.name} is within its fair share"
 
@@ -131,6 +135,7 @@ class _Division(NamedTuple):
         books = self.books
         asked = {one: self._request(one) for one in books.children(parent)}
         safe = [one for one in self.pods if one.node and not books.is_preemptible(one.gang.workload)]
+        safe = [one for one in safe if may_be_safe(books, one.gang)]
         # A quota may have been lowered beneath pods that nobody can evict.
         parts = {
             one: max(min(books.quota(one, self.account), amount), gpus(books.below(one, safe)))
