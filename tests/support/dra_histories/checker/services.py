@@ -56,7 +56,7 @@ def is_safe(books: Books, gang: Gang, preemptor: Gang, *, as_only_replica: bool 
         for one in placed
         if (not books.is_preemptible(one.gang.workload) or is_safe_in_quota(books, one.gang.workload))
         and not (one.gang.workload is job and _comes_before(books, gang, one.gang))
-        and (one.node or one.gang is not preemptor or (preemptor.workload.serves and not may_cede(books, preemptor)))
+        and (one.node or one.gang is not preemptor or _may_take_quota(books, one))
     ]
     if as_only_replica and is_safe_in_quota(books, job):
         rivals = [one for one in rivals if not _surely_cedes(books, one, gang)]
@@ -69,6 +69,11 @@ def is_safe(books: Books, gang: Gang, preemptor: Gang, *, as_only_replica: bool 
         for queue in books.path(job.queue)
         for account in {"", *books.accounts_of(gang.running)}
     )
+
+
+def _may_take_quota(books: Books, pod: Member) -> bool:
+    """Whether a waiting pod may get quota that a replica has. A lone one, such as a notebook, may not."""
+    return pod.gang.workload.serves and pod.made.pod != pod.made.workload and not may_cede(books, pod.gang)
 
 
 def may_cede(books: Books, gang: Gang) -> bool:
