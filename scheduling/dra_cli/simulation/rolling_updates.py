@@ -67,7 +67,7 @@ def rolling_updates(api: SimulatedApi) -> list[RollingUpdate]:
     return found
 
 
-def _controller(value: NamespacedObject) -> tuple[str, ObjectKey]:
+def _controller(value: Pod | NamespacedObject) -> tuple[str, ObjectKey]:
     owner = value.metadata.controller
     return owner.kind if owner else "", ObjectKey(value.metadata.namespace, owner.name if owner else "")
 

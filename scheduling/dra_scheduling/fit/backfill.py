@@ -332,7 +332,7 @@ class ReservedNodes(OldReservedNodes):
         jobs = self.sources.jobs
         if job.names_priority or not self._charges.protection.may_borrow(pod, job):
             return False
-        others = jobs.members(Job(key=JobKey(*holder))) if self.job_rank_of(job, pod).is_in_quota else ()
+        others = jobs.members(Job(key=JobKey(*holder))) if self.job_rank_of(job, pod).is_in_quota else []
         return bool(others) and not jobs.serves(others[0]) and self._charges.is_preemptible(others[0])
 
     def _is_ahead(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:

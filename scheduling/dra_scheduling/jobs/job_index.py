@@ -110,8 +110,8 @@ class JobIndex:
         unread_kinds: frozenset[str] = frozenset(),
         is_ours: Callable[[Pod], bool] = lambda _pod: True,
     ) -> None:
-        self._is_ours = is_ours
-        self._grouping, self._unread_kinds = grouping, unread_kinds
+        self._placements, self._grouping, self._unread_kinds = placements, grouping, unread_kinds
+        self._is_ours, self._has_queues = is_ours, False
         self._owners = OwnerIndex(self._keep_queues, self._retimed)
         self.kept_queues = KeptQueues()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
@@ -126,12 +126,10 @@ class JobIndex:
         self.rollouts = Rollouts(self.services, placements.pods, facts)
         self.relatives = Relatives(self._lifecycles.batch_jobs)
         self.raised = RaisedMinimums(self._lifecycles, self.tally)
-        self._has_queues = False
         self.groups: dict[JobKey, GroupObject] = {}
         self._leftovers = LeftoverNames(self.groups, self._owners, unread_kinds)
         self.kubernetes = KubernetesTrees()
         self.kueue = KueueWorkloads(placements.is_committed, is_unread=KUEUE_WORKLOAD in unread_kinds)
-        self._placements = placements
         self.topologies: dict[str, Topology] = {}
         self.priority_classes: dict[str, PriorityClass] = {}
         self.watchers: list[JobWatcher] = []
