@@ -50,6 +50,20 @@ CASES = {
         ),
         EVEN,
     ),
+    "a gang is too large with the pod that is created later": (
+        plan([H100], EQUALS, FIRST, STUCK._replace(kind="JobSet", size=4, head_gpus=1, is_staged=True), SECOND),
+        EVEN,
+    ),
+    "a gang needs a cordoned node": (
+        plan(
+            [H100, H100._replace(name="n1", is_cordoned=True)],
+            EQUALS,
+            FIRST,
+            STUCK._replace(kind="Gang", size=5),
+            SECOND,
+        ),
+        EVEN,
+    ),
     "a model has a limit": (
         plan([H100, T4], [with_h100(A, limit=1, defined_by=ev.BY_SELECTOR)], FIRST._replace(model="", size=8)),
         {"first": 5},

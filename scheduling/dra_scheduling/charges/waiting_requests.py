@@ -150,13 +150,17 @@ class WaitingRequests:
     def _claims_of(self, unit: _Unit) -> dict[_Line, int]:
         members, can_start = self._members[unit], True
         if isinstance(gang := unit[1], JobKey):
-            job = self._sources.jobs.get(gang)
+            jobs, needed = self._sources.jobs, dict(members)
+            if (job := jobs.get(gang)) and (later := jobs.later_members(job)):
+                job = jobs.whole(job)
+                for part in later:
+                    add_count(needed, self._reader.of_template(part.template, next(iter(members))), part.count)
             level = job.root.constraint.required_topology_level if job else ""
-            is_doubtful = not self._can_start(members, 0, level)
+            is_doubtful = not self._can_start(needed, 0, level)
             self._note_doubt(unit, is_doubtful=is_doubtful)
             if is_doubtful and job is not None:
-                surplus = sum(members.values()) - job.root.lacking(self._sources.jobs.counts(job))
-                can_start = self._can_start(members, max(surplus, 0), level)
+                surplus = sum(needed.values()) - job.root.lacking(jobs.counts(job))
+                can_start = self._can_start(needed, max(surplus, 0), level)
         found: dict[_Line, int] = {}
         for user, count in members.items():
             for line, need in self._lines_of(user):
@@ -171,7 +175,9 @@ class WaitingRequests:
             for line, need in self._lines_of(user):
                 if need.least and not need.is_optional:
                     sizes.setdefault(need.resource, []).append((need.least if line.cards else INFINITE, count))
-                    cards[need.resource] = cards.get(need.resource, 0) | line.cards
+                    # `ALL_CARDS` would include those of cordoned nodes.
+                    own = line.cards and user.cards(need, self._index, self._tree)
+                    cards[need.resource] = cards.get(need.resource, 0) | own
         for resource, some in sizes.items():
             least, left_out = 0, surplus
             for size, count in sorted(some, reverse=True):
