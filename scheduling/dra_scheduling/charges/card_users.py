@@ -15,7 +15,7 @@ from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.device_measure import ONE_DEVICE, alternatives_of
 from dra_scheduling.charges.entries import PodEntry
 from dra_scheduling.charges.model_match import expressions_of
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Payer, Stage
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Payer
 from dra_scheduling.charges.restricted_nodes import ANYWHERE
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import DeviceRequest
@@ -82,15 +82,6 @@ class UserReader:
         if (known := replicas.get(payer.queue)) is None or known[0] != inputs:
             known = keep_bounded(replicas, payer.queue, (inputs, self._new(pod, payer, parts, requests)), KEPT_PARTS)
         return known[1]
-
-    def of_template(self, pod: Pod, member: CardUser) -> CardUser:
-        """Return the user for a pod that is created later, in the job of this member. Shared claims are left out."""
-        estimator, payer = self._book.reader.estimator, Payer(member.queue, Stage.PENDING, member.is_preemptible)
-        keys = (ObjectKey(pod.key.namespace, one.resource_claim_template_name) for one in pod.spec.resource_claims)
-        claims = [one.spec.spec.devices.requests for one in filter(None, map(self._sources.templates.get, keys))]
-        parts = [estimator.of_claim(one, payer.models) for one in claims]
-        parts.append(estimator.of_requests(pod_requests(pod), payer.models))
-        return self._new(pod, payer, parts, [one for some in claims for one in some])
 
     def _new(
         self, pod: Pod | None, payer: Payer, parts: Sequence[ChargeRange], requests: Iterable[DeviceRequest]

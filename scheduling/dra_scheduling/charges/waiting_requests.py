@@ -150,17 +150,15 @@ class WaitingRequests:
     def _claims_of(self, unit: _Unit) -> dict[_Line, int]:
         members, can_start = self._members[unit], True
         if isinstance(gang := unit[1], JobKey):
-            jobs, needed = self._sources.jobs, dict(members)
-            if (job := jobs.get(gang)) and (later := jobs.later_members(job)):
-                job = jobs.whole(job)
-                for part in later:
-                    add_count(needed, self._reader.of_template(part.template, next(iter(members))), part.count)
+            job = self._sources.jobs.get(gang)
             level = job.root.constraint.required_topology_level if job else ""
-            is_doubtful = not self._can_start(needed, 0, level)
+            is_doubtful = not self._can_start(members, 0, level)
             self._note_doubt(unit, is_doubtful=is_doubtful)
             if is_doubtful and job is not None:
-                surplus = sum(needed.values()) - job.root.lacking(jobs.counts(job))
-                can_start = self._can_start(needed, max(surplus, 0), level)
+                # The members include the stand-ins of those that are created later.
+                whole = self._sources.jobs.whole(job)
+                surplus = sum(members.values()) - whole.root.lacking(self._sources.jobs.counts(job))
+                can_start = self._can_start(members, max(surplus, 0), level)
         found: dict[_Line, int] = {}
         for user, count in members.items():
             for line, need in self._lines_of(user):
