@@ -184,6 +184,13 @@ def stranded(gpus=2, cpus=10, **terms):
     return [A, B, *running("v", gpus=0, cpus=60, queue="a", **terms), *pending("p", gpus=gpus, cpus=cpus, queue="b")]
 
 
+def beside_cordoned(*events):
+    """Queue b reclaims the only open node from a, which has a third of all GPUs."""
+    node = ev.NodeSet("m", 8)
+    pods = [*running("v", gpus=4, queue="a"), *on_m("q", gpus=8, queue="c")]
+    return [*NO_QUOTAS, node, *pods, node._replace(is_cordoned=True), *events, *reclaimed("v0")]
+
+
 def trickle(seconds):
     """Small jobs without GPUs overlap, and keep the CPUs from a job that borrows."""
     events = stream(seconds, *NO_QUOTAS, queue="b", gpus=0, cpus=30)
@@ -526,6 +533,8 @@ CASES = SERVICE_CASES | {
         [*NO_QUOTAS, *running("v", gpus=3, queue="a"), *reclaimed("v0")],
     ),
     "that queue is within its share": ("fair", [*NO_QUOTAS, *running("v", gpus=2, queue="a"), *reclaimed("v0")]),
+    "it is so by what others run on a cordoned node": ("fair", beside_cordoned()),
+    "that node is drained": ("", beside_cordoned(ev.Deleted("q0"))),
     "a job waits for its part of one model, while another is idle": ("share", beside_t4()),
     "partitions are idle": ("share", beside_t4(t4=T4._replace(has_dra=True, has_mig=True, is_split=True), model="")),
     "it wants more than its part of the model": ("", beside_t4(gpus=3)),
