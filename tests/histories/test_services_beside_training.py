@@ -12,6 +12,7 @@ from dra_histories.service_cases import AT_QUOTA, BEFORE_NOTEBOOK, CHAT, GROUPS,
 
 MISROLL = ROLL._replace(verb="misroll")
 STRICT_GROUPS = GROUPS._replace(priority="build")
+PREP = Wish("prep", "Deployment", "a", gpus=0, cpus=60)
 
 # Each plan has the pods that run at its end, by workload and revision.
 CASES = {
@@ -43,6 +44,14 @@ CASES = {
             nodes=tuple(ev.NodeSet(f"n{index}", 1) for index in range(6))
         ),
         {"chat 0": 4},
+    ),
+    "the only replica without GPUs or quota does not strand those of another queue": (
+        plan(PREP, OWNER._replace(cpus=20))._replace(nodes=(ev.NodeSet("n0", 4),)),
+        {"owner 0": 1},
+    ),
+    "nor do replicas that wait for one without room": (
+        plan(PREP._replace(size=3), OWNER._replace(cpus=20)),
+        {"prep 0": 1, "owner 0": 1},
     ),
     "a RayService outlasts a drain": (
         plan(Wish("chat", "RayService", "a", "", gpus=4, size=2), steps=(Step(50, "drain", "n1"),)),

@@ -109,12 +109,6 @@ class Reclaim(Rights):
         """Return the units that would take too much from their queue. Only the largest may cross its share."""
         return self._refused(self._rights, units)
 
-    def voluntary_among(self, units: Sequence[Unit]) -> Sequence[Unit]:
-        """Return the units that go only because they strand devices."""
-        others = (unit for unit in units if unit.tier != FREE and unit.job.queue in self._ranks)
-        charges = {one: self._charge((one,), one.occupants) for one in others if self._is_of_cpu_job(one.occupants[0])}
-        return [unit for unit, charge in charges.items() if charge.is_cpu_job and self._rights.protection(charge)]
-
     def for_placed(self, pods: Sequence[Pod]) -> "Reclaim":
         """Return the rights for what these pods demand: a placement may choose other members than the cheapest."""
         if pods == self._demanding or (demand := self._cluster.charges.demand(pods)) == self._reclaimer.demand:

@@ -61,10 +61,6 @@ class ReclaimAndMove(Rights):
         reclaimed = set(lost).difference(self.reclaim.unjustified(lost) if self.moved is None else ())
         return [unit for unit in units if unit.tier != FREE and unit not in reclaimed]
 
-    def voluntary_among(self, units: Sequence[Unit]) -> Sequence[Unit]:
-        """Return the units that move, or strand devices."""
-        return [*self.moved_among(units), *self.reclaim.voluntary_among(units)]
-
     def protection(self, unit: Unit) -> str:
         """Return why the unit may neither be reclaimed nor moved."""
         return self._why_unmovable(unit) if self.must_move(unit) else ""

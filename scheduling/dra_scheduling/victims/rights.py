@@ -78,7 +78,7 @@ class Rights:
             return {}
         pods = {unit: unit.pods for unit in units if unit.tier != FREE and any(map(services.replica_of, unit.pods))}
         found = {} if self.most_outages is None else self.outages.beyond(self.most_outages, pods)
-        if pods and (moved := {unit: pods.pop(unit) for unit in self.voluntary_among(units) if unit in pods}):
+        if pods and (moved := {unit: pods.pop(unit) for unit in self.moved_among(units) if unit in pods}):
             found |= (waiting := self.outages.out_of_turn(moved, (pod for some in pods.values() for pod in some)))
             self.unmoved.update(waiting.values())
         return found
@@ -131,10 +131,6 @@ class Rights:
         if not equals or self._cluster.charges.would_protect([one.pod for one in placed], placed):
             return {}
         return dict.fromkeys(equals, EQUAL_OR_HIGHER)
-
-    def voluntary_among(self, units: Sequence[Unit]) -> Sequence[Unit]:
-        """Return the units that go although neither their priority nor their queue's share demands it."""
-        return self.moved_among(units)
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         """Return the place of such pods' queue among the victims, or why their queue or priority protects them."""

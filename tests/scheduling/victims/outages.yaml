@@ -93,8 +93,13 @@
   quotas: *quotas
   pods: {s: &cpu {runs: a, cpu: 4, queue: q, replicaOf: web, is: preemptible, started: 5}, r: {<<: *cpu, started: 9}, h: *whole}
   victims: [s]
-- name: the only replica stays although it strands GPUs
+- name: the only replica goes if it strands GPUs, or it would void their quota
   nodes: {a: {gpus: 4, cpu: 4}}
   quotas: *quotas
   pods: {s: *cpu, h: *whole}
-  says: needed to keep ReplicationController default/web up
+  victims: [s]
+- name: it stays if an older pod without GPUs can go
+  nodes: {a: {gpus: 4, cpu: 8}}
+  quotas: *quotas
+  pods: {s: *cpu, e: {runs: a, cpu: 4, queue: q, started: 900}, h: *whole}
+  victims: [e]
