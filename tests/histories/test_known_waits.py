@@ -270,3 +270,14 @@ def test_a_quota_is_rightly_kept_beside_a_service_that_the_job_outranks():
     queues = (ev.QueueSet("a", 4), ev.QueueSet("b", 1), ev.QueueSet("c", 0, reclaim_after=600))
     starts = starts_of(wishes, queues=queues)
     assert (starts["big"] < 960, starts["late"] > 900) == (True, True)
+
+
+@pytest.mark.parametrize("restarts", [(), (Step(450, "restart"),)], ids=["one leader", "restart"])
+def test_a_job_that_a_sibling_queue_keeps_passing_gives_up_its_room_in_their_parents_limit(restarts):
+    wishes = {
+        0: SMALL._replace(queue="b"),
+        10: Wish("big", "Pod", "a", gpus=4, run_time=100),
+        100: Wish("late", "Pod", "a", run_time=900),
+    }
+    queues = (ev.QueueSet("ab", 4, 4), ev.QueueSet("a", 2, parent="ab"), ev.QueueSet("b", 2, parent="ab"))
+    assert 1200 <= starts_of(wishes, restarts, queues=queues)["late"] < 1300

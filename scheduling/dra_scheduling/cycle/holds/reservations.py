@@ -35,6 +35,7 @@ from dra_scheduling.model.crds.holds import COOLDOWN, RESERVATION, ReservationTe
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.provisioning import nominated_nodeclaim
+from dra_scheduling.queues.amounts import NO_AMOUNTS
 from dra_scheduling.state.assignments import (
     Assignment,
     Nominated,
@@ -316,9 +317,11 @@ class Reservations(LoopPart):
                 self._count_pass(record.job, pod, room.terms, now)
         for key, hold in self._reserved.quotas.items():
             is_only_claim = key in self._jobs and not self._book.has_kind_for(key, RESERVATION)
-            if is_only_claim and hold.quota and hold.quota.terms.queue == job.queue:
-                charged = self._cluster.charges.held_by((pod,))
-                if hold.node_pools or any(charged.get(one.resource) for one in hold.quota.ceilings):
+            if is_only_claim and hold.quota:
+                is_own, path = hold.quota.terms.queue == job.queue, self._cluster.queues.path(job.queue)
+                shared = [one for one in hold.quota.ceilings if is_own or (one.is_limit and one.queue in path)]
+                charged = self._cluster.charges.held_by((pod,)) if shared else NO_AMOUNTS
+                if (is_own and hold.node_pools) or any(charged.get(one.resource) for one in shared):
                     self._count_pass(JobKey(*key), pod, hold.quota.terms, now)
 
     def _count_pass(self, key: JobKey, pod: Pod, terms: ReservationTerms, now: float) -> None:
