@@ -241,6 +241,14 @@ def rolling(queue=A, gpus=2):
     return [queue, *service(2, queue="a", priority=100), ev.Rolls("s", 1, gpus), replica(2, 1)[0]]
 
 
+def behind_surge(gpus):
+    """A job waits beside the room of a new replica, which awaits a pod. Beside the old one it has to borrow."""
+    old = service(queue="a", priority=100, is_service=True)
+    new = [ev.Rolls("s", 1, gpus), ev.Created("s1", "s", "s1", gpus, revision=1)]
+    others = [*running("v", gpus=2, queue="b"), *pending("p", queue="b")]
+    return [A, B, *old, *others, *new, reserved("s1"), 400, LATER]
+
+
 def moved(*pods):
     return [*pending("p", gpus=4), *evicted(*pods, reason=ev.MOVED)]
 
@@ -277,6 +285,8 @@ SERVICE_CASES = {
     "a rollout waits at the limit": ("", [*rolling(A._replace(limit=2)), 400, ev.Stopped()]),
     "a rollout would end above the quota": ("", [*rolling(gpus=3), 400, ev.Stopped()]),
     "a rollout has no idle room": ("", [*rolling(), *GANG, 400, ev.Stopped()]),
+    "room is kept for a surge": ("", behind_surge(2)),
+    "it is kept for one that alone exceeds the quota": ("waste", behind_surge(3)),
     "the surge of a stuck rollout is reclaimed": ("", [*SURGED, *reclaimed("s2")]),
     "a ready replica is reclaimed in its place": ("right", [*SURGED, *reclaimed("s0")]),
     "a stuck rollout keeps another queue's quota": (

@@ -4,11 +4,11 @@ from collections.abc import Iterable, Mapping
 from math import ceil, inf
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.asks import Ask, fits, is_allowed, is_in_quota, may_start, min_runtime
+from dra_histories.checker.asks import Ask, fits, is_allowed, is_in_quota, is_new_replica, may_start, min_runtime
 from dra_histories.checker.books import Books, Member, gpus
 from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.room import contested_nodes
-from dra_histories.checker.services import is_safe_in_quota
+from dra_histories.checker.services import is_safe_in_quota, may_surge
 
 MARGIN_SECONDS = 300.0
 """A job that ends so long before the awaited pods surely delays nobody."""
@@ -49,7 +49,16 @@ class KeptRoom:
         if (books.outranks(holder.job, job) or self._stays_reclaimable(holder)) and not is_protected:
             return False
         staying = [one for one in self._staying if one.runs and (books.is_endless(one) or self._outlasts(one))]
-        return may_start(books, holder, [one for one in staying if not self._may_lose(one, holder)])
+        staying = [one for one in staying if not self._may_lose(one, holder)]
+        return may_start(books, holder._replace(is_borrowing=self._surges(holder, staying)), staying)
+
+    def _surges(self, holder: Ask, staying: list[Member]) -> bool:
+        """Whether the holder is a rollout's new replica that fits the quota without the old ones, and so may borrow."""
+        books, job = self._books, holder.job
+        if not (may_surge(books, job) and is_new_replica(books, holder.gang)):
+            return False
+        others = [one for one in staying if one.gang.workload is not job or is_new_replica(books, one.gang)]
+        return is_allowed(books, holder, others)
 
     def _stays_reclaimable(self, holder: Ask) -> bool:
         """Whether the holder can reclaim from the job, whichever other pods end meanwhile."""
