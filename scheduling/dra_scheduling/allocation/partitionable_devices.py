@@ -1,6 +1,7 @@
 """Shared counters during a search, and proofs that they do not suffice."""
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from functools import lru_cache
 
 import msgspec
 
@@ -8,6 +9,8 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.solver.backtracking import Demand
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.mappings import grouped
+from dra_scheduling.devices.bits import union
+from dra_scheduling.devices.free_devices import AvailabilitySignature, CounterUsers, drawing_more
 from dra_scheduling.devices.ledger import CounterKey
 
 
@@ -21,53 +24,52 @@ class CounterConsumers(msgspec.Struct, frozen=True, kw_only=True):
 class CounterSheet(msgspec.Struct, frozen=True, kw_only=True):
     """The counters within reach of a node: how each is called, what is left of it, and who draws from it.
 
-    `users` holds, for each counter, pairs of an amount and the devices that draw it, the largest amount first.
     `companies` are the counter sets whose devices do not all go together: those of each compatibility group.
     """
 
     keys: tuple[tuple[int, CounterKey], ...]
     left: tuple[int, ...]
     drawers: tuple[CounterConsumers, ...]
-    users: tuple[tuple[tuple[int, int], ...], ...]
+    users: tuple[CounterUsers, ...]
     companies: tuple[tuple[int, ...], ...] = ()
 
     @property
     def consumers(self) -> int:
         """The devices that draw from any counter."""
-        mask = 0
-        for drawer in self.drawers:
-            mask |= drawer.devices
-        return mask
+        return union([drawer.devices for drawer in self.drawers])
 
 
 def sheet_of(board: SearchSpace) -> CounterSheet:
     """Return the counters that devices of the board draw from; devices that have drawn already draw no more."""
-    keys: list[tuple[int, CounterKey]] = []
     left: list[int] = []
-    drawers: list[CounterConsumers] = []
     companies: list[tuple[int, ...]] = []
-    for number, (offset, pool, free_devices) in enumerate(board.pools):
-        profile = pool.profile
+    for offset, _, free_devices in board.pools:
+        left += free_devices.left
+        companies += [tuple(mask << offset for mask in groups) for groups in free_devices.allies if len(groups) > 1]
+    blank = _blank_sheet(
+        *[(at, pool.profile, pool.profile.consumers & ~free.charged) for at, pool, free in board.pools]
+    )
+    return msgspec.structs.replace(blank, left=tuple(left), companies=tuple(companies))
+
+
+@lru_cache(maxsize=128)
+def _blank_sheet(*pools: tuple[int, AvailabilitySignature, int]) -> CounterSheet:
+    """Return who draws what, which nodes of one make share. Each pool has its offset and the devices yet to draw."""
+    keys: list[tuple[int, CounterKey]] = []
+    drawers: list[CounterConsumers] = []
+    users: list[CounterUsers] = []
+    for number, (offset, profile, drawing) in enumerate(pools):
         place = {key: len(keys) + index for index, key in enumerate(profile.keys)}
         keys += [(number, key) for key in profile.keys]
-        left += free_devices.left
         for spending in profile.spendings:
-            devices = (spending.devices & ~free_devices.charged) << offset
-            if devices:
+            if devices := (spending.devices & drawing) << offset:
                 amounts = tuple((place[key], amount) for key, amount in spending.charge)
                 drawers.append(CounterConsumers(devices=devices, amounts=amounts))
-        companies += [tuple(mask << offset for mask in groups) for groups in free_devices.allies if len(groups) > 1]
-    users: list[dict[int, int]] = [{} for _ in keys]
-    for drawer in drawers:
-        for index, amount in drawer.amounts:
-            users[index][amount] = users[index].get(amount, 0) | drawer.devices
-    return CounterSheet(
-        keys=tuple(keys),
-        left=tuple(left),
-        drawers=tuple(drawers),
-        users=tuple(tuple(sorted(amounts.items(), reverse=True)) for amounts in users),
-        companies=tuple(companies),
-    )
+        users += [
+            tuple((amount, (devices & drawing) << offset) for amount, devices in one if devices & drawing)
+            for one in profile.users
+        ]
+    return CounterSheet(keys=tuple(keys), left=(), drawers=tuple(drawers), users=tuple(users))
 
 
 class CounterRule:
@@ -82,7 +84,7 @@ class CounterRule:
         self._drawers = sheet.drawers
         self._users = sheet.users
         self._shareable = shareable
-        self._blocked = [self._too_much(index) for index in range(len(self._left))]
+        self._blocked = list(map(drawing_more, sheet.users, sheet.left))
         self._uses: dict[int, int] = {}
         self._history: list[tuple[int, CounterConsumers | None]] = []
         self.distinctions = (*(drawer.devices for drawer in sheet.drawers), shareable)
@@ -126,15 +128,7 @@ class CounterRule:
     def _change(self, drawer: CounterConsumers, sign: int) -> None:
         for index, amount in drawer.amounts:
             self._left[index] += sign * amount
-            self._blocked[index] = self._too_much(index)
-
-    def _too_much(self, index: int) -> int:
-        blocked, left = 0, self._left[index]
-        for amount, devices in self._users[index]:
-            if amount <= left:
-                break
-            blocked |= devices
-        return blocked
+            self._blocked[index] = drawing_more(self._users[index], self._left[index])
 
 
 class Overdraft(msgspec.Struct, frozen=True, kw_only=True):
@@ -157,7 +151,8 @@ def overdraft(demands: Sequence[Demand], sheet: CounterSheet, shareable: int) ->
     First each counter by itself, then all counters of one name together: parts of whatever device, and whole ones, draw
     from different sets of the same kind. Last how many devices of one kind the sets have room for.
     """
-    for name, indexes in _ledgers(sheet):
+    reached = union(demand.candidates for demand in demands)
+    for name, indexes in _ledgers(sheet, reached):
         least = least_draw(sheet, indexes, shareable)
         drawn = {number: amount for number, demand in enumerate(demands) if (amount := least(demand))}
         wanted, left = sum(drawn.values()), sum(max(sheet.left[index], 0) for index in indexes)
@@ -166,10 +161,12 @@ def overdraft(demands: Sequence[Demand], sheet: CounterSheet, shareable: int) ->
     return _room_proof(demands, sheet, shareable)
 
 
-def _ledgers(sheet: CounterSheet) -> Iterator[tuple[str, tuple[int, ...]]]:
+def _ledgers(sheet: CounterSheet, reached: int) -> Iterator[tuple[str, tuple[int, ...]]]:
+    """Yield each counter that one of these devices draws from, then the counters of each name."""
     by_name: dict[str, list[int]] = {}
     for index, (_, (_, name)) in enumerate(sheet.keys):
-        yield name, (index,)
+        if drawing_more(sheet.users[index], 0) & reached:
+            yield name, (index,)
         by_name.setdefault(name, []).append(index)
     for name, indexes in by_name.items():
         if len(indexes) > 1:
@@ -178,13 +175,17 @@ def _ledgers(sheet: CounterSheet) -> Iterator[tuple[str, tuple[int, ...]]]:
 
 def least_draw(sheet: CounterSheet, indexes: Iterable[int], shareable: int) -> Callable[[Demand], int]:
     """Return what a demand draws at least from these counters together, as a function of the demand."""
-    wanted, users = set(indexes), 0
-    by_amount: dict[int, int] = {}
-    for drawer in sheet.drawers:
-        amount = sum(amount for index, amount in drawer.amounts if index in wanted)
-        devices = drawer.devices & ~shareable
-        if amount and devices:
-            by_amount[amount] = by_amount.get(amount, 0) | devices
+    users, by_amount = 0, dict[int, int]()
+    for index in indexes:
+        for amount, drawing in sheet.users[index]:
+            devices = drawing & ~shareable
+            if devices & users:
+                # These devices draw from several of the counters.
+                for before, known in list(by_amount.items()):
+                    if both := known & devices:
+                        by_amount[before] ^= both
+                        by_amount[before + amount] = by_amount.get(before + amount, 0) | both
+            by_amount[amount] = by_amount.get(amount, 0) | devices & ~users
             users |= devices
     weights = sorted(by_amount.items())
     return lambda demand: 0 if demand.is_admin else _least(demand, weights, users)
@@ -224,8 +225,7 @@ def _room(candidates: int, sheet: CounterSheet) -> int:
     for indexes in sets.values():
         inside = 0
         for index in indexes:
-            for _, devices in sheet.users[index]:
-                inside |= devices & rest
+            inside |= drawing_more(sheet.users[index], 0) & rest
         if inside:
             rest &= ~inside
             room += min(_fitting(inside, sheet, index) for index in indexes)
@@ -234,10 +234,8 @@ def _room(candidates: int, sheet: CounterSheet) -> int:
 
 def _fitting(devices: int, sheet: CounterSheet, index: int) -> int:
     """Return how many of the devices one counter has room for, the cheapest first."""
-    left, users = sheet.left[index], 0
-    for _, drawing in sheet.users[index]:
-        users |= drawing
-    count = (devices & ~users).bit_count()
+    left = sheet.left[index]
+    count = (devices & ~drawing_more(sheet.users[index], 0)).bit_count()
     for amount, drawing in reversed(sheet.users[index]):
         here = (devices & drawing).bit_count()
         affordable = min(here, left // amount) if left > 0 else 0

@@ -10,6 +10,19 @@ from dra_scheduling.devices.consumable_capacity import Amounts
 from dra_scheduling.devices.ledger import Charge, CounterKey
 from dra_scheduling.devices.partitionable_devices import CounterState
 
+CounterUsers = tuple[tuple[int, int], ...]
+"""Each amount that is drawn from one counter, with the devices that draw it; the largest amount first."""
+
+
+def drawing_more(users: CounterUsers, left: int) -> int:
+    """Return the devices that draw more than is left."""
+    found = 0
+    for amount, devices in users:
+        if amount <= left:
+            break
+        found |= devices
+    return found
+
 
 class Spending(msgspec.Struct, frozen=True, kw_only=True):
     """The devices (as bits) that draw the same from the counters of their pool."""
@@ -21,15 +34,21 @@ class Spending(msgspec.Struct, frozen=True, kw_only=True):
 class AvailabilitySignature:
     """What the devices of a pool draw from counters, and with whom they do. One object stands for one content.
 
-    `consumers` draw something, `sharers` draw from a set together with others, be it nothing.
+    `consumers` draw something, `sharers` draw from a set together with others, be it nothing. `users` belongs to
+    `keys`.
     """
 
-    __slots__ = ("companies", "consumers", "keys", "sharers", "spendings")
+    __slots__ = ("companies", "consumers", "keys", "sharers", "spendings", "users")
 
     def __init__(self, spendings: tuple[Spending, ...], companies: tuple[CounterSetMembers, ...] = ()) -> None:
         self.spendings = spendings
         self.companies = companies
         self.keys = tuple(sorted({key for spending in spendings for key, _ in spending.charge}))
+        users: dict[CounterKey, dict[int, int]] = {key: {} for key in self.keys}
+        for spending in spendings:
+            for key, amount in spending.charge:
+                users[key][amount] = users[key].get(amount, 0) | spending.devices
+        self.users = tuple(tuple(sorted(amounts.items(), reverse=True)) for amounts in users.values())
         self.consumers = union(spending.devices for spending in spendings)
         self.sharers = union(company.devices for company in companies)
 
@@ -39,12 +58,7 @@ class AvailabilitySignature:
 
     def affordable(self, left: tuple[int, ...]) -> int:
         """Return the devices for which there is enough of every counter; those that draw nothing are not asked."""
-        amounts = dict(zip(self.keys, left, strict=True))
-        mask = 0
-        for spending in self.spendings:
-            if all(amount <= amounts[key] for key, amount in spending.charge):
-                mask |= spending.devices
-        return mask
+        return self.consumers & ~union(map(drawing_more, self.users, left))
 
 
 NO_PROFILE = AvailabilitySignature(())

@@ -78,8 +78,16 @@ def attempt(
     rules = _attribute_rules(trial, demands)
     if isinstance(rules, AttributeConflict):
         return FailedAttempt(rules)
+    if trial.sheet.drawers and not _can_overdraw(demands, board):
+        trial = msgspec.structs.replace(trial, sheet=msgspec.structs.replace(trial.sheet, drawers=()))
     conflict = _sums(trial, demands)
     return FailedAttempt(conflict) if conflict is not None else _choose(trial, demands, rules, budget, watcher)
+
+
+def _can_overdraw(demands: Sequence[Demand], board: SearchSpace) -> bool:
+    """Whether several devices would draw from counters. Each candidate alone finds enough."""
+    consumers = union(pool.profile.consumers << offset for offset, pool, _ in board.pools)
+    return sum(demand.wanted for demand in demands if demand.candidates & consumers) > 1
 
 
 def _lacking(trial: AttemptState, short: Shortage) -> AttributeConflict:
