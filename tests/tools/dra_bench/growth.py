@@ -1,7 +1,8 @@
 """How the cost of each sort of decision grows: the same one in a cluster, and in one with ten times the nodes."""
 
+import random
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cache
 from statistics import median
@@ -13,7 +14,8 @@ from dra_bench.clock import frozen_heap, milliseconds
 from dra_bench.disruption import fleet_of
 from dra_bench.job_decisions import racks
 from dra_bench.report import Say, Table, is_chosen
-from dra_builders.gpu_worlds import NOW
+from dra_builders import nvidia
+from dra_builders.gpu_worlds import GPU_CLASS, NOW
 from dra_builders.shorthand import Json, merged
 from dra_builders.timed_worlds import timed
 from dra_builders.worlds import claim_template
@@ -43,6 +45,8 @@ SECONDS = 2.0
 """Of the scheduler's clock for one step: longer than the batch for a plan is open."""
 SETTINGS = SchedulerSettings(gpu=gpu_resource())
 QUARTER = {"memory": "20Gi"}
+WELL_USED = 0.8
+OfNode = Callable[[str], Iterable[Json]]
 
 
 class TimedScheduler(Scheduler):
@@ -195,6 +199,33 @@ def shared_gpus(nodes: int) -> Stage:
     return Stage(objects_of(world), replace(SETTINGS, gpu=gpu_resource(capacity="memory")))
 
 
+def _nvidia(nodes: int, slices: OfNode, claims: OfNode, used: float) -> Stage:
+    """Return a stage with the default settings, on which a queue without quota has this part of the claims."""
+    world, chance = full(nodes, each=0), random.Random(0)
+    values = [*map(read, nvidia.device_classes()), *(read(one) for node in world["nodes"] for one in slices(node))]
+    for node in world["nodes"]:
+        world["nodes"][node] = {"cpu": 64}
+        for slot, claim in enumerate(one for one in claims(node) if chance.random() < used):
+            pod = {"runs": node, "queue": "other", "moves": True, "started": chance.randrange(86_400)}
+            world["pods"][f"{node}-{slot}"] = pod | {"wants": claim | {"users": [f"{node}-{slot}"]}}
+    return Stage([*values, *objects(world)], SchedulerSettings())
+
+
+def nvidia_partitions(nodes: int) -> Stage:
+    """Return a stage with dynamic MIG, and gaps between its mixed partitions."""
+    return _nvidia(nodes, nvidia.partitioned, nvidia.held_partitions, WELL_USED)
+
+
+def nvidia_borrowed(nodes: int) -> Stage:
+    """Return the same without gaps."""
+    return _nvidia(nodes, nvidia.partitioned, nvidia.held_partitions, 1.0)
+
+
+def nvidia_shares(nodes: int) -> Stage:
+    """Return a stage whose cards hold shares of mixed sizes."""
+    return _nvidia(nodes, nvidia.shared, nvidia.held_shares, WELL_USED)
+
+
 def launched_nodes(nodes: int) -> Stage:
     """Return a stage with nodes of a NodePool. All are full but two, whose pods fit on one."""
     settings = SchedulerSettings(plan=PlanSettings(), disruption_seconds=SECONDS)
@@ -215,6 +246,10 @@ def _quarter() -> Json:
 def _gang(stage: Stage, size: int, member: Json, **terms: str) -> Json:
     pods = {stage.job: {**member, "count": size, "group": stage.job}}
     return {"groups": {stage.job: {"min": size, "queue": "own", **terms}}, "pods": pods}
+
+
+def _asking(stage: Stage, request: Json) -> list[Decisions]:
+    return stage.submit({"pods": {stage.job: {"wants": {"requests": [request]}, "queue": "own"}}})
 
 
 def _placed(found: Sequence[Decisions]) -> str:
@@ -278,7 +313,23 @@ def repair(stage: Stage) -> str:
 
 def fraction(stage: Stage) -> str:
     """Place a pod with a quarter of a GPU."""
-    return _placed(stage.submit({"pods": {stage.job: {"wants": {"requests": [_quarter()]}, "queue": "own"}}}))
+    return _placed(_asking(stage, _quarter()))
+
+
+def partition(stage: Stage) -> str:
+    """Place a pod with a partition of two slices."""
+    return _placed(_asking(stage, nvidia.partition("2g.20gb")))
+
+
+def share(stage: Stage) -> str:
+    """Place a pod with a share of one of NVIDIA's cards."""
+    return _placed(_asking(stage, nvidia.share("20Gi")))
+
+
+def victims_of_card(stage: Stage) -> str:
+    """Find the partitions that have to go for a pod with a whole card."""
+    found = _asking(stage, {"name": "r", "class": GPU_CLASS})
+    return f"{sum(len(one.promises) for one in found if one.victims)} card freed"
 
 
 def forecast(stage: Stage) -> str:
@@ -322,6 +373,9 @@ ROWS = (
     Row(half_full, forecast, "1 start expected", "forecast"),
     Row(with_node_pool, node_plan, "1 node planned", "node-plan"),
     Row(launched_nodes, disruption, "1 node to go", "disruption"),
+    Row(nvidia_partitions, partition, "1 placed", "nvidia-partition"),
+    Row(nvidia_shares, share, "1 placed", "nvidia-fraction"),
+    Row(nvidia_borrowed, victims_of_card, "1 card freed", "nvidia-reclaim"),
 )
 
 

@@ -26,6 +26,9 @@ DECISIONS = {
     "forecast": "estimate a gang's start",
     "node-plan": "plan a new node for a pod",
     "disruption": "find a node whose pods fit elsewhere",
+    "nvidia-partition": "NVIDIA: place a MIG partition among mixed ones",
+    "nvidia-fraction": "NVIDIA: place a share of a card among mixed ones",
+    "nvidia-reclaim": "NVIDIA: reclaim a whole card from partitions",
 }
 SEARCHES = {
     "hard-gang": "a place for a gang that packs into no rack",
