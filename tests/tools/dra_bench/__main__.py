@@ -28,6 +28,7 @@ from dra_bench import (
     job_binds,
     job_decisions,
     memory,
+    nvidia_nodes,
     overload,
     page,
     planning,
@@ -76,6 +77,9 @@ SECTIONS: Mapping[str, Section] = {
     "start-up": Section(startup.measure, startup.table, ("size",)),
     "full-size": Section(full_size.measure, full_size.table, ("size",)),
     "shards": Section(shard_costs.measure, shard_costs.table, ("size",)),
+    "nvidia-binds": Section(nvidia_nodes.measure_binds, binds.table, SELECTABLE),
+    "nvidia-start": Section(nvidia_nodes.measure_start, startup.table, ("size",)),
+    "nvidia-simulate": Section(nvidia_nodes.measure_simulation, nvidia_nodes.simulation_table),
     "churn": Section(churn.measure_real, churn.table, ("size", "minutes")),
     "churn-virtual": Section(churn.measure_virtual, churn.table, ("size", "minutes")),
     "searches": Section(searches.measure, searches.table),
@@ -178,7 +182,13 @@ def names(text: str) -> tuple[str, ...]:
 def row_patterns(text: str) -> tuple[str, ...]:
     """Return a comma list of names or shell patterns, each of which selects some row."""
     decided = (one.name for one in (*job_decisions.GANGS, *job_decisions.VICTIMS, *small_pods.SEARCHES, *growth.ROWS))
-    known = [*(one.name for one in WORKLOADS), *decided, *job_binds.GANG_ROWS, *overload.FLOODS]
+    known = [
+        *(one.name for one in WORKLOADS),
+        *decided,
+        *job_binds.GANG_ROWS,
+        *overload.FLOODS,
+        *nvidia_nodes.BIND_ROWS,
+    ]
     patterns = tuple(map(str.strip, text.split(",")))
     for pattern in patterns:
         if not any(is_chosen(name, [pattern]) for name in known):

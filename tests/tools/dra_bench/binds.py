@@ -37,6 +37,11 @@ class Workload(msgspec.Struct, frozen=True):
     nodes: int = NODES
     gang: int = 0
 
+    def cluster(self) -> Iterator[world.Json]:
+        """The objects that are there before."""
+        yield from world.cluster(self.nodes)
+        yield world.claim_template()
+
     def manifests(self, scheduler: str) -> list[world.Json]:
         """The objects whose creation starts the clock."""
         if not self.gang:
@@ -163,7 +168,7 @@ def measure_one(workload: Workload, name: str, say: Say) -> Binds:
 async def _measure(plane: ControlPlane, workload: Workload, name: str, pids: Mapping[str, int], say: Say) -> Binds:
     async with Load(plane) as load:
         await load.create([world.namespace()])
-        await load.create([*world.cluster(workload.nodes), world.claim_template()])
+        await load.create(workload.cluster())
         await asyncio.sleep(SETTLE_SECONDS)
         pods = workload.manifests(CONTESTANTS[name].scheduler_name)
         before, writes_before = costs(pids), await load.writes()

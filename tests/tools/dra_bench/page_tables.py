@@ -40,7 +40,13 @@ SEARCHES = {
     "forecast": "the expected starts of 150 gangs",
     "victims-leave": "a gang's promised place, while 50 of its victims end each second",
 }
-PODS = {"extended": "with an extended resource", "template": "with a claim template", "plain": "without devices"}
+PODS = {
+    "extended": "with an extended resource",
+    "template": "with a claim template",
+    "plain": "without devices",
+    "partitions": "with mixed partitions",
+    "fractions": "with mixed fractions",
+}
 WEEK_NAMES = dict(zip(map(str, WEEKS), ("hard week", "middling week", "mild week"), strict=True))
 POD_LISTS = {
     "default": "original pods",
@@ -123,6 +129,12 @@ TABLES: Mapping[str, Sequence[Column]] = {
         *_rounded("seconds from a kill to the standby's first bind"),
     ),
     "shards": (Column("shard"), *_rounded("MiB in all", "seconds to take in", "seconds to decide")),
+    "nvidia-binds": BINDS,
+    "nvidia-start": (
+        Column("nodes"),
+        *_rounded("seconds to /readyz", "seconds to the first bind", "CPU seconds", "peak MiB"),
+    ),
+    "nvidia-simulate": _rounded("CPU seconds, the example", "CPU seconds, the partitions", "ratio"),
     "decision-rates": (Column("work"), Column("size"), *_rounded("pods per CPU second")),
     "growth": (Column("decision", DECISIONS.__getitem__), *_rounded("CPU ms, 400 nodes"), Column("growth")),
     "small-pods": (Column("search", SEARCHES.__getitem__, "during a search for"), *_rounded("median, ms", "p99, ms")),

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import msgspec
 
 from dra_bench import world
-from dra_bench.binds import operator
+from dra_bench.binds import Workload, operator
 from dra_bench.load import Load
 from dra_bench.processes import cost
 from dra_bench.report import Say, Table
@@ -34,20 +34,25 @@ class StartUp(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
 
 def measure(say: Say, size: int = NODES) -> list[StartUp]:
     """Measure a start beside `size` nodes and their pods, one of which waits for a device."""
+    return [measure_one(Workload("extended", 1, size), say)]
+
+
+def measure_one(workload: Workload, say: Say) -> StartUp:
+    """Measure a start while the workload's one pod waits."""
     with ControlPlane() as plane:
         install(plane.client(), DEVELOPMENT)
         with operator(plane, "dra-operator", account="dra-scheduler") as running:
-            return [asyncio.run(_measure(plane, running, size, say))]
+            return asyncio.run(_measure(plane, running, workload, say))
 
 
-async def _measure(plane: ControlPlane, running: RunningOperator, nodes: int, say: Say) -> StartUp:
-    pods = nodes * PODS_PER_NODE
+async def _measure(plane: ControlPlane, running: RunningOperator, workload: Workload, say: Say) -> StartUp:
+    nodes, pods = workload.nodes, workload.nodes * PODS_PER_NODE
     async with Load(plane) as load:
         say(f"creating {nodes:,} nodes and slices and {pods:,} pods (a minute or two)")
         await load.create([world.namespace()])
-        await load.create(world.cluster(nodes))
+        await load.create(workload.cluster())
         await load.create(world.running_pod(number, world.node_name(number % nodes)) for number in range(pods))
-        await load.create([world.pod(0, "dra-scheduler", "extended")])
+        await load.create(workload.manifests("dra-scheduler"))
         async with load.bound_pods() as bound:
             await bound.until(pods, WITHIN_SECONDS)
             started = time.monotonic()

@@ -70,7 +70,7 @@ def claim_template() -> Json:
     return made
 
 
-def pod(number: int, scheduler: str, kind: str) -> Json:
+def pod(number: int, scheduler: str, kind: str, template: str = TEMPLATE) -> Json:
     """A pod of a kind: `plain`, `extended` (one device by resource name), `template` (by claim), or one of `RULES`."""
     resources: Json = {"requests": {"cpu": "100m", "memory": "64Mi"}}
     claims: list[Json] = []
@@ -78,7 +78,7 @@ def pod(number: int, scheduler: str, kind: str) -> Json:
         resources["limits"] = {RESOURCE: "1"}
     if kind == "template":
         resources["claims"] = [{"name": "gpu"}]
-        claims = [{"name": "gpu", "resourceClaimTemplateName": TEMPLATE}]
+        claims = [{"name": "gpu", "resourceClaimTemplateName": template}]
     container = {"name": "main", "image": "example.com/none", "resources": resources}
     name = f"{kind}-{number:05d}"
     return {
