@@ -26,7 +26,7 @@ from dra_scheduling.charges.restricted_nodes import (
     passes,
 )
 from dra_scheduling.devices import PoolOnNode
-from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.bits import mask_of, members
 from dra_scheduling.devices.cel_views import DRIVER_ONLY, device_view, marks
 from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.free_devices import NO_PROFILE
@@ -69,7 +69,7 @@ class _NodeCards:
         self.offset = self.width = 0
         self.of_resource: dict[str, Cards] = {}
         self.of_plugin: dict[str, Cards] = {}
-        self.of_device: dict[tuple[PoolOnNode, int], Cards] = {}
+        self.of_device: dict[PoolOnNode, dict[int, Cards]] = {}
         self.of_network: Cards = 0
         self.of_driver: dict[str, Cards] = {}
         self.whole: dict[PoolOnNode, tuple[int, int]] = {}
@@ -82,16 +82,18 @@ class _NodeCards:
     def all(self) -> Cards:
         return (1 << self.width) - 1
 
-    def devices(self) -> Iterator[tuple[PoolOnNode, int, Cards]]:
-        yield from ((*device, cards) for device, cards in self.of_device.items())
+    def devices(self) -> Iterator[tuple[PoolOnNode, Mapping[int, Cards]]]:
+        yield from self.of_device.items()
         for pool, (first, devices) in self.whole.items():
-            yield from ((pool, number, 1 << first + number) for number in members(devices))
+            yield pool, {number: 1 << first + number for number in members(devices)}
 
     def add_whole(self, resource: str, pool: PoolOnNode, devices: int) -> None:
         first, known = self.whole.get(pool, (self.width, 0))
         self.whole[pool], self.width = (first, known | devices), max(self.width, first + pool.width)
         self.of_resource[resource] = self.of_resource.get(resource, 0) | devices << first
         self.of_driver[pool.key.driver] = self.of_driver.get(pool.key.driver, 0) | devices << first
+        if pool.profile is not NO_PROFILE:
+            self.uncounted |= (devices & mask_of(bool(one.consumes_counters) for one in _devices_in(pool))) << first
 
     def add(self, resource: str, key: Hashable, count: int | None) -> Cards:
         if (cards := self._by_key.get(key)) is None:
@@ -110,6 +112,7 @@ class CardIndex:
 
     def __init__(self, sources: ChargeSources, measure: DeviceMeasure) -> None:
         self._sources, self._measure = sources, measure
+        self._counts_counters = any(one.counter for one in measure.resources)
         self.revision = 0
         self._offers: dict[str, _Offer] = {}
         self._changed: set[str] = set()
@@ -269,11 +272,8 @@ class CardIndex:
         self._update()
         if (found := self._groupings.get(name)) is None:
             found = keep_bounded(self._groupings, name, (read, {}), KEPT_GROUPINGS)
-            groups = found[1]
             for node in self._nodes.values():
-                for value, cards in read(node):
-                    if cards:
-                        groups[value] = groups.get(value, 0) | cards << node.offset
+                _toggle(node, *found)
         return found[1]
 
     def _update(self) -> None:
@@ -309,24 +309,25 @@ class CardIndex:
         if self._sources.pools.is_shared(pool.key):
             node.of_network |= node.add(resource.name, (pool.key, resource.name), None)
             return
-        if pool.profile is NO_PROFILE and not pool.shareable:
+        if not pool.shareable and (pool.profile is NO_PROFILE or not self._counts_counters):
             node.add_whole(resource.name, pool, devices)
             return
         # Where a model has only some partitions of a card, its limit leaves the card to other pods.
         others = map(pool.device, members(pool.everything & ~devices)) if resource.selectors else ()
         divided = {key[0] for one in others for key, _ in drawn_from_cards(resource, one)}
+        of_device = node.of_device.setdefault(pool, {})
         for number in members(devices):
             device = pool.device(number)
             drawn = [key[0] for key, _ in drawn_from_cards(resource, device)]
             has_parts = (device.consumes_counters and not drawn) or (
                 device.allow_multiple_allocations and not resource.capacity
             )
-            cards = node.of_device.get((pool, number), 0)
+            cards = of_device.get(number, 0)
             for card in drawn or (number,):
                 cards |= node.add(
                     resource.name, (pool.key, card, card in divided and resource.name), None if has_parts else 1
                 )
-            node.of_device[pool, number] = cards
+            of_device[number] = cards
             node.of_driver[pool.key.driver] = node.of_driver.get(pool.key.driver, 0) | cards
 
     @cached_property
@@ -348,9 +349,18 @@ class _DeviceKind:
 
 
 def _kinds_on(node: _NodeCards, reads: frozenset[Read]) -> Iterator[tuple[_DeviceKind, Cards]]:
-    for pool, number, cards in node.devices():
-        driver, device = pool.key.driver, pool.device(number)
-        yield _DeviceKind(driver, marks(driver, reads)(device), device), cards
+    for pool, cards in node.devices():
+        driver, devices = pool.key.driver, _devices_in(pool)
+        mark_of = marks(driver, reads)
+        kinds: dict[Hashable, list[int]] = {}
+        for number in cards:
+            kinds.setdefault(mark_of(devices[number]), []).append(number)
+        for mark, numbers in kinds.items():
+            yield _DeviceKind(driver, mark, devices[numbers[0]]), reduce(or_, map(cards.__getitem__, numbers))
+
+
+def _devices_in(pool: PoolOnNode) -> list[Device]:
+    return [device for view in pool.slice_views for device in view.indexed_slice.devices]
 
 
 def _toggle(node: _NodeCards, read: _Reader, groups: dict[Any, Cards]) -> None:

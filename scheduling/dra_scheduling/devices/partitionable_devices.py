@@ -3,35 +3,67 @@
 Amounts are whole nano units. A counter may be overdrawn, by claims of other schedulers or after a driver shrank it.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from functools import lru_cache
 from types import MappingProxyType
+from typing import NamedTuple
 
 import msgspec
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.mappings import add_count
+from dra_scheduling.basics.mappings import add_count, keep_bounded
 from dra_scheduling.devices.compatibility_groups import common_groups, memberships_of
 from dra_scheduling.devices.ledger import Charge, CounterKey, TakenDevices
-from dra_scheduling.model.slices import CounterSet, Device
+from dra_scheduling.model.slices import CounterSet, Device, DeviceCounterConsumption
 
 NO_COMMON_GROUPS: Mapping[str, frozenset[str]] = MappingProxyType({})
+
+KEPT = 16_384
+
+
+class _Draws(NamedTuple):
+    """What follows from a device's `consumptions`. It has `named` each counter, and each set as a nameless counter."""
+
+    consumptions: tuple[DeviceCounterConsumption, ...]
+    charge: Charge
+    named: tuple[CounterKey, ...]
+    is_negative: bool
+
+
+_draws_by_id: dict[int, _Draws] = {}
+"""Equal devices of all nodes have one tuple of consumptions. An entry keeps it alive, so its id stays unique."""
 
 
 def charge_of(device: Device) -> Charge:
     """Return what the device draws from counters, by counter; amounts of zero are left out."""
-    if not device.consumes_counters:
-        return ()
+    return _draws(device).charge if device.consumes_counters else ()
+
+
+def _draws(device: Device) -> _Draws:
+    consumptions = device.consumes_counters
+    if (known := _draws_by_id.get(id(consumptions))) is not None:
+        return known
     drawn: dict[CounterKey, int] = {}
-    for consumption in device.consumes_counters:
+    is_negative = False
+    for consumption in consumptions:
+        drawn.setdefault(_key(consumption.counter_set, ""), 0)
         for name, counter in consumption.counters.items():
-            key = (consumption.counter_set, name)
+            key = _key(consumption.counter_set, name)
             drawn[key] = drawn.get(key, 0) + counter.value.nano
-    return _held_once(tuple(sorted((key, amount) for key, amount in drawn.items() if amount)))
+            is_negative |= counter.value.nano < 0
+    charge = _held_once(tuple(sorted((key, amount) for key, amount in drawn.items() if amount)))
+    return keep_bounded(_draws_by_id, id(consumptions), _Draws(consumptions, charge, tuple(drawn), is_negative), KEPT)
 
 
-@lru_cache(maxsize=16_384)
+@lru_cache(maxsize=KEPT)
+def _key(counter_set: str, counter: str) -> CounterKey:
+    """Return the same object for all pools."""
+    return counter_set, counter
+
+
+@lru_cache(maxsize=KEPT)
 def _held_once(charge: Charge) -> Charge:
     """Return the same object for equal charges: all partitions of a kind draw alike."""
     return charge
@@ -61,27 +93,11 @@ class CounterBook:
                 self._define(defined)
             else:
                 self._clashing.add(defined.name)
-        for device in devices:
-            for key, amount in _named(device):
-                self._named[key] = self._named.get(key, 0) + 1
-                if key not in self._defined:
-                    self._undefined.add(key)
-                if amount < 0:
-                    self._negative[device.name] = self._negative.get(device.name, 0) + 1
-            for name in _grouped(device):
-                self._grouped[name] = self._grouped.get(name, 0) + 1
+        self._count(devices, 1)
 
     def remove(self, sets: Iterable[CounterSet], devices: Iterable[Device]) -> None:
         """Let what a slice brought go."""
-        for device in devices:
-            for key, amount in _named(device):
-                add_count(self._named, key, -1)
-                if key not in self._named:
-                    self._undefined.discard(key)
-                if amount < 0:
-                    add_count(self._negative, device.name, -1)
-            for name in _grouped(device):
-                add_count(self._grouped, name, -1)
+        self._count(devices, -1)
         for defined in sets:
             homes = self._sets[defined.name]
             self._withdraw(homes[0])
@@ -110,11 +126,27 @@ class CounterBook:
             return f"device {min(self._negative)} draws a negative amount from a counter"
         return ""
 
+    def _count(self, devices: Iterable[Device], step: int) -> None:
+        named: list[CounterKey] = []
+        for device in devices:
+            if device.consumes_counters:
+                draws = _draws(device)
+                named += draws.named
+                if draws.is_negative:
+                    add_count(self._negative, device.name, step)
+                for name in _grouped(device):
+                    add_count(self._grouped, name, step)
+        for key, count in Counter(named).items():
+            if not add_count(self._named, key, step * count):
+                self._undefined.discard(key)
+            elif key not in self._defined:
+                self._undefined.add(key)
+
     def _define(self, defined: CounterSet) -> None:
         keys = _keys(defined)
         self._defined.update(keys)
         self._undefined.difference_update(keys)
-        self.totals.update({(defined.name, name): counter.value.nano for name, counter in defined.counters.items()})
+        self.totals.update({_key(defined.name, name): one.value.nano for name, one in defined.counters.items()})
 
     def _withdraw(self, defined: CounterSet) -> None:
         for key in _keys(defined):
@@ -180,15 +212,7 @@ def _grouped(device: Device) -> Iterator[str]:
 
 def _keys(defined: CounterSet) -> list[CounterKey]:
     """Return the set itself, as a counter without a name, and its counters."""
-    return [(defined.name, ""), *((defined.name, counter) for counter in defined.counters)]
-
-
-def _named(device: Device) -> Iterator[tuple[CounterKey, int]]:
-    """Yield every set and counter that the device names, with the amount."""
-    for consumption in device.consumes_counters:
-        yield (consumption.counter_set, ""), 0
-        for name, counter in consumption.counters.items():
-            yield (consumption.counter_set, name), counter.value.nano
+    return [_key(defined.name, counter) for counter in ("", *defined.counters)]
 
 
 keep_old_names(__name__)

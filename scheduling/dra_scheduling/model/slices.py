@@ -24,11 +24,12 @@ class DeviceAttribute(Value, frozen=True):
 
     def __post_init__(self) -> None:
         values = (self.int_, self.bool_, self.string, self.version, self.ints, self.bools, self.strings, self.versions)
-        if sum(value is not None for value in values) != 1:
+        if values.count(None) != len(values) - 1:
             raise ValueError(f"expected exactly one of {', '.join(TYPE_NAMES)}")
-        for text in (self.version, *(self.versions or ())):
-            if text is not None:
-                Version.parse(text)
+        if self.version is not None:
+            Version.parse(self.version)
+        for text in self.versions or ():
+            Version.parse(text)
 
 
 class CapacityRange(Value, frozen=True):

@@ -21,16 +21,18 @@ from dra_scheduling.model.crds.kueue import KueueWorkload
 from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.metadata.fractions import FRACTION_ANNOTATIONS
 from dra_scheduling.model.pods import Container, ContainerImage, Node, Pod, PodSpec, PodStatus
-from dra_scheduling.model.slices import Counter, Device, DeviceAttribute, DeviceCapacity, ResourceSlice
+from dra_scheduling.model.slices import Device, DeviceAttribute, ResourceSlice
 from dra_scheduling.model.volume_sources import Volume
 from dra_scheduling.model.workloads import PodTemplate
 
 T = TypeVar("T")
 
 KEPT = 16_384
-"""So many parts of devices are known at a time; where more are in use, some are held more than once."""
+"""So many attributes and images are known at a time; where more are in use, some are held more than once."""
 KEPT_TEXTS = 4_096
 LONGEST_TEXT = 256
+KEPT_AMOUNT_BYTES = 2**21
+"""Of the capacities and counters of devices, so much JSON. One model of node with dynamic MIG has 100 KB."""
 KEPT_BYTES = 2**18
 """Of the other parts, so much JSON. Replicas arrive together, and what has gone is to be forgotten soon."""
 _EMPTY: dict[str, object] = {}
@@ -40,7 +42,8 @@ _content = msgspec.json.Encoder(enc_hook=id).encode
 
 
 class _RecentParts:
-    def __init__(self) -> None:
+    def __init__(self, most_bytes: int) -> None:
+        self._most_bytes = most_bytes
         self._parts: dict[tuple[Hashable, bytes], object] = {}
         self._bytes = 0
 
@@ -54,20 +57,20 @@ class _RecentParts:
         if known is not None:
             return cast("T", known)
         self._bytes += len(key[1])
-        if self._bytes > KEPT_BYTES:
+        if self._bytes > self._most_bytes:
             self._parts, self._bytes = {}, len(key[1])
         self._parts[key] = part
         return part
 
 
-_like = _RecentParts().like
+_like = _RecentParts(KEPT_BYTES).like
+_like_amounts = _RecentParts(KEPT_AMOUNT_BYTES).like
 
 
 def share(value: Value) -> None:
     """Let an object have the parts of objects before it where they are equal.
 
-    Only for one that nobody else has seen yet. Amounts of devices that are equal but written differently, such as 1Gi
-    and 1024Mi, end up written like the first one.
+    Only for one that nobody else has seen yet.
     """
     if isinstance(value, Pod):
         share_pod(value)
@@ -98,10 +101,14 @@ def share_node(node: Node) -> None:
 
 
 def share_parts(piece: ResourceSlice) -> None:
-    """Share the parts of a slice's devices."""
+    """Share the parts of a slice's devices and counter sets."""
     force_setattr(piece.spec, "driver", _text(piece.spec.driver))
+    neighbour = None
     for device in piece.spec.devices:
-        _share_device(device)
+        _share_device(device, neighbour)
+        neighbour = device
+    for counter_set in piece.spec.shared_counters:
+        force_setattr(counter_set, "counters", _like_amounts("counters", counter_set.counters))
 
 
 def share_with_former(pod: Pod, former: Pod) -> None:
@@ -255,17 +262,23 @@ def _image(value: ContainerImage) -> ContainerImage:
     return value
 
 
-def _share_device(device: Device) -> None:
+def _share_device(device: Device, neighbour: Device | None) -> None:
     force_setattr(device, "name", _text(device.name))
     _share_empty(device, "capacity", "node_allocatable_resources", "node_allocatable_resource_mappings")
     attributes = device.attributes
-    for name, value in attributes.items():
-        attributes[name] = _attribute(value)
+    # With a card's UUID among them, only partitions of that card have the same. Selectors can depend on their order.
+    if neighbour is not None and neighbour.attributes == attributes and list(neighbour.attributes) == list(attributes):
+        force_setattr(device, "attributes", neighbour.attributes)
+    else:
+        for name, value in attributes.items():
+            attributes[name] = _attribute(value)
     if device.capacity:
-        force_setattr(device, "capacity", _amounts(tuple(device.capacity.items())))
-    for consumption in device.consumes_counters:
-        force_setattr(consumption, "counter_set", _text(consumption.counter_set))
-        force_setattr(consumption, "counters", _counters(tuple(consumption.counters.items())))
+        force_setattr(device, "capacity", _like_amounts("capacity", device.capacity))
+    if own := device.consumes_counters:
+        force_setattr(device, "consumes_counters", _like_amounts("draws", own))
+        for consumption in own if device.consumes_counters is own else ():
+            force_setattr(consumption, "counter_set", _text(consumption.counter_set))
+            force_setattr(consumption, "counters", _like_amounts("counters", consumption.counters))
 
 
 @expiring
@@ -278,13 +291,3 @@ def _text(value: str) -> str:
 @lru_cache(KEPT)
 def _attribute(value: DeviceAttribute) -> DeviceAttribute:
     return value
-
-
-@lru_cache(KEPT)
-def _amounts(content: tuple[tuple[str, DeviceCapacity], ...]) -> dict[str, DeviceCapacity]:
-    return dict(content)
-
-
-@lru_cache(KEPT)
-def _counters(content: tuple[tuple[str, Counter], ...]) -> dict[str, Counter]:
-    return dict(content)

@@ -3,7 +3,7 @@ from typing import Any
 
 import pytest
 
-from dra_builders import worlds
+from dra_builders import nvidia, worlds
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec
 from dra_scheduling.model.expiry import expire_caches
 from dra_scheduling.model.pods import Node, Pod, PodSpec
@@ -34,7 +34,27 @@ def test_what_two_slices_say_alike_is_held_once() -> None:
     assert one.name is other.name
     assert one.attributes["model"] is other.attributes["model"]
     assert one.capacity is other.capacity
-    assert one.consumes_counters[0].counters is other.consumes_counters[0].counters
+    assert one.consumes_counters is other.consumes_counters
+
+
+def test_partitions_of_one_card_and_profile_share_their_attributes_and_all_cards_their_counters() -> None:
+    raws = [*nvidia.partitioned("n1"), *nvidia.partitioned("n2")]
+
+    specs = [read_as(ResourceSlice, raw).spec for raw in raws]
+
+    devices = [one for spec in specs for one in spec.devices]
+    assert len({id(one.attributes) for one in devices}) == 2 * nvidia.CARDS * (1 + len(nvidia.PROFILES))
+    assert specs[0].shared_counters[0].counters is specs[0].shared_counters[1].counters
+    written = json.loads(json.dumps(list(map(write_value, devices))))
+    assert written == [one for raw in raws for one in raw["spec"]["devices"]]
+
+
+def test_equal_attributes_keep_their_order() -> None:
+    raw = raw_slice("n")
+    (first,) = devices = raw["spec"]["devices"]
+    devices.append({"name": "other", "attributes": dict(reversed(first["attributes"].items()))})
+
+    assert list(read_as(ResourceSlice, raw).spec.devices[1].attributes) == ["uuid", "model"]
 
 
 def test_what_two_slices_say_differently_stays_apart() -> None:
