@@ -83,7 +83,7 @@ def _simulate(*words: str) -> float:
     command = [Path(sys.executable).with_name("dra"), "simulate", *words]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     if done.returncode:
-        raise RuntimeError(f"dra simulate ended with {done.returncode}:\n{done.stdout}{done.stderr}")
+        raise RuntimeError(f"dra simulate ended with {done.returncode}:\n{done.stdout[-1000:]}{done.stderr}")
     after = os.times()
     return after.children_user + after.children_system - before.children_user - before.children_system
 
