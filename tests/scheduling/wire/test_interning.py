@@ -46,7 +46,7 @@ def test_partitions_of_one_card_and_profile_share_their_attributes_and_all_cards
     assert len({id(one.attributes) for one in devices}) == 2 * nvidia.CARDS * (1 + len(nvidia.PROFILES))
     assert specs[0].shared_counters[0].counters is specs[0].shared_counters[1].counters
     written = json.loads(json.dumps(list(map(write_value, devices))))
-    assert written == [one for raw in raws for one in raw["spec"]["devices"]]
+    assert written == [one for raw in raws for one in raw["spec"].get("devices", ())]
 
 
 def test_equal_attributes_keep_their_order() -> None:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from dra_builders import manifests
 from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME
-from dra_builders.shorthand import Json
+from dra_builders.shorthand import Json, merged
 
 DRIVER, MIG_CLASS = "gpu.nvidia.com", "mig.nvidia.com"
 CARDS = 8
@@ -85,7 +85,7 @@ def partitioned(node: str) -> list[Json]:
     """Return the nine slices of a node with dynamic MIG: 120 counters, and for each card 26 devices."""
     counters = [{"name": _counter_set(card), "counters": WHOLE.counters(0)} for card in range(CARDS)]
     cards = ({"devices": list(_card_and_partitions(node, card))} for card in range(CARDS))
-    return _slices(node, {"devices": [], "sharedCounters": counters}, *cards)
+    return _slices(node, {"devices": None, "sharedCounters": counters}, *cards)
 
 
 def shared(node: str) -> list[Json]:
@@ -125,8 +125,9 @@ def held_shares(node: str) -> Iterator[Json]:
 
 def _slices(node: str, *specs: Json) -> list[Json]:
     pool = manifests.pool(node, count=len(specs))
+    empty = manifests.resource_slice(node, driver=DRIVER, pool=pool, devices=(), nodeName=node)
     return [
-        manifests.resource_slice(f"{number:05}-{DRIVER}-{node}", driver=DRIVER, pool=pool, nodeName=node, **spec)
+        merged(empty, {"metadata": {"name": f"{number:05}-{DRIVER}-{node}"}, "spec": spec})
         for number, spec in enumerate(specs)
     ]
 
