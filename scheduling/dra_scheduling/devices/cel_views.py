@@ -3,6 +3,7 @@
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from functools import lru_cache
 
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.devices.bits import members
 from dra_scheduling.model.slices import Device, DeviceAttribute
 from kube_cel import AttributeValue, DeviceView
@@ -10,6 +11,9 @@ from kube_cel.reads import Read
 from kube_cel.semver import Version
 
 DRIVER_ONLY = frozenset({("driver", "", "")})
+KEPT_VIEWS = 512
+_stand_ins: dict[Hashable, DeviceView] = {}
+"""One view for all devices, of whichever slice, that are the same in what is read."""
 
 
 class Views:
@@ -24,7 +28,7 @@ class Views:
         self._driver = driver
         self._devices = devices
         self._built: dict[int, DeviceView] = {}
-        self._equivalent: dict[frozenset[Read], tuple[int, ...]] = {}
+        self._equivalent: dict[frozenset[Read], Mapping[Hashable, int]] = {}
 
     def told_apart(self, reads: frozenset[Read] | None, asked: int) -> Iterator[tuple[int, DeviceView]]:
         """Yield sets of devices that are all the same to an expression, each with one of them as it sees it.
@@ -37,9 +41,12 @@ class Views:
             for number in members(asked):
                 yield 1 << number, self._view(number)
         else:
-            for mask in self._sets(reads):
+            for mark, mask in self._sets(reads).items():
                 if mask & asked:
-                    yield mask & asked, self._view((mask & -mask).bit_length() - 1)
+                    view = _stand_ins.get(key := (self._driver, reads, mark))
+                    if view is None:
+                        view = keep_bounded(_stand_ins, key, self._view((mask & -mask).bit_length() - 1), KEPT_VIEWS)
+                    yield mask & asked, view
 
     def _view(self, number: int) -> DeviceView:
         found = self._built.get(number)
@@ -47,14 +54,14 @@ class Views:
             found = self._built[number] = device_view(self._driver, self._devices[number])
         return found
 
-    def _sets(self, reads: frozenset[Read]) -> tuple[int, ...]:
+    def _sets(self, reads: frozenset[Read]) -> Mapping[Hashable, int]:
         """Return the devices by what is read of them."""
         found = self._equivalent.get(reads)
         if found is None:
             equivalent: dict[Hashable, int] = {}
             for number, mark in enumerate(map(marks(self._driver, reads), self._devices)):
                 equivalent[mark] = equivalent.get(mark, 0) | 1 << number
-            found = self._equivalent[reads] = tuple(equivalent.values())
+            found = self._equivalent[reads] = equivalent
         return found
 
 

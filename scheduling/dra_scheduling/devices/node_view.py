@@ -328,6 +328,11 @@ class PoolOnNode(OldNodePool):
         slice_view, inner = self.place_of(number)
         return slice_view.indexed_slice.devices[inner]
 
+    def charge(self, number: int) -> Charge:
+        """Return what the device behind a bit draws from counters."""
+        slice_view, inner = self.place_of(number)
+        return slice_view.indexed_slice.charges[inner] if slice_view.indexed_slice.charges else ()
+
     def placement(self, number: int) -> DevicePlacement:
         """Return where the device behind a bit can be reached."""
         slice_view, inner = self.place_of(number)

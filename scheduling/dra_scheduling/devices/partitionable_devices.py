@@ -69,6 +69,16 @@ def _held_once(charge: Charge) -> Charge:
     return charge
 
 
+def larger_charge(remembered: Charge, published: Charge) -> Charge:
+    """Return the larger amount of each counter."""
+    if remembered is published:
+        return published
+    charge = dict(remembered)
+    for key, amount in published:
+        charge[key] = max(amount, charge.get(key, 0))
+    return tuple(charge.items())
+
+
 class CounterBook:
     """The counters that the slices of one generation define, and those that their devices name."""
 
@@ -178,10 +188,7 @@ class CounterState(msgspec.Struct, eq=False):
             remembered, device = taken.charges.get(name), published(name)
             if remembered is None and device is None:
                 return cls({}, f"device {name} is taken but no longer published, so its use of counters is unknown")
-            charge = dict(remembered or ())
-            for key, amount in charge_of(device) if device is not None else ():
-                charge[key] = max(amount, charge.get(key, 0))
-            for key, amount in charge.items():
+            for key, amount in larger_charge(remembered or (), () if device is None else charge_of(device)):
                 if key not in book.totals:
                     return cls({}, f"device {name} is taken and drew from counter {key[1]} of {key[0]}, which is gone")
                 drawn[key] = drawn.get(key, 0) + amount

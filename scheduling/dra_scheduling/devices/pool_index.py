@@ -23,8 +23,9 @@ from dra_scheduling.devices.indexed_slice import (
     ignored_selectors,
 )
 from dra_scheduling.devices.layout import DeviceLayout, layout_of
-from dra_scheduling.devices.ledger import CounterKey, Ledger
+from dra_scheduling.devices.ledger import Charge, CounterKey, Ledger
 from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem, in_search_order
+from dra_scheduling.devices.partitionable_devices import larger_charge
 from dra_scheduling.devices.pool_validity import Pool, number_of
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import DeviceID, PoolKey
@@ -220,6 +221,13 @@ class PoolIndex:
         """Return the device as its pool's present generation publishes it, or None where it does not."""
         home = self._home(device)
         return None if home is None else home.devices[number_of(home, device.device)]
+
+    def drawn_by(self, device: DeviceID, ledger: Ledger) -> Charge:
+        """Return what a taken device has drawn from the counters of its pool."""
+        pool, taken = self._pools.get(device.pool_key), ledger.taken(device.pool_key)
+        if pool is None or taken is None:
+            return ()
+        return larger_charge(taken.charges.get(device.device) or (), pool.current.charge(device.device) or ())
 
     def taints(self, device: DeviceID) -> list[Taint]:
         """Return the NoSchedule and NoExecute taints of a device, from its slice and from rules."""

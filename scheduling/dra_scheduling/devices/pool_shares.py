@@ -5,7 +5,7 @@ counter of which it draws most.
 """
 
 import re
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import lru_cache
 
@@ -14,12 +14,13 @@ from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.cel_views import marks
 from dra_scheduling.devices.consumable_capacity import Sizes, full_name, whole_rooms
 from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
-from dra_scheduling.devices.free_devices import FreeDevices
+from dra_scheduling.devices.free_devices import AvailabilitySignature, FreeDevices
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.model.claims import DeviceRequestAllocationResult
 from dra_scheduling.model.slices import Device
+from kube_cel.quantity import NANO_PER_UNIT
 from kube_cel.reads import Read
 
 ONE = 1000
@@ -55,9 +56,8 @@ class PoolShares:
         # A shareable device without capacities serves any number of pods, so it is never used up.
         self.own = own & ~pool.shareable | measured
         self._matches: dict[frozenset[Read], dict[DeviceCriteria, int]] = {}
-        charges = {number: charge_of(pool.device(number)) for number in members(self.own & pool.profile.consumers)}
-        self._sizes = {number: sum(_by_card(charge, pool.pool.totals, max)) for number, charge in charges.items()}
-        self._cards = {name for charge in charges.values() for (name, _), _ in charge}
+        totals = tuple([pool.pool.totals.get(key, 0) for key in pool.profile.keys])
+        self._sizes, self._cards = _partitions_of(pool.profile, self.own, totals)
         self._whole = self.own & ~pool.profile.consumers
         self.total = ONE * (self._whole.bit_count() + len(self._cards))
         self._seen: FreeDevices | None = None
@@ -140,12 +140,31 @@ def part_of_resource(name: str) -> int:
 def _by_card(
     amounts: Iterable[tuple[CounterKey, int]], totals: Mapping[CounterKey, int], pick: Callable[[list[int]], int]
 ) -> Iterator[int]:
-    """Yield for each counter set one of the shares that the amounts are of its counters."""
-    shares = defaultdict[str, list[int]](list)
+    """Yield for each counter set one of the shares that the amounts are of its counters.
+
+    A counter of 1 marks a place, as NVIDIA's `memory-slice-0` does. Only where no other tells the size do they count,
+    and then together.
+    """
+    shares, places = defaultdict[str, list[int]](list), Counter[str]()
     for key, amount in amounts:
-        if totals.get(key, 0) > 0:
-            shares[key[0]].append(max(amount, 0) * ONE // totals[key])
-    return map(pick, shares.values())
+        if (total := totals.get(key, 0)) == NANO_PER_UNIT:
+            places[key[0]] += max(amount, 0)
+        elif total > 0:
+            shares[key[0]].append(max(amount, 0) * ONE // total)
+    yield from map(pick, shares.values())
+    for card in places.keys() - shares.keys():
+        yield places[card] * ONE // sum(one for key, one in totals.items() if key[0] == card and one == NANO_PER_UNIT)
+
+
+@lru_cache(maxsize=256)
+def _partitions_of(
+    profile: AvailabilitySignature, among: int, totals: tuple[int, ...]
+) -> tuple[Mapping[int, int], frozenset[str]]:
+    """Return the sizes of those devices that draw from counters, by bit number, and their counter sets."""
+    by_key = dict(zip(profile.keys, totals, strict=True))
+    charges = {number: one.charge for one in profile.spendings for number in members(one.devices & among)}
+    sizes = {number: sum(_by_card(charges[number], by_key, max)) for number in sorted(charges)}
+    return sizes, frozenset(name for charge in charges.values() for (name, _), _ in charge)
 
 
 @lru_cache(maxsize=4096)

@@ -188,9 +188,10 @@ class Occupant:
     @cached_property
     def devices(self) -> frozenset[DeviceID]:
         """The devices that it uses or is promised, alone or with others."""
-        return frozenset([device for one in self._allocations() for device in held_by("", one).everything])
+        return frozenset([device for one in self.allocations() for device in held_by("", one).everything])
 
-    def _allocations(self) -> list[AllocationResult]:
+    def allocations(self) -> list[AllocationResult]:
+        """Return what its claims have or are promised."""
         allocations = [claim.status.allocation for claim in self._noted_claims()]
         if self.hold is not None:
             allocations += self.hold.allocations.values()
@@ -209,7 +210,7 @@ class Occupant:
         if not self.devices:
             return sum(part_of_resource(name) * amount for name, amount in self.gain.items() if is_extended_name(name))
         pools, weight = self._cluster.pools, 0
-        results = (result for one in self._allocations() for result in one.devices.results if not result.admin_access)
+        results = (result for one in self.allocations() for result in one.devices.results if not result.admin_access)
         for (name, _), result in {(one.device_id, one.share_id): one for one in results}.items():
             device = pools.device(name)
             # Its slice may come back.

@@ -16,6 +16,7 @@ from dra_scheduling.fit.rules import refusals
 from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter, NodeCounts, pods_within
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.search.device_gaps import DeviceGaps
 
 NOT_HELPFUL = Refusal(
     reason="PreemptionNotHelpful", message="Preemption is not helpful for scheduling", wake=ClusterEvent.NODE
@@ -45,6 +46,8 @@ class DemandRooms:
         self._nodes = occupants.cluster.nodes
         self._counter = NodeCounter(occupants.cluster, demand.classes, demand.shared)
         self._known: dict[str, _Room] = occupants.table((demand.classes, demand.shared))
+        self._cluster = occupants.cluster
+        self._gaps: dict[str, DeviceGaps | None] = occupants.table((DeviceGaps, demand.classes, demand.shared))
 
     def helpful(self, nodes: Iterable[str]) -> dict[str, NodeCounts]:
         """Return the counts of those nodes on which evictions could help."""
@@ -53,6 +56,17 @@ class DemandRooms:
     def on(self, node: str) -> NodeCounts | None:
         """Return the counts of a node; None if evictions could not help there."""
         return (self._known.get(node) or self._read(node)).counts
+
+    def gaps(self, rooms: Mapping[str, NodeCounts]) -> dict[str, DeviceGaps]:
+        """Return the gaps of those nodes whose devices cannot be counted."""
+        found = {}
+        for node, counts in rooms.items():
+            if DEVICES not in counts.need and counts.least.devices:
+                if node not in self._gaps:
+                    self._gaps[node] = DeviceGaps.on(self._cluster, node, counts.least)
+                if (gaps := self._gaps[node]) is not None:
+                    found[node] = gaps
+        return found
 
     def has_spare(self) -> bool:
         """Whether the free resources of all nodes together would meet the demand."""
@@ -93,6 +107,8 @@ class RoomBound:
         self.count = rooms.count
         self._rooms = rooms.helpful(nodes)
         self._free = {node: dict(room.free) for node, room in self._rooms.items()}
+        self.gaps = rooms.gaps(self._rooms)
+        self._freed: dict[str, dict[str, int]] = {node: {} for node in self.gaps}
         self._released: dict[Occupant, int] = {}
         self._slots = dict.fromkeys(self._rooms, 0)
         self._stale = set(self._rooms)
@@ -109,6 +125,8 @@ class RoomBound:
         while self._stale:
             node = self._stale.pop()
             slots = min(self.count, pods_within(self._rooms[node].need, self._free[node]))
+            if slots and node in self.gaps:
+                slots = self._by_gaps(node, slots)
             self._total += slots - self._slots[node]
             self._slots[node] = slots
         return self._total
@@ -143,6 +161,23 @@ class RoomBound:
                 found[name] = lacking
         return found
 
+    def open_gaps(self) -> list[dict[str, int]]:
+        """Return, if the only node lacks a device, what each of its devices still lacks."""
+        if len(self._rooms) > 1 or not self.gaps:
+            return []
+        ((node, freed),) = self._freed.items()
+        if self._by_gaps(node, self.count) == self.count:
+            return []
+        rests = (
+            {name: rest for name, amount in gap.lacking.items() if (rest := amount - freed.get(name, 0)) > 0}
+            for gap in self.gaps[node].gaps
+        )
+        return list(filter(None, rests))
+
+    def gap_gain(self, occupant: Occupant) -> Mapping[str, int]:
+        """Return what the occupant holds of the gaps."""
+        return self.gaps[occupant.node].gain(occupant) if occupant.node in self.gaps else {}
+
     def shortage(self) -> Refusal:
         """Return why the bound is not met."""
         if not self._rooms:
@@ -150,10 +185,17 @@ class RoomBound:
         if self.count > 1 or len(self._rooms) > 1:
             return _too_few("pods", f"at most {{found}} of {self.count} would fit", self.slots)
         ((node, room),) = self._rooms.items()
+        if pods_within(room.need, self._free[node]):
+            found = int(self.gaps[node].served(self._freed[node]))
+            return _too_few(DEVICES, f"at most {{found}} of {room.least.devices} can be freed", found)
         name, free = next((name, free) for name, free in self._free[node].items() if free < room.need[name])
         if name == DEVICES or is_extended_name(name):
             return _too_few(name, f"at most {{found}} of {room.need[name]} can be freed", max(free, 0))
         return insufficient(name, room.need[name], max(free, 0), ClusterEvent.ROOM)
+
+    def _by_gaps(self, node: str, most: int) -> int:
+        each = self._rooms[node].least.devices
+        return int(min(self.gaps[node].served(self._freed[node]), most * each)) // each
 
     def _add(self, occupant: Occupant, sign: int) -> None:
         free = self._free.get(occupant.node)
@@ -161,6 +203,9 @@ class RoomBound:
             gain = occupant.gain
             for name in free:
                 free[name] += sign * gain.get(name, 0)
+            if (freed := self._freed.get(occupant.node)) is not None:
+                for name, amount in self.gap_gain(occupant).items():
+                    freed[name] = freed.get(name, 0) + sign * amount
             self._stale.add(occupant.node)
 
 

@@ -8,9 +8,11 @@ import heapq
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import groupby, islice
+from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
 
 from dra_scheduling.allocation.search_budget import never
+from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.plugins.inter_pod_affinity import AntiAffinityDomains
 from dra_scheduling.gangs.shortfall import terms_of_class
@@ -23,6 +25,7 @@ from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttribut
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import DemandRooms, RoomBound
+from dra_scheduling.victims.search.device_gaps import Gap
 from dra_scheduling.victims.search.node_bounds import NodeBounds
 from dra_scheduling.victims.search.slot_prices import SlotPrices
 
@@ -35,6 +38,8 @@ FEW_NODES = 32
 CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
 Domain = Collection[str]
 Answer = TypeVar("Answer")
+GainOf = Callable[[Occupant], Mapping[str, int]]
+_gain: GainOf = attrgetter("gain")
 Part = tuple[Cost, list[Occupant]]
 """Candidates that go only together, and the least that this costs."""
 
@@ -58,14 +63,14 @@ class LeastCosts:
         """Return a bound for the sets that have one of these pods."""
         return least_of([self._of_gang(one) or self._of_pod(one) for one in pods])
 
-    def of_enough(self, pods: Sequence[Occupant], lacking: Mapping[str, int]) -> Cost:
+    def of_enough(self, pods: Sequence[Occupant], lacking: Mapping[str, int], gain_of: GainOf = _gain) -> Cost:
         """Return a bound for the sets that free these amounts. `pods` are in the order of tiers; the last is needed."""
         parts = self._parts(pods)
         if not parts:
             return Cost()
         count, loss, alone = 1, 0, [cost.pods == 1 for cost, _ in parts]
         for name, amount in lacking.items():
-            gains = [(sum([one.gain.get(name, 0) for one in some]), cost.loss) for cost, some in parts]
+            gains = [(sum([gain_of(one).get(name, 0) for one in some]), cost.loss) for cost, some in parts]
             count, loss = max(count, _fewest(gains, amount)), max(loss, fractional_loss(gains, amount, amount))
             alone = [could and gain >= amount for could, (gain, _) in zip(alone, gains, strict=True)]
         columns = zip(*(cost for cost, _ in parts), strict=True)
@@ -74,6 +79,15 @@ class LeastCosts:
         # A small pod beside a gang is no reason to search the node for a single victim.
         least = max(sum(sizes), 1 if any(alone) else 2)
         return Cost(0, tier, max(loss, sum(losses)), least, sum(jobs), sum(priorities), ages[-1])
+
+    def of_gaps(self, pods: Sequence[Occupant], bound: RoomBound) -> Cost:
+        """Return a bound for the sets that free one more device, where devices cannot be counted."""
+        costs = []
+        for lacking in bound.open_gaps():
+            some = [one for one in pods if not lacking.keys().isdisjoint(bound.gap_gain(one))]
+            if Gap(lacking, 1).is_closed_by(summed(map(bound.gap_gain, some))):
+                costs.append(self.of_enough(some, lacking, bound.gap_gain))
+        return least_of(costs)
 
     def _parts(self, pods: Iterable[Occupant]) -> list[Part]:
         parts: dict[object, Part] = {}
@@ -309,7 +323,8 @@ class Candidates:
             paid += some if tier != FREE else ()
             if bound.slots >= bound.count:
                 bound.restore(paid)
-                return self._costs.of_enough(paid, bound.lacking())
+                least = self._costs.of_enough(paid, bound.lacking())
+                return max(least, self._costs.of_gaps(paid, bound)) if bound.gaps else least
         return bound.shortage()
 
     def _local(self, nodes: Domain) -> list[Occupant]:

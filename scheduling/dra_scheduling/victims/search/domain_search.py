@@ -9,7 +9,7 @@ affinity or spread an eviction can make a node worse, so a failure is then no pr
 
 import heapq
 from bisect import bisect_left
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -135,26 +135,35 @@ class DomainSearch:
         def is_cheaper(some: Sequence[Unit]) -> bool:
             return limit is None or cost_of(some, self._now).major < limit
 
-        paid = [unit for unit in units if unit.tier != FREE and is_cheaper((unit,))][:FEW_UNITS]
-        found: list[list[Unit]] = []
+        cheaper = [unit for unit in units if unit.tier != FREE and is_cheaper((unit,))]
+        found: dict[tuple[Unit, ...], None] = {}
 
-        def branch(undecided: int, chosen: list[Unit]) -> None:
+        def branch(paid: Sequence[Unit], undecided: int, chosen: list[Unit]) -> None:
             """Decide on the dearest of the first so many. These, the chosen and the free ones are released."""
             self._trials.steps += len(paid)
             if not undecided:
-                found.extend([[*free, *chosen]] if chosen else ())
+                found[tuple(chosen)] = None
                 return
             unit = paid[undecided - 1]
             self._restore((unit,))
             if self.is_met:
-                branch(undecided - 1, chosen)
+                branch(paid, undecided - 1, chosen)
             self._release((unit,))
             if is_cheaper(more := [unit, *chosen]):
-                branch(undecided - 1, more)
+                branch(paid, undecided - 1, more)
 
-        if not self.unmet_bound((*free, *paid)):
-            branch(len(paid), [])
-        return found
+        for paid in dict.fromkeys(tuple(one[:FEW_UNITS]) for one in (cheaper, *self._by_device(cheaper, free))):
+            if not self.unmet_bound((*free, *paid)):
+                branch(paid, len(paid), [])
+        return [[*free, *chosen] for chosen in found if chosen]
+
+    def _by_device(self, units: Sequence[Unit], free: Sequence[Unit]) -> Iterator[list[Unit]]:
+        """Yield the units in the way of each partition or shared device. A node's cheapest are seldom on one card."""
+        if (bound := self._bounds[0]).gaps:
+            self._count_only(free)
+            holds = {unit: set[str]().union(*map(bound.gap_gain, unit.occupants)) for unit in units}
+            for lacking in bound.open_gaps():
+                yield [unit for unit in units if not holds[unit].isdisjoint(lacking)]
 
     def _put_back(self, found: Solution) -> Solution:
         """Put back each unit without which the job has any placement."""

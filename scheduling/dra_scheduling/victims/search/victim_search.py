@@ -10,7 +10,7 @@ arrangement of a gang might need fewer.
 """
 
 from bisect import bisect_left
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import islice
 from math import inf
@@ -252,7 +252,8 @@ class VictimSearch:
         before = trials.steps, trials.placements, trials.undecided, candidates.steps
         bounds = candidates.bounds(nodes)
         helpful = bounds[0].nodes
-        if len(candidates.with_excluding(helpful, nodes)) == len(helpful):
+        # The shortlist's prices know only devices that can be counted.
+        if not any(one.gaps for one in bounds) and len(candidates.with_excluding(helpful, nodes)) == len(helpful):
             shortlist = Shortlist(
                 self._occupants, self._rights, self._budgets, candidates.prices, helpful, self._allowed
             )
@@ -378,10 +379,22 @@ class VictimSearch:
 
     def _first_of(self, search: DomainSearch, sets: Iterable[list[Unit]]) -> Victims | None:
         """Return the victims of the first set that is allowed and makes room. Only a few are tried."""
-        for some in islice((one for one in sets if not self._offenders(one)), SUBSET_TRIALS):
+        for some in islice(self._permitted(sets), SUBSET_TRIALS):
             if not self._trials.is_spent and (found := self._within(search, some)):
                 return found
         return None
+
+    def _permitted(self, sets: Iterable[list[Unit]]) -> Iterator[list[Unit]]:
+        """Yield the sets without offenders. More victims of an offender's queue do not mend a set."""
+        refused: list[tuple[set[Unit], set[str]]] = []
+        for some in sets:
+            units = set(some)
+            if any(less < units and all(one.job.queue in queues for one in units - less) for less, queues in refused):
+                continue
+            if offenders := self._offenders(some):
+                refused.append((units, {one.job.queue for one in offenders}))
+            else:
+                yield some
 
     def _offenders(self, units: Sequence[Unit], placed: Sequence[Assignment] = ()) -> dict[Unit, str]:
         return self._offenders_under(self._rights_for(placed), units)

@@ -1,0 +1,94 @@
+"""What keeps each partition or shared device of a node from being free, and what each occupant holds of that.
+
+Such devices cannot be counted: two victims on different cards free no whole card.
+"""
+
+from collections.abc import Iterator, Mapping
+from math import inf
+from typing import NamedTuple
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices import PoolOnNode
+from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.consumable_capacity import full_name
+from dra_scheduling.devices.device_criteria import DeviceCriteria
+from dra_scheduling.gangs.node_counts import LeastNeed
+from dra_scheduling.victims.occupants import Occupant
+
+Amounts = Mapping[str, int]
+"""By device, by a device's capacity, or by counter; each name begins with its pool."""
+
+
+class Gap(NamedTuple):
+    """What has to be released at least for one device. That then `serves` so many requests at most."""
+
+    lacking: Amounts
+    serves: float
+
+    def is_closed_by(self, freed: Amounts) -> bool:
+        """Whether these amounts are enough."""
+        return all(freed.get(name, 0) >= amount for name, amount in self.lacking.items())
+
+
+class DeviceGaps:
+    """The gaps of the devices that a pod could use on one node. They hold until the node changes."""
+
+    def __init__(self, cluster: Cluster, gaps: list[Gap]) -> None:
+        self._cluster, self.gaps = cluster, gaps
+        self._names = {name: name for gap in gaps for name in gap.lacking}
+        self._gains: dict[Occupant, Amounts] = {}
+
+    @classmethod
+    def on(cls, cluster: Cluster, node: str, need: LeastNeed) -> "DeviceGaps | None":
+        """Return the gaps; None if pods of other nodes may hold such devices."""
+        gaps: list[Gap] = []
+        all_criteria = dict.fromkeys(ask.alternative.criteria for one in need.requests for ask in one)
+        for pool in cluster.pools.on_node(cluster.nodes[node].place):
+            seen = 0
+            for criteria in all_criteria if pool.pool.problem is None else ():
+                if devices := pool.verdict(criteria).usable & ~seen:
+                    if cluster.pools.is_shared(pool.key):
+                        return None
+                    gaps += _gaps(cluster, pool, criteria, devices)
+                    seen |= devices & ~pool.shareable
+        return cls(cluster, gaps)
+
+    def served(self, freed: Amounts) -> float:
+        """Return how many devices can be had at most. Those that overlap are each counted."""
+        return sum([gap.serves for gap in self.gaps if gap.is_closed_by(freed)])
+
+    def gain(self, occupant: Occupant) -> Amounts:
+        """Return the most that its eviction frees of what is lacking."""
+        if occupant not in self._gains:
+            gain: dict[str, int] = {}
+            for name, amount in self._held_by(occupant):
+                if name in self._names:
+                    gain[self._names[name]] = gain.get(name, 0) + amount
+            self._gains[occupant] = gain
+        return self._gains[occupant]
+
+    def _held_by(self, occupant: Occupant) -> Iterator[tuple[str, int]]:
+        for device in occupant.devices:
+            pool = str(device.pool_key)
+            yield f"{pool} {device.device}", 1
+            for (card, counter), amount in self._cluster.pools.drawn_by(device, self._cluster.ledger):
+                yield f"{pool}:{card} {counter}", amount
+        for result in (one for allocation in occupant.allocations() for one in allocation.devices.results):
+            for name, consumed in result.consumed_capacity.items():
+                capacity = full_name(name, result.driver)
+                yield f"{result.device_id.pool_key} {result.device} {capacity}", max(consumed.nano, 0)
+
+
+def _gaps(cluster: Cluster, pool: PoolOnNode, criteria: DeviceCriteria, devices: int) -> Iterator[Gap]:
+    free, taken, title = pool.free_devices(cluster.ledger), cluster.ledger.taken(pool.key), str(pool.key)
+    left, portions = dict(zip(pool.profile.keys, free.left, strict=True)), pool.portions(criteria)
+    for number in members(devices):
+        name, is_shareable = pool.device(number).name, pool.shareable >> number & 1
+        lacking = {
+            f"{title} {name} {one}": amount - free.rooms[number][one] for one, amount in portions.get(number, ())
+        }
+        if taken is not None and (name in taken.dedicated if is_shareable else taken.has(name)):
+            lacking[f"{title} {name}"] = 1
+        elif free.exhausted >> number & 1:
+            lacking |= {f"{title}:{key[0]} {key[1]}": amount - left[key] for key, amount in pool.charge(number)}
+        yield Gap({name: amount for name, amount in lacking.items() if amount > 0}, inf if is_shareable else 1)

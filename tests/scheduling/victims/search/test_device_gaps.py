@@ -1,0 +1,105 @@
+"""Victims on cards that are partitioned or shared as NVIDIA's driver does it."""
+
+from itertools import combinations
+from random import Random
+
+import pytest
+
+from dra_builders import nvidia
+from dra_builders.gpu_worlds import GPU_CLASS
+from dra_cases.call_counts import calls_of
+from dra_cases.gpu_clusters import objects
+from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.victims.eviction_units import Tier, Unit, loss_by
+from dra_scheduling.victims.occupants import Occupants, OccupantState
+from dra_scheduling.wire import read
+
+CARD = {"name": "r", "class": GPU_CLASS}
+
+
+def full_world(seed, slices, claims, nodes=3):
+    """Return a world, and the claim of each running pod."""
+    names, dice = [f"n{seed}-{number}" for number in range(nodes)], Random(seed)
+    held = {f"{node}-{slot}": (node, claim) for node in names for slot, claim in enumerate(claims(node))}
+    pods = {
+        name: {"runs": node, "started": dice.randrange(86_400), "wants": claim | {"users": [name]}}
+        for name, (node, claim) in held.items()
+    }
+    published = [*nvidia.device_classes(), *(one for node in names for one in slices(node))]
+    world = VictimWorld([*map(read, published), *objects({"nodes": {one: {"cpu": 64} for one in names}, "pods": pods})])
+    return world, {name: claim["has"][0] for name, (_, claim) in held.items()}
+
+
+def occupants_by_name(world):
+    occupants = Occupants(world.cluster)
+    occupants.refresh(world.now)
+    return {one.pod.metadata.name: one for one in occupants.by_uid.values()}
+
+
+def submit(world, request, name="urgent"):
+    world.put(*objects({"pods": {name: {"priority": 50, "wants": {"requests": [request]}}}}))
+
+
+def assert_cheapest_goes(world, request, options):
+    units = {name: Unit((one,), Tier(OccupantState.RUNNING)) for name, one in occupants_by_name(world).items()}
+    cheapest = min(options, key=lambda names: loss_by(map(units.get, names), world.now))
+    submit(world, request)
+    world.run()
+    assert sorted(world.victims) == sorted(cheapest)
+    world.finish_evictions()
+    world.run()
+    assert list(world.placed) == ["urgent"]
+
+
+def slices_of(device):
+    card, _, rest = device.partition("-mig-")
+    number, start = map(int, rest.split("-")[-2:])
+    width = next(one.width for one in nvidia.PROFILES.values() if one.number == number)
+    return {(card, start + step) for step in range(width)}
+
+
+@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("profile", ["7g.80gb", "4g.40gb", "2g.20gb"])
+def test_the_partitions_in_the_cheapest_place_of_the_cluster_go(seed, profile):
+    world, held = full_world(seed, nvidia.partitioned, nvidia.held_partitions)
+    taken, wanted = {name: slices_of(device) for name, device in held.items()}, nvidia.PROFILES[profile]
+    cards = {card for some in taken.values() for card, _ in some}
+    places = [{(card, start + step) for step in range(wanted.width)} for card in cards for start in wanted.starts]
+    options = [[name for name, some in taken.items() if some & place] for place in places]
+
+    assert_cheapest_goes(world, CARD if wanted is nvidia.WHOLE else nvidia.partition(profile), options)
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_cheapest_shares_of_one_card_go(seed):
+    world, held = full_world(seed, nvidia.shared, nvidia.held_shares)
+    cards = {}
+    for name, share in held.items():
+        cards.setdefault(share["device"], {})[name] = int(share["takes"]["memory"].removesuffix("Gi"))
+    options = [
+        gone
+        for users in cards.values()
+        for count in (1, 2, 3)
+        for gone in combinations(users, count)
+        if sum(size for name, size in users.items() if name not in gone) + 60 < 80
+    ]
+
+    assert_cheapest_goes(world, nvidia.share("60Gi"), options)
+
+
+def test_a_partition_weighs_its_part_although_it_takes_all_of_a_slice_of_memory():
+    world, held = full_world(0, nvidia.partitioned, nvidia.held_partitions)
+
+    weights = {held[name].split("-")[-3]: one.weight for name, one in occupants_by_name(world).items()}
+
+    assert weights == {"1g10gb": 142, "1g20gb": 248, "2g20gb": 285, "3g40gb": 498, "4g40gb": 571}
+
+
+def test_a_card_is_freed_without_trying_pods_of_different_cards():
+    world, _ = full_world(0, nvidia.partitioned, nvidia.held_partitions)
+    submit(world, CARD, "first")
+    world.run()
+    submit(world, CARD)
+
+    assert calls_of(world.run) < 40_000
+    assert len(world.requests) == 2
