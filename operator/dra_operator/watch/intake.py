@@ -18,6 +18,8 @@ from dra_operator.metrics import INVALID_OBJECTS, WATCH_EVENTS, counted
 from dra_operator.watch.cache import Cache, Novelty, raw_key, version
 from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Watches
+from dra_scheduling.basics.features import DEFAULT_FEATURES
+from dra_scheduling.basics.unknown_fields import unknown_fields_in
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.kueue import KueueWorkload
@@ -141,6 +143,7 @@ class Intake:
         self._watches = watches
         self._bad_input = bad_input
         self._listeners = listeners
+        self._unknown_fields: set[str] = set()
 
     def handle(self, kind: Kind, event: Raw) -> None:
         """Take in an event from Kopf's handler, in the order in which the server sent those of its kind."""
@@ -235,6 +238,10 @@ class Intake:
             for path, problem in format_problems(value.metadata.annotations) if kind in WITH_JSON else ():
                 subject = f"{kind.__name__} {key_of(value)}"
                 _log.warning("an annotation cannot be read", object=subject, path=path, problem=problem)
+            for field in unknown_fields_in(value, DEFAULT_FEATURES):
+                if field not in self._unknown_fields:
+                    self._unknown_fields.add(field)
+                    _log.warning("found an unknown field; see dra doctor", field=field, object=str(key_of(value)))
             for listener in self._listeners:
                 self._notify(listener.changed, value)
         return novelty

@@ -1,12 +1,14 @@
 """Notes about input that has no effect on a result, so that an empty table is not mistaken for success."""
 
+import re
 import sys
 from collections.abc import Iterable
 
-from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_cli.emulation.loaded_manifests import LoadedManifests, UnknownField
 from dra_cli.terminal.output import Block, counted
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.unknown_fields import is_preference, path_of, unknown_fields_in
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.pods import Pod
@@ -34,13 +36,20 @@ def ignored_blocks(manifests: LoadedManifests, cluster: Cluster) -> list[Block]:
 def ignored_parts(manifests: LoadedManifests, cluster: Cluster) -> list[Block]:
     """Return a line each for the fields and priorities that a simulation has ignored."""
     blocks: list[Block] = []
-    if fields := [f"{one.path} of {one.subject}" for one in manifests.unknown]:
+    if fields := [f"{one.path} of {one.subject}" for one in _ignored_fields(manifests, cluster)]:
         blocks.append(f"Ignored {counted(len(fields), 'unknown field')} (see dra check): {in_short(fields, SHOWN)}")
     blocks += left_out_blocks(manifests)
     named = {pod.spec.priority_class_name for pod in manifests.of(Pod) if not pod.spec.priority}
     if missing := sorted(named - {"", *cluster.jobs.priority_classes, *BUILT_IN_PRIORITIES}):
         blocks.append(f"PriorityClasses that are not in the input count as priority 0: {in_short(missing, SHOWN)}")
     return blocks
+
+
+def _ignored_fields(manifests: LoadedManifests, cluster: Cluster) -> list[UnknownField]:
+    """Return the unknown fields without those for which pods wait."""
+    noted = {field for one in manifests.objects for field in unknown_fields_in(one, cluster.features)}
+    refused = tuple(path_of(field) for field in noted if not is_preference(field))
+    return [one for one in manifests.unknown if not re.sub(r"\[.*?\]", "", one.path).endswith(refused)]
 
 
 @old_arguments(world="manifests")

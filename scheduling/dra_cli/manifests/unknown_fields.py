@@ -8,6 +8,7 @@ from typing import NamedTuple
 import msgspec
 
 from dra_cli.manifests.pod_templates import WorkloadPodTemplate
+from dra_scheduling.model.base import UNKNOWN_FIELDS
 from dra_scheduling.wire import WireFault
 
 FIELDS = Path(__file__).with_name("schema_fields.json")
@@ -93,7 +94,8 @@ def _walk(value: object, type_name: str, path: str, found: SchemaFaults) -> None
 def _walk_fields(value: Mapping[str, object], known: Mapping[str, str], path: str, found: SchemaFaults) -> None:
     for field, item in value.items():
         if field not in known:
-            found.unknown.append(WireFault(f"{path}.{field}", UNKNOWN))
+            if field != UNKNOWN_FIELDS:
+                found.unknown.append(WireFault(f"{path}.{field}", UNKNOWN))
         elif type(item) is not str or known[field] != "string":
             _walk(item, known[field], f"{path}.{field}", found)
 

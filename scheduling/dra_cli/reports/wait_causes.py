@@ -66,6 +66,7 @@ _TITLES = {
     "NoSharedDevice": "No GPU can be shared",
     "FractionNotSupported": "Its fraction cannot be used",
     "PodGroupNotCreated": "Its PodGroup is not created yet",
+    "UnknownField": "It depends on an unknown field",
     "PodGroupInvalid": "Its PodGroup is invalid",
     "WorkloadNotAdmitted": "Kueue has not admitted it",
     "OutOfBudget": "The search is not finished",

@@ -4,6 +4,7 @@ What is stable or beta and on in Kubernetes 1.37 is on; alpha features are switc
 that is off is refused by that name instead of being misread.
 """
 
+import re
 from collections.abc import Mapping
 
 import msgspec
@@ -52,6 +53,9 @@ ALPHA = frozenset(
 SWITCHABLE = (ON_BY_DEFAULT | ALPHA | {WORKLOAD_CLAIMS}) - {FRACTIONAL_RANGE}
 """Amounts are exact whatever Kubernetes does, so there is nothing to switch about fractional ranges."""
 KNOWN = SWITCHABLE | {FRACTIONAL_RANGE}
+IGNORE = "ignore:"
+"""Begins a gate that accepts an unknown field, as in `ignore:DeviceClass.spec.color`."""
+_FIELD_GATE = re.compile(rf"{IGNORE}[A-Z]\w+\.spec\.[^\s\[]+")
 
 
 class Features(msgspec.Struct, frozen=True):
@@ -67,6 +71,11 @@ class Features(msgspec.Struct, frozen=True):
         """
         gates = set(ON_BY_DEFAULT)
         for name, wanted in switches.items():
+            if name.startswith(IGNORE):
+                if not _FIELD_GATE.fullmatch(name):
+                    raise ValueError(f"expected {IGNORE}KIND.spec.FIELD without indexes, got {name}")
+                gates |= {name} if wanted else set()
+                continue
             if name not in KNOWN:
                 raise ValueError(f"unknown feature gate {name}, expected one of {', '.join(sorted(KNOWN))}")
             if wanted == (name in gates):

@@ -10,6 +10,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import add_count, exchange, keep_bounded, move_member, plus
+from dra_scheduling.basics.unknown_fields import UNKNOWN_FIELD, field_problem
 from dra_scheduling.charges.card_index import ALL_CARDS, KEPT_ANSWERS, CardIndex, Cards, Wish
 from dra_scheduling.charges.card_users import CardUser, DeviceNeed, UserReader
 from dra_scheduling.charges.charge_book import ChargeBook
@@ -17,9 +18,9 @@ from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.device_measure import ONE_DEVICE
 from dra_scheduling.charges.entries import PodEntry
 from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, Payer, QueueSums, Stage
-from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import GPU, INFINITE, OWN_PODS, Amounts
 
 NO_CARD = Wish()
@@ -116,10 +117,21 @@ class WaitingRequests:
         if pod.has_storage:
             self.with_storage.add(key)
             user = replace(user, wish=NO_CARD) if self._is_stuck(pod) else user
+        if self._awaits_field(pod, job):
+            user = replace(user, wish=NO_CARD)
         self.users[key] = user
         self._units[key] = unit = user.queue, gang or user
         add_count(self._members.setdefault(unit, {}), user, 1)
         return unit
+
+    def _awaits_field(self, pod: Pod, job: Job | None) -> bool:
+        """Whether the pod, a claim or its group has an unknown field. It must not shrink the shares of others."""
+        if job is not None and job.fault is not None and job.fault.reason == UNKNOWN_FIELD:
+            return True
+        fields = pod.spec.unknown_fields
+        for claim in map(self._sources.claims.get, claim_keys(pod).values()) if pod.spec.resource_claims else ():
+            fields += claim.spec.unknown_fields if claim and claim.status.allocation is None else ()
+        return bool(fields and field_problem("", fields, self._sources.pools.features))
 
     def _note_doubt(self, unit: _Unit, *, is_doubtful: bool) -> None:
         queue = unit[0]

@@ -165,7 +165,11 @@ class Cluster:
         self.stored_holds = StoredHolds(self.holds)
         self.holds.watchers.append(self._keep_queue)
         self.jobs = JobIndex(
-            self.placements, grouping, unread_kinds, lambda pod: pod.spec.scheduler_name in self.scheduler_names
+            self.placements,
+            grouping,
+            unread_kinds,
+            lambda pod: pod.spec.scheduler_name in self.scheduler_names,
+            features,
         )
         self.faults = FaultyPods(self.pools, self.ledger, self.claims, self.placements, self.jobs)
         self._images = NodeImages(self.changes)

@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.features import DEVICE_TAINT_RULES, DEVICE_TAINTS
 from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.unknown_fields import field_problem
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Holder, Ledger, holder_of, special_holder
 from dra_scheduling.devices.taints import is_blocking
@@ -119,6 +120,9 @@ class FaultyPods:
         features, before = self._pools.features, self._rules.get(name)
         if not (features.has(DEVICE_TAINTS) and features.has(DEVICE_TAINT_RULES)):
             return
+        if rule is not None and field_problem(name, rule.spec.unknown_fields, features):
+            # It may select fewer devices than it seems to, so nobody is evicted for it.
+            rule = None
         if before is not None and rule is not None and before.spec == rule.spec:
             return
         selectors = [None if one is None else one.spec.device_selector for one in (before, rule)]

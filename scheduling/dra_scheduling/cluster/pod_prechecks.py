@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims, admin_refusal, leftover_refusal, resolve
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.unknown_fields import field_refusal
 from dra_scheduling.cluster.admitted_devices import beyond_admission
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.devices.node_allocatable_resources import is_mapped
@@ -23,6 +24,8 @@ def usable_claims(cluster: Cluster, pod: Pod, known_job: Job | None = None) -> R
         return of_job
     leftovers = claims.special_claims_of(pod)
     refusal = gate_refusal(pod) or (leftover_refusal(pod, leftovers) if leftovers else None)
+    if refusal is None and pod.spec.unknown_fields:
+        refusal = field_refusal("the pod", pod.spec.unknown_fields, cluster.features, ClusterEvent.POD)
     if refusal is None and job is not None and job.admitted_by:
         refusal = cluster.jobs.excess(pod) or beyond_admission(cluster, pod)
     if refusal is None and cluster.placements.plans.is_awaiting:

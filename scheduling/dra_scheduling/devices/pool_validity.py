@@ -9,6 +9,7 @@ from dra_scheduling.basics.features import (
     Features,
 )
 from dra_scheduling.basics.mappings import add_count, exchange, remove_member
+from dra_scheduling.basics.unknown_fields import field_problem
 from dra_scheduling.devices.compatibility_groups import has_groups
 from dra_scheduling.devices.indexed_slice import (
     EVERY_NODE,
@@ -35,8 +36,10 @@ class Generation:
 
     __slots__ = (
         "_drawers",
+        "_features",
         "_has_counters",
         "_has_groups",
+        "_unknown",
         "anchored",
         "clashing",
         "counters",
@@ -52,6 +55,9 @@ class Generation:
 
     def __init__(self, number: int, features: Features) -> None:
         self.number = number
+        self._features = features
+        self._unknown: dict[str, str] = {}
+        """The problems of slices with unknown fields, which may concern counters that the whole pool shares."""
         self._has_counters = features.has(PARTITIONABLE_DEVICES)
         self._has_groups = features.has(COMPATIBILITY_GROUPS)
         self.slices: dict[str, IndexedSlice] = {}
@@ -76,6 +82,9 @@ class Generation:
         add_count(self.counts, indexed_slice.content.spec.pool.resource_slice_count, 1)
         if not self._has_groups and any(map(has_groups, indexed_slice.devices)):
             self.misread.add(indexed_slice.name)
+        if fields := indexed_slice.content.spec.unknown_fields:
+            problem = field_problem(f"ResourceSlice {indexed_slice.name}", fields, self._features)
+            exchange(self._unknown, indexed_slice.name, problem or None)
         alone = (indexed_slice,)
         for device in indexed_slice.devices:
             others = self.homes.get(device.name)
@@ -95,6 +104,7 @@ class Generation:
             self.counters.remove(indexed_slice.content.spec.shared_counters, indexed_slice.devices)
         add_count(self.counts, indexed_slice.content.spec.pool.resource_slice_count, -1)
         self.misread.discard(indexed_slice.name)
+        self._unknown.pop(indexed_slice.name, None)
         for name in {device.name for device in indexed_slice.devices}:
             self._leave_home(name, indexed_slice)
         if indexed_slice.reach.is_everywhere:
@@ -120,6 +130,8 @@ class Generation:
         if len(self.slices) != expected:
             seen = f"{len(self.slices)} of {expected} slices of generation {self.number} seen"
             return PoolProblem(INCOMPLETE, f"it is being updated, {seen}", self._has_missing_slices)
+        if self._unknown:
+            return PoolProblem(INVALID, min(self._unknown.values()))
         if self.misread:
             # Its other devices might draw from a counter set together with devices that do not go with them.
             return PoolProblem(INCOMPLETE, f"it has compatibility groups, and feature {COMPATIBILITY_GROUPS} is off")

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from dra_scheduling.basics.unknown_fields import path_of
 from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import DeviceID, PoolKey
@@ -38,7 +39,7 @@ def blocking_taints(
         taints = [SliceTaints(taint) for taint in device.taints]
         if mine:
             id_ = DeviceID(*pool, device.name)
-            taints += [SliceTaints(rule.spec.taint, rule.metadata.name) for rule in mine if _selects(rule, id_)]
+            taints += [SliceTaints(rule.spec.taint, _called(rule)) for rule in mine if _selects(rule, id_)]
         if blocking := tuple(one for one in taints if one.taint.effect in BLOCKING_EFFECTS):
             found[number] = blocking
     return found
@@ -48,6 +49,11 @@ def may_taint(rule: DeviceTaintRule, pool: PoolKey) -> bool:
     """Whether the rule may select devices of the pool."""
     selector = rule.spec.device_selector
     return selector is not None and selector.driver in {None, pool.driver} and selector.pool in {None, pool.pool}
+
+
+def _called(rule: DeviceTaintRule) -> str:
+    fields = rule.spec.unknown_fields
+    return f"{rule.name}, read without its unknown field {path_of(fields[0])}" if fields else rule.name
 
 
 def _selects(rule: DeviceTaintRule, device: DeviceID) -> bool:

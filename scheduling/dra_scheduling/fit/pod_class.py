@@ -126,7 +126,7 @@ class PodClass:
         self._rulebook = rulebook
         self.features = rulebook.features
         self.storage_fit = rulebook.profile.storage_fit
-        self.needs = PodNeeds(pod, resolved, claims, Queries() if queries is None else queries)
+        self.needs = PodNeeds(pod, resolved, claims, Queries() if queries is None else queries, self.features)
         self.requests, self.extended = self.needs.requested.node, self.needs.extended
         self.has_devices = bool(self.extended or resolved.claims)
         self.ports: tuple[HostPort, ...] = host_ports(pod)

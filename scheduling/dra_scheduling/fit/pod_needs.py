@@ -11,6 +11,7 @@ from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.claims.validation import Title
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.identity_cache import IdentityCache
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.pod_resize import incoming_surplus
@@ -70,9 +71,17 @@ class Queries:
 class PodNeeds:
     """The requests and claims of one class of pods. `claims` are the unallocated ones, parsed."""
 
-    __slots__ = ("_asked", "_by_offer", "_claims", "_pod", "_queries", "extended", "requested", "surplus")
+    __slots__ = ("_asked", "_by_offer", "_claims", "_features", "_pod", "_queries", "extended", "requested", "surplus")
 
-    def __init__(self, pod: Pod, resolved: ResolvedClaims, claims: tuple[ParsedClaim, ...], queries: Queries) -> None:
+    def __init__(
+        self,
+        pod: Pod,
+        resolved: ResolvedClaims,
+        claims: tuple[ParsedClaim, ...],
+        queries: Queries,
+        features: Features = DEFAULT_FEATURES,
+    ) -> None:
+        self._features = features
         self._pod = pod
         self._claims = claims
         self._queries = queries
@@ -102,7 +111,7 @@ class PodNeeds:
         spec = ResourceClaimSpec(devices=DeviceClaim(requests=special.requests))
         title = _special_name(choice)
         resources = {mapping.request_name: mapping.resource_name for mapping in special.mappings}
-        parsed = parse_claim(Title(title, dict(special.words), resources), spec, classes.classes)
+        parsed = parse_claim(Title(title, dict(special.words), resources), spec, classes.classes, self._features)
         if isinstance(parsed, Refusal):
             return parsed
         asked = (*self._asked, _encoder.encode((title, special.words, special.requests)))

@@ -104,7 +104,7 @@ class DemandFit:
         parsed = [one and parse_claim("claim", one, classes.classes, pools.features) for one in demand.claims]
         known = tuple(one for one in parsed if isinstance(one, ParsedClaim))
         self._may_want_any = len(known) < len(parsed)
-        self._needs = PodNeeds(demand.pod, ResolvedClaims(), known, Queries())
+        self._needs = PodNeeds(demand.pod, ResolvedClaims(), known, Queries(), pools.features)
         self.has_devices = bool(parsed or self._needs.extended)
 
     def need_on(self, state: NodeState) -> ExtendedNeed | None:

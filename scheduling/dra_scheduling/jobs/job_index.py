@@ -7,9 +7,11 @@ from typing import Any
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.mappings import add_count, exchange, keep_bounded, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.unknown_fields import UNKNOWN_FIELD
 from dra_scheduling.jobs.drivers import DriverIndex
 from dra_scheduling.jobs.families.family import BUILD, Lifetime, MemberPlace, Replacement
 from dra_scheduling.jobs.job import (
@@ -66,6 +68,7 @@ from dra_scheduling.jobs.sources.kai_podgroups import INVALID_GROUP, job_of_grou
 from dra_scheduling.jobs.sources.kubernetes_podgroups import KubernetesTrees
 from dra_scheduling.jobs.sources.kueue_workloads import KUEUE, KueueWorkloads, managed
 from dra_scheduling.jobs.sources.other_podgroups import job_of_other_group
+from dra_scheduling.jobs.sources.unknown_group_fields import UnknownGroupFields
 from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import podgroups
@@ -109,6 +112,7 @@ class JobIndex:
         grouping: Grouping = Grouping.SNAPSHOT,
         unread_kinds: frozenset[str] = frozenset(),
         is_ours: Callable[[Pod], bool] = lambda _pod: True,
+        features: Features = DEFAULT_FEATURES,
     ) -> None:
         self._placements, self._grouping, self._unread_kinds = placements, grouping, unread_kinds
         self._is_ours, self._has_queues = is_ours, False
@@ -128,7 +132,7 @@ class JobIndex:
         self.raised = RaisedMinimums(self._lifecycles, self.tally)
         self.groups: dict[JobKey, GroupObject] = {}
         self._leftovers = LeftoverNames(self.groups, self._owners, unread_kinds)
-        self.kubernetes = KubernetesTrees()
+        self.kubernetes, self._unknown = KubernetesTrees(), UnknownGroupFields(features)
         self.kueue = KueueWorkloads(placements.is_committed, is_unread=KUEUE_WORKLOAD in unread_kinds)
         self.topologies: dict[str, Topology] = {}
         self.priority_classes: dict[str, PriorityClass] = {}
@@ -217,7 +221,7 @@ class JobIndex:
 
     def named(self, text: str, namespace: str = "", reason: str = "") -> str:
         """Return a text of the loop with workloads in place of derived PodGroups, for a reader in this namespace."""
-        is_about_group = reason in {NOT_CREATED, INVALID_GROUP}
+        is_about_group = reason in {NOT_CREATED, INVALID_GROUP, UNKNOWN_FIELD}
         return with_job_names(text, self.name_of, namespace, "the PodGroup of " if is_about_group else "")
 
     def batch_job_of(self, pod: Pod) -> BatchJob | None:
@@ -480,7 +484,7 @@ class JobIndex:
 
     def set_job(self, key: JobKey, job: Job | None) -> None:
         """Take over the description of a group from any source, or with None forget it."""
-        exchange(self._described, key, job)
+        exchange(self._described, key, job and self._unknown.applied_to(job, self.kubernetes))
         self._settle(key)
 
     def apply(self, value: JobObject) -> ClusterEvent:
@@ -564,6 +568,7 @@ class JobIndex:
 
     def _exchange_group(self, key: JobKey, group: GroupObject | None) -> GroupObject | None:
         before = exchange(self.groups, key, group)
+        self._unknown.set_group(key, group)
         old, new = (time_terms(one.metadata.annotations if one else {}) for one in (before, group))
         if old != new:
             self._retimed(self._members.get(key, ()))

@@ -6,6 +6,8 @@ from dra_scheduling.model.ids import ObjectKey, shared_key
 
 LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 """kubectl's copy of the whole manifest: large, never read here, and with the environment of containers in it."""
+UNKNOWN_FIELDS = "unknownFields"
+"""Where a spec lists the fields that were not understood. No API has it, but dumps and recordings do."""
 
 
 class Value(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True, gc=False):
@@ -13,6 +15,10 @@ class Value(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True, gc=
 
     The values are trees, so the garbage collector need not look at them (`gc=False`).
     """
+
+
+class StrictValue(Value, frozen=True, forbid_unknown_fields=True):
+    """A value that decides placement, so it declares every field of its API. `wire` notes any other in the spec."""
 
 
 class OwnerReference(Value, frozen=True):

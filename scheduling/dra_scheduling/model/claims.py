@@ -3,7 +3,7 @@
 from msgspec import field
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.model.base import NamespacedObject, ObjectMeta, Value
+from dra_scheduling.model.base import NamespacedObject, ObjectMeta, StrictValue, Value
 from dra_scheduling.model.ids import DeviceID, ObjectKey, shared_key
 from dra_scheduling.model.node_selectors import NodeSelector, Toleration
 from dra_scheduling.model.slices import DeviceSelector, OpaqueDeviceConfiguration
@@ -18,20 +18,20 @@ CLAIM_FINALIZER = "resource.kubernetes.io/delete-protection"
 EXTENDED_CLAIM_ANNOTATION = "resource.kubernetes.io/extended-resource-claim"
 
 
-class CapacityRequirements(Value, frozen=True):
+class CapacityRequirements(StrictValue, frozen=True):
     """How much of each capacity a request wants of a shareable device."""
 
     requests: dict[str, Quantity] = {}
 
 
-class DeviceDerivedAttribute(Value, frozen=True):
+class DeviceDerivedAttribute(StrictValue, frozen=True):
     """An attribute that a CEL expression gives to each device, for the constraints on one request only (KEP-6080)."""
 
     name: str
     expression: str
 
 
-class _Wanted(Value, frozen=True):
+class _Wanted(StrictValue, frozen=True):
     """Devices of one class. `count` matters in mode ExactCount only."""
 
     device_class_name: str = ""
@@ -65,7 +65,7 @@ class DeviceSubRequest(_Wanted, frozen=True, kw_only=True):
     name: str
 
 
-class DeviceRequest(Value, frozen=True):
+class DeviceRequest(StrictValue, frozen=True):
     """A named request: either `exactly` or `firstAvailable`."""
 
     name: str
@@ -77,7 +77,7 @@ class DeviceRequest(Value, frozen=True):
             raise ValueError("expected exactly one of exactly, firstAvailable (resource.k8s.io/v1)")
 
 
-class DeviceConstraint(Value, frozen=True):
+class DeviceConstraint(StrictValue, frozen=True):
     """A rule over the devices of the named requests (`request` or `request/subrequest`); none named means all."""
 
     requests: tuple[str, ...] = ()
@@ -85,14 +85,14 @@ class DeviceConstraint(Value, frozen=True):
     distinct_attribute: str | None = None
 
 
-class DeviceClaimConfiguration(Value, frozen=True):
+class DeviceClaimConfiguration(StrictValue, frozen=True):
     """Configuration for the devices of the named requests; none named means all."""
 
     requests: tuple[str, ...] = ()
     opaque: OpaqueDeviceConfiguration | None = None
 
 
-class DeviceClaim(Value, frozen=True):
+class DeviceClaim(StrictValue, frozen=True):
     """What a claim asks for."""
 
     requests: tuple[DeviceRequest, ...] = ()
@@ -100,10 +100,11 @@ class DeviceClaim(Value, frozen=True):
     config: tuple[DeviceClaimConfiguration, ...] = ()
 
 
-class ResourceClaimSpec(Value, frozen=True):
+class ResourceClaimSpec(StrictValue, frozen=True):
     """Immutable once created."""
 
     devices: DeviceClaim = DeviceClaim()
+    unknown_fields: tuple[str, ...] = ()
 
 
 class DeviceRequestAllocationResult(Value, frozen=True):

@@ -1,16 +1,18 @@
 """DeviceTaintRules (resource.k8s.io/v1): taints that an administrator puts on devices without touching their slices."""
 
-from dra_scheduling.model.base import ClusterScopedObject, Value
+from dra_scheduling.model.base import ClusterScopedObject, StrictValue
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.node_selectors import Taint
 
 
-class DeviceTaintSelector(Value, frozen=True):
+class DeviceTaintSelector(StrictValue, frozen=True):
     """Which devices a rule taints; what is not said is not looked at."""
 
     driver: str | None = None
     pool: str | None = None
     device: str | None = None
+    all: bool | None = None
+    """Kubernetes 1.38 spells out an empty selector like this."""
 
     def selects(self, device: DeviceID) -> bool:
         """Whether the rule taints this device."""
@@ -21,11 +23,12 @@ class DeviceTaintSelector(Value, frozen=True):
         )
 
 
-class DeviceTaintRuleSpec(Value, frozen=True):
+class DeviceTaintRuleSpec(StrictValue, frozen=True):
     """A taint and whom it concerns: no device without a selector, every device with an empty one."""
 
     taint: Taint
     device_selector: DeviceTaintSelector | None = None
+    unknown_fields: tuple[str, ...] = ()
 
 
 class DeviceTaintRule(ClusterScopedObject, frozen=True):

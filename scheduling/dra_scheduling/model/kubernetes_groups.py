@@ -1,6 +1,6 @@
 """Kubernetes' own PodGroup, CompositePodGroup and Workload (scheduling.k8s.io), each in one model for all versions."""
 
-from dra_scheduling.model.base import NamespacedObject, Value
+from dra_scheduling.model.base import NamespacedObject, StrictValue, Value
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.pods import PodResourceClaim, PodResourceClaimStatus
 
@@ -12,37 +12,37 @@ SCHEDULED_CONDITIONS = {
 """The type of the scheduler's condition, by API version."""
 
 
-class UnionMember(Value, frozen=True):
+class UnionMember(StrictValue, frozen=True):
     """A member of a union that has no fields."""
 
 
-class GangPolicy(Value, frozen=True):
+class GangPolicy(StrictValue, frozen=True):
     """No pod starts unless `min_count` can; in a CompositePodGroup, unless `min_group_count` children can."""
 
     min_count: int = 0
     min_group_count: int = 0
 
 
-class GroupPolicy(Value, frozen=True):
+class GroupPolicy(StrictValue, frozen=True):
     """A union; with `basic`, pods are scheduled one by one."""
 
     basic: UnionMember | None = None
     gang: GangPolicy | None = None
 
 
-class GroupTopologyKey(Value, frozen=True):
+class GroupTopologyKey(StrictValue, frozen=True):
     """A node label that must have the same value for all pods."""
 
     key: str
 
 
-class GroupConstraints(Value, frozen=True):
+class GroupConstraints(StrictValue, frozen=True):
     """Where the pods may run. The server allows one topology key."""
 
     topology: tuple[GroupTopologyKey, ...] = ()
 
 
-class GroupDisruption(Value, frozen=True):
+class GroupDisruption(StrictValue, frozen=True):
     """The disruption mode of v1beta1, a union."""
 
     single: UnionMember | None = None
@@ -61,7 +61,7 @@ class TemplateReference(Value, frozen=True):
     workload: WorkloadReference = WorkloadReference()
 
 
-class KubernetesPodGroupSpec(Value, frozen=True):
+class KubernetesPodGroupSpec(StrictValue, frozen=True):
     """In v1alpha2, `disruption_mode` is the text Pod or PodGroup."""
 
     scheduling_policy: GroupPolicy = GroupPolicy()
@@ -74,6 +74,7 @@ class KubernetesPodGroupSpec(Value, frozen=True):
     parent_composite_pod_group_name: str = ""
     workload_ref: WorkloadReference = WorkloadReference()
     pod_group_template_ref: TemplateReference = TemplateReference()
+    unknown_fields: tuple[str, ...] = ()
 
     @property
     def workload_name(self) -> str:

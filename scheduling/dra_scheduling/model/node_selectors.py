@@ -2,7 +2,7 @@
 
 import re
 
-from dra_scheduling.model.base import Value
+from dra_scheduling.model.base import StrictValue
 
 REFUSING_EFFECTS = frozenset({"NoSchedule", "NoExecute"})
 OPERATORS = frozenset({"In", "NotIn", "Exists", "DoesNotExist", "Gt", "Lt"})
@@ -10,7 +10,7 @@ COMPARISONS = frozenset({"Gt", "Lt"})
 DECIMAL = re.compile(r"0|-?[1-9][0-9]{0,18}")
 
 
-class NodeSelectorRequirement(Value, frozen=True):
+class NodeSelectorRequirement(StrictValue, frozen=True):
     """One condition on a label (or, in `matchFields`, on `metadata.name`)."""
 
     key: str
@@ -22,34 +22,34 @@ class NodeSelectorRequirement(Value, frozen=True):
             raise ValueError(f"unknown operator {self.operator!r}, expected one of {', '.join(sorted(OPERATORS))}")
 
 
-class LabelSelector(Value, frozen=True):
+class LabelSelector(StrictValue, frozen=True):
     """A selector of objects by label; an empty one selects all."""
 
     match_labels: dict[str, str] = {}
     match_expressions: tuple[NodeSelectorRequirement, ...] = ()
 
 
-class NodeSelectorTerm(Value, frozen=True):
+class NodeSelectorTerm(StrictValue, frozen=True):
     """All requirements of a term must hold; a term without any matches no node."""
 
     match_expressions: tuple[NodeSelectorRequirement, ...] = ()
     match_fields: tuple[NodeSelectorRequirement, ...] = ()
 
 
-class NodeSelector(Value, frozen=True):
+class NodeSelector(StrictValue, frozen=True):
     """One of the terms must hold."""
 
     node_selector_terms: tuple[NodeSelectorTerm, ...] = ()
 
 
-class PreferredSchedulingTerm(Value, frozen=True):
+class PreferredSchedulingTerm(StrictValue, frozen=True):
     """A term that is worth `weight` (1 to 100) to the pod."""
 
     weight: int = 0
     preference: NodeSelectorTerm = NodeSelectorTerm()
 
 
-class PromisedTaint(Value, frozen=True):
+class PromisedTaint(StrictValue, frozen=True):
     """A taint of what is not there yet."""
 
     key: str
@@ -68,7 +68,7 @@ class Taint(PromisedTaint, frozen=True):
         return f"{self.key}={self.value}:{self.effect}" if self.value else f"{self.key}:{self.effect}"
 
 
-class Toleration(Value, frozen=True):
+class Toleration(StrictValue, frozen=True):
     """A pod's or a device request's toleration; an empty operator means Equal, an empty effect means all."""
 
     key: str = ""

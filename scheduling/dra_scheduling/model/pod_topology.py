@@ -4,7 +4,7 @@ from typing import Annotated
 
 from msgspec import Meta
 
-from dra_scheduling.model.base import Value
+from dra_scheduling.model.base import StrictValue, Value
 from dra_scheduling.model.node_selectors import LabelSelector
 
 DO_NOT_SCHEDULE, SCHEDULE_ANYWAY = "DoNotSchedule", "ScheduleAnyway"
@@ -12,7 +12,7 @@ HONOR, IGNORE = "Honor", "Ignore"
 Int32 = Annotated[int, Meta(ge=-(2**31), lt=2**31)]
 
 
-class PodAffinityTerm(Value, frozen=True):
+class PodAffinityTerm(StrictValue, frozen=True):
     """A set of pods, and the node label that defines being near them. Without a label selector the set is empty."""
 
     topology_key: str = ""
@@ -23,21 +23,21 @@ class PodAffinityTerm(Value, frozen=True):
     mismatch_label_keys: tuple[str, ...] = ()
 
 
-class WeightedPodAffinityTerm(Value, frozen=True):
+class WeightedPodAffinityTerm(StrictValue, frozen=True):
     """A term that is worth `weight` (1 to 100) for each pod that matches it."""
 
     weight: Int32 = 0
     pod_affinity_term: PodAffinityTerm = PodAffinityTerm()
 
 
-class PodAffinity(Value, frozen=True):
+class PodAffinity(StrictValue, frozen=True):
     """The required and preferred terms of pod affinity or of pod anti-affinity."""
 
     required_during_scheduling_ignored_during_execution: tuple[PodAffinityTerm, ...] = ()
     preferred_during_scheduling_ignored_during_execution: tuple[WeightedPodAffinityTerm, ...] = ()
 
 
-class TopologySpreadConstraint(Value, frozen=True):
+class TopologySpreadConstraint(StrictValue, frozen=True):
     """How evenly the selected pods are to be spread over the values of a node label."""
 
     topology_key: str = ""

@@ -4,7 +4,7 @@ from msgspec import field
 from msgspec.structs import force_setattr
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.model.base import ClusterScopedObject, ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, ObjectMeta, StrictValue, Value
 from dra_scheduling.model.ids import ObjectKey, shared_key
 from dra_scheduling.model.node_selectors import NodeSelector, PreferredSchedulingTerm, Taint, Toleration
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY, PodAffinity, TopologySpreadConstraint
@@ -79,14 +79,14 @@ class Container(Value, frozen=True):
     volume_mounts: tuple[VolumeMount, ...] = ()
 
 
-class NodeAffinity(Value, frozen=True):
+class NodeAffinity(StrictValue, frozen=True):
     """Required and preferred node terms."""
 
     required_during_scheduling_ignored_during_execution: NodeSelector | None = None
     preferred_during_scheduling_ignored_during_execution: tuple[PreferredSchedulingTerm, ...] = ()
 
 
-class Affinity(Value, frozen=True):
+class Affinity(StrictValue, frozen=True):
     """A pod's affinities."""
 
     node_affinity: NodeAffinity = NodeAffinity()
@@ -94,7 +94,7 @@ class Affinity(Value, frozen=True):
     pod_anti_affinity: PodAffinity = NO_POD_AFFINITY
 
 
-class PodResourceClaim(Value, frozen=True):
+class PodResourceClaim(StrictValue, frozen=True):
     """A claim the pod refers to, by name or through a template."""
 
     name: str
@@ -102,7 +102,7 @@ class PodResourceClaim(Value, frozen=True):
     resource_claim_template_name: str = ""
 
 
-class PodSchedulingGroup(Value, frozen=True):
+class PodSchedulingGroup(StrictValue, frozen=True):
     """The PodGroup of Kubernetes that the pod belongs to."""
 
     pod_group_name: str = ""
@@ -140,6 +140,7 @@ class PodSpec(Value, frozen=True):
     preemption_policy: str = ""
     termination_grace_period_seconds: int | None = None
     active_deadline_seconds: int | None = None
+    unknown_fields: tuple[str, ...] = ()
 
 
 class PodCondition(Value, frozen=True):

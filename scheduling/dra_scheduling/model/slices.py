@@ -2,7 +2,7 @@
 
 from msgspec import field
 
-from dra_scheduling.model.base import ClusterScopedObject, Value
+from dra_scheduling.model.base import ClusterScopedObject, StrictValue
 from dra_scheduling.model.node_selectors import NodeSelector, Taint
 from kube_cel.quantity import Quantity
 from kube_cel.semver import Version
@@ -10,7 +10,7 @@ from kube_cel.semver import Version
 TYPE_NAMES = ("int", "bool", "string", "version", "ints", "bools", "strings", "versions")
 
 
-class DeviceAttribute(Value, frozen=True):
+class DeviceAttribute(StrictValue, frozen=True):
     """One attribute; exactly one of its fields is set. `version` and `versions` are strict semver 2.0.0."""
 
     int_: int | None = field(default=None, name="int")
@@ -32,7 +32,7 @@ class DeviceAttribute(Value, frozen=True):
             Version.parse(text)
 
 
-class CapacityRange(Value, frozen=True):
+class CapacityRange(StrictValue, frozen=True):
     """Valid amounts of a request: from `min` to `max` in steps from `min` on."""
 
     min: Quantity
@@ -40,7 +40,7 @@ class CapacityRange(Value, frozen=True):
     step: Quantity | None = None
 
 
-class CapacityRequestPolicy(Value, frozen=True):
+class CapacityRequestPolicy(StrictValue, frozen=True):
     """How much of a shareable capacity a request takes (KEP-5075)."""
 
     default: Quantity | None = None
@@ -48,27 +48,27 @@ class CapacityRequestPolicy(Value, frozen=True):
     valid_range: CapacityRange | None = None
 
 
-class DeviceCapacity(Value, frozen=True):
+class DeviceCapacity(StrictValue, frozen=True):
     """One capacity of a device."""
 
     value: Quantity
     request_policy: CapacityRequestPolicy | None = None
 
 
-class Counter(Value, frozen=True):
+class Counter(StrictValue, frozen=True):
     """An amount of a shared counter."""
 
     value: Quantity
 
 
-class CounterSet(Value, frozen=True):
+class CounterSet(StrictValue, frozen=True):
     """What partitions of one physical device share (KEP-4815)."""
 
     name: str
     counters: dict[str, Counter] = {}
 
 
-class DeviceCounterConsumption(Value, frozen=True):
+class DeviceCounterConsumption(StrictValue, frozen=True):
     """What one device takes from a counter set of its pool, and the groups of devices that it goes with there."""
 
     counter_set: str
@@ -76,7 +76,7 @@ class DeviceCounterConsumption(Value, frozen=True):
     compatibility_groups: tuple[str, ...] = ()
 
 
-class NodeAllocatableMapping(Value, frozen=True):
+class NodeAllocatableMapping(StrictValue, frozen=True):
     """How much of a resource of the node a device is: a multiple of a capacity consumed of it, or an amount each."""
 
     capacity_key: str = ""
@@ -84,21 +84,21 @@ class NodeAllocatableMapping(Value, frozen=True):
     device_multiplier: Quantity | None = None
 
 
-class NodeAllocatableOverhead(Value, frozen=True):
+class NodeAllocatableOverhead(StrictValue, frozen=True):
     """How much of a resource of the node the use of a device costs: once a pod, and once a container that uses it."""
 
     per_pod: Quantity | None = None
     per_container: Quantity | None = None
 
 
-class NodeAllocatableResource(Value, frozen=True):
+class NodeAllocatableResource(StrictValue, frozen=True):
     """What a device takes of a resource that nodes offer themselves, such as cpu (KEP-5517)."""
 
     mapping: NodeAllocatableMapping | None = None
     overhead: NodeAllocatableOverhead | None = None
 
 
-class Device(Value, frozen=True):
+class Device(StrictValue, frozen=True):
     """One device of a slice. `node_allocatable_resource_mappings` are what Kubernetes 1.36 had for the resources."""
 
     name: str
@@ -117,7 +117,7 @@ class Device(Value, frozen=True):
     node_allocatable_resource_mappings: dict[str, object] = {}
 
 
-class ResourcePool(Value, frozen=True, omit_defaults=False):
+class ResourcePool(StrictValue, frozen=True, omit_defaults=False):
     """The pool a slice belongs to. Only slices of the highest generation count."""
 
     name: str
@@ -131,7 +131,7 @@ class ResourcePool(Value, frozen=True, omit_defaults=False):
             raise ValueError(f"resourceSliceCount is {self.resource_slice_count}, expected at least 1")
 
 
-class ResourceSliceSpec(Value, frozen=True):
+class ResourceSliceSpec(StrictValue, frozen=True):
     """Where the devices of a slice can be reached: exactly one of the four node fields is set."""
 
     driver: str
@@ -145,6 +145,7 @@ class ResourceSliceSpec(Value, frozen=True):
     skip_node_operations: tuple[str, ...] = ()
     partition_type_attribute: str = ""
     """Names the attribute that tells kinds of partitions apart. It is validated, and changes no allocation."""
+    unknown_fields: tuple[str, ...] = ()
 
     def __post_init__(self) -> None:
         if not self.driver:
@@ -160,37 +161,38 @@ class ResourceSlice(ClusterScopedObject, frozen=True):
     spec: ResourceSliceSpec
 
 
-class CELDeviceSelector(Value, frozen=True):
+class CELDeviceSelector(StrictValue, frozen=True):
     """A CEL expression over one device."""
 
     expression: str
 
 
-class DeviceSelector(Value, frozen=True):
+class DeviceSelector(StrictValue, frozen=True):
     """A selector; CEL is the only kind there is."""
 
     cel: CELDeviceSelector | None = None
 
 
-class OpaqueDeviceConfiguration(Value, frozen=True):
+class OpaqueDeviceConfiguration(StrictValue, frozen=True):
     """Parameters that only the driver understands."""
 
     driver: str
     parameters: object = None
 
 
-class DeviceClassConfiguration(Value, frozen=True):
+class DeviceClassConfiguration(StrictValue, frozen=True):
     """Configuration that every device of the class gets."""
 
     opaque: OpaqueDeviceConfiguration | None = None
 
 
-class DeviceClassSpec(Value, frozen=True):
+class DeviceClassSpec(StrictValue, frozen=True):
     """What devices belong to the class, and the extended resource name it answers to."""
 
     selectors: tuple[DeviceSelector, ...] = ()
     config: tuple[DeviceClassConfiguration, ...] = ()
     extended_resource_name: str = ""
+    unknown_fields: tuple[str, ...] = ()
 
 
 class DeviceClass(ClusterScopedObject, frozen=True):

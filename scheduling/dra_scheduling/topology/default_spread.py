@@ -69,7 +69,8 @@ def default_constraints_of(text: str) -> tuple[TopologySpreadConstraint, ...] | 
         return NAMED_DEFAULTS[text]
     try:
         written = msgspec.json.decode(text, type=list[dict[str, object]])
-        constraints = msgspec.convert(written, tuple[TopologySpreadConstraint, ...])
+        allowed = [{name: value for name, value in one.items() if name in DEFAULT_FIELDS} for one in written]
+        constraints = msgspec.convert(allowed, tuple[TopologySpreadConstraint, ...])
     except msgspec.DecodeError as error:
         raise ValueError(f"expected system, none or a JSON list of topology spread constraints: {error}") from error
     for number, one in enumerate(constraints):

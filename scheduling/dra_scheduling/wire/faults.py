@@ -10,6 +10,7 @@ from typing import Any, NamedTuple, TypeGuard, Union, get_args, get_origin
 import msgspec
 
 from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.model.base import UNKNOWN_FIELDS
 
 UNNAMED = "[...]"
 ProblemPath = Callable[[object], str]
@@ -130,9 +131,9 @@ def _types(names: str) -> str:
 
 def faults(kind: object, raw: object, convert: Convert, path: str = "$") -> Iterator[WireFault]:
     """Yield what keeps `raw` from being a value of the kind, part by part; nulls are taken for absent."""
-    kind = _present(kind)
+    kind = present_type(kind)
     origin = get_origin(kind)
-    if _is_struct(kind) and isinstance(raw, Mapping):
+    if is_struct(kind) and isinstance(raw, Mapping):
         for field in msgspec.structs.fields(kind):
             if raw.get(field.encode_name) is not None:
                 yield from faults(field.type, raw[field.encode_name], convert, f"{path}.{field.encode_name}")
@@ -150,11 +151,13 @@ def faults(kind: object, raw: object, convert: Convert, path: str = "$") -> Iter
 
 def unknown_fields(kind: object, raw: object, path: str = "$") -> Iterator[WireFault]:
     """Yield the fields that the kind does not have, each with the nearest one or those that are not there yet."""
-    kind = _present(kind)
+    kind = present_type(kind)
     origin = get_origin(kind)
-    if _is_struct(kind) and isinstance(raw, Mapping):
+    if is_struct(kind) and isinstance(raw, Mapping):
         fields = {field.encode_name: field for field in msgspec.structs.fields(kind)}
-        missing = sorted((not field.required, name) for name, field in fields.items() if name not in raw)
+        missing = sorted(
+            (not field.required, name) for name, field in fields.items() if name not in {*raw, UNKNOWN_FIELDS}
+        )
         for name, value in raw.items():
             if name in fields:
                 yield from unknown_fields(fields[name].type, value, f"{path}.{name}")
@@ -189,12 +192,13 @@ def _expected(name: str, every: Sequence[str], others: Sequence[str]) -> str:
     return f"expected one of {in_short(others, MOST_NAMED)}" if others else "expected none here"
 
 
-def _present(kind: object) -> object:
+def present_type(kind: object) -> object:
     """Return the type of a value that is there."""
     if get_origin(kind) in {Union, UnionType}:
         return next(one for one in get_args(kind) if one is not type(None))
     return kind
 
 
-def _is_struct(kind: object) -> TypeGuard[type[msgspec.Struct]]:
+def is_struct(kind: object) -> TypeGuard[type[msgspec.Struct]]:
+    """Whether the type has fields."""
     return isinstance(kind, type) and issubclass(kind, msgspec.Struct)

@@ -1,6 +1,7 @@
 """One reader and one writer for all kinds; msgspec's types carry the description."""
 
 from collections.abc import Mapping
+from contextlib import suppress
 from functools import cache
 from typing import Any, Generic, TypeVar, cast
 
@@ -22,6 +23,7 @@ from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, restored_deci
 from dra_scheduling.wire.faults import WireFault, fault_of, faults, unknown_fields, with_keys
 from dra_scheduling.wire.guarded_fields import refused, with_guard, without_guard
 from dra_scheduling.wire.interning import share
+from dra_scheduling.wire.pruning import pruned
 from kube_cel.quantity import Quantity
 
 T = TypeVar("T", bound=Value)
@@ -102,14 +104,8 @@ def read_as(kind: type[T], raw: object) -> T:
     try:
         value = _convert(kind, raw)
     except msgspec.ValidationError:
-        # Only then, since copying every object to drop its nulls would double the cost of reading.
-        whole = _without_nulls(raw)
-        try:
-            value = _convert(kind, whole)
-        except msgspec.ValidationError as error:
-            path, problem = fault_of(error)
-            path = with_keys(path, whole, lambda variant: _first_problem(kind, variant))
-            raise InvalidObjectError(_subject(raw, kind.__name__), path, problem) from error
+        # Only then, since copying every object to drop nulls and unknown fields would double the cost of reading.
+        value = _tolerantly(kind, _without_nulls(raw))
     if kind in API_OF and not cast("KubernetesObject", value).metadata.name:
         raise InvalidObjectError(_subject(raw, kind.__name__), "$.metadata.name", "expected a name")
     return _finished(value)
@@ -118,7 +114,7 @@ def read_as(kind: type[T], raw: object) -> T:
 def read_list(kind: type[T], text: bytes) -> ListPage[T] | None:
     """Return a page of a list as `read_as` reads its objects, but several times as fast: what is not read is skipped.
 
-    None if an object has a null or a problem, which `read_as` has to deal with.
+    None if an object has a null, an unknown field or a problem, which `read_as` has to deal with.
     """
     try:
         page = _list_decoder(kind).decode(text)
@@ -164,6 +160,18 @@ def key_of(value: KubernetesObject) -> ObjectKey:
     return shared_key(value.metadata.namespace, value.metadata.name)
 
 
+def _tolerantly(kind: type[T], raw: object) -> T:
+    with suppress(msgspec.ValidationError):
+        return _convert(kind, raw)
+    known = pruned(kind, raw, _convert)
+    try:
+        return _convert(kind, known)
+    except msgspec.ValidationError as error:
+        path, problem = fault_of(error)
+        path = with_keys(path, known, lambda variant: _first_problem(kind, variant))
+        raise InvalidObjectError(_subject(raw, kind.__name__), path, problem) from error
+
+
 def _finished(value: T) -> T:
     if isinstance(metadata := getattr(value, "metadata", None), ObjectMeta):
         metadata.annotations.pop(LAST_APPLIED_ANNOTATION, None)
@@ -187,8 +195,8 @@ def _as_decided(request: BindRequest) -> BindRequest:
     if json_problem(text):
         return refused(request)
     try:
-        carried = _convert(BindRequestSpec, msgspec.json.decode(text))
-    except msgspec.DecodeError:
+        carried = read_as(BindRequestSpec, msgspec.json.decode(text))
+    except (msgspec.DecodeError, InvalidObjectError):
         carried = None
     return without_guard(restored_decision(request, carried))
 

@@ -5,7 +5,7 @@ Run `python -m dra_controlplane.schema_fields` after a change of a version in `v
 
 import json
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parents[2] / "controlplane"
@@ -32,11 +32,11 @@ def module_folder(version: str) -> Path:
     return Path(json.loads(told.stdout)["Dir"])
 
 
-def fields_of(module: Path) -> tuple[dict[str, str], Types]:
+def fields_of(module: Path, groups: Iterable[str] = GROUPS) -> tuple[dict[str, str], Types]:
     """Return the type of each kind, and of each type the fields with the types of what is in them."""
     kinds: dict[str, str] = {}
     types: Types = {}
-    for group in GROUPS:
+    for group in groups:
         document = json.loads((module / "api" / "openapi-spec" / "v3" / f"{group}_openapi.json").read_text())
         for name, schema in document["components"]["schemas"].items():
             # An object without properties is open, and quantities and times are no objects.

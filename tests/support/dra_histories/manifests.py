@@ -14,6 +14,8 @@ CARD_GIB = 80
 FRACTION = "gpu-fraction"
 SHAREABLE = {"allowMultipleAllocations": True, "capacity": {"memory": {"value": "80Gi"}}}
 VALUES = PRIORITIES | {SYSTEM_CLASS: SYSTEM_PRIORITY, INFERENCE: 125, PLACEHOLDER: -10, "": 0}
+BY_UNKNOWN_FIELD = "future"
+"""A model that no node has, and that pods ask for in a field which the scheduler does not know."""
 
 
 def manifest(api_version: str, kind: str, name: str, metadata=None, **fields) -> dict:
@@ -51,6 +53,10 @@ def mig_classes() -> list[dict]:
 
 def model_attributes(model: str) -> dict:
     return {"attributes": {"productName": {"string": model}}} if model else {}
+
+
+def on_model(model: str) -> dict:
+    return {"affinity": {"model": model}} if model == BY_UNKNOWN_FIELD else {"nodeSelector": {PRODUCT: model}}
 
 
 def _model_selectors(model: str) -> list[dict]:

@@ -4,6 +4,7 @@ from math import inf
 from random import Random
 
 from dra_histories.checker.events import BY_LABEL, BY_SELECTOR, SMALL_SECONDS, ModelTerms, NodeSet, QueueSet
+from dra_histories.manifests import BY_UNKNOWN_FIELD
 from dra_histories.plans import VERBS, Plan, Step, Wish, leaves_of, random_steps, random_wish
 from dra_soak.cluster_objects import MACHINE
 
@@ -78,7 +79,8 @@ def _with_entries(dice: Random, plan: Plan) -> Plan:
 def _with_stuck_job(dice: Random, plan: Plan) -> Plan:
     """Return the plan with pods of an unknown model, too large for any node, or non-preemptible without quota."""
     wish = Wish("stuck", dice.choice(["Deployment", "Gang"]), "idle", gpus=2, size=2)
-    why = dice.choice([{"model": "mistyped"}, {"gpus": 5}, {"priority": "build"}])
+    model = BY_UNKNOWN_FIELD if len(plan.steps) % 2 else "mistyped"
+    why = dice.choice([{"model": model}, {"gpus": 5}, {"priority": "build"}])
     return _with_team(dice, plan, wish._replace(**why))
 
 

@@ -25,7 +25,7 @@ from dra_scheduling.jobs.job_names import job_name
 from dra_scheduling.jobs.members.membership import is_relay
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_kinds import watched_owners
-from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.base import UNKNOWN_FIELDS, OwnerReference
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.workload_descriptions import (
@@ -48,7 +48,7 @@ surplus, and other members could be evicted in their place.
 REVIEW_SECONDS = 0.004
 """A new leader reconciles the groups that exist so far apart: thousands at once would hold up its first binds."""
 WARNING = "PodGrouperWarning"
-LEFT_TO_USERS = ("queue", "markUnschedulable", "schedulingBackoff")
+LEFT_TO_USERS = ("queue", "markUnschedulable", "schedulingBackoff", UNKNOWN_FIELDS)
 """As in KAI, these fields of an existing group are not overwritten."""
 NO_POD = "no pod yet"
 ANNOTATIONS = (*DERIVED_ANNOTATIONS, CONFIRMED_ANNOTATION, SURGE_ANNOTATION)

@@ -32,6 +32,7 @@ from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.unknown_fields import field_text, path_of, unknown_fields_in
 from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
@@ -113,7 +114,7 @@ class _Checks:
         """Yield every remark with its object."""
         for value in self._manifests.objects:
             if subject_of(value) in self._manifests.files:
-                yield from ((subject_of(value), remark) for remark in self._of(value))
+                yield from ((subject_of(value), remark) for remark in self._with_unknown_fields(value))
         yield from fault_remarks(self._manifests, self._empty.cluster.features)
         if advice := counter_advice(self._empty.cluster):
             first = self._empty.cluster.queues.objects[sharing_queues(self._empty.cluster)[0]]
@@ -136,6 +137,15 @@ class _Checks:
         names = {str(spec.get("schedulerName") or "") for spec in specs if isinstance(spec, Mapping)}
         meta = ObjectMeta(namespace=workload.key.namespace, owner_references=(workload.as_owner,))
         return any(self._empty.cluster.opt_in.makes_ours(Pod(meta, PodSpec(scheduler_name=name))) for name in names)
+
+    def _with_unknown_fields(self, value: KubernetesObject) -> Remarks:
+        yield from (remarks := list(self._of(value)))
+        if isinstance(value, Pod) and value.key not in self._replicas:
+            return
+        root = "$.spec" if isinstance(value, ResourceClaimTemplate) else "$"
+        for field in unknown_fields_in(value, self._empty.cluster.features):
+            if not any(field in one.message for one in remarks):
+                yield warning(f"{root}.{path_of(field)}", field_text("it", field))
 
     def _of(self, value: KubernetesObject) -> Remarks:
         match value:

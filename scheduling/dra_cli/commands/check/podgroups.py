@@ -7,6 +7,7 @@ from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.job_metadata import priority_class_remarks, time_remarks
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.topology_domains import named_levels
@@ -37,14 +38,19 @@ NAMED_AT = {POD_GROUP: f'$.metadata.annotations["{POD_GROUP_ANNOTATION}"]', KUBE
 @old_arguments(world="manifests")
 def cluster_of_jobs(manifests: LoadedManifests, *also: type[KubernetesObject]) -> Cluster:
     """Return a cluster with the pods of the input and what their jobs follow from."""
-    return cluster_with_jobs(manifests.objects, manifests.settings.scheduler_names, *also)
+    return cluster_with_jobs(
+        manifests.objects, manifests.settings.scheduler_names, *also, features=manifests.settings.features
+    )
 
 
 def cluster_with_jobs(
-    objects: Iterable[KubernetesObject], scheduler_names: frozenset[str], *also: type[KubernetesObject]
+    objects: Iterable[KubernetesObject],
+    scheduler_names: frozenset[str],
+    *also: type[KubernetesObject],
+    features: Features = DEFAULT_FEATURES,
 ) -> Cluster:
     """Return the same for any objects."""
-    cluster = Cluster(scheduler_names)
+    cluster = Cluster(scheduler_names, features)
     for value in objects:
         if isinstance(value, (JobObject, OwnerObject, Pod, *also)):
             cluster.apply(value)

@@ -110,7 +110,8 @@ class Fitting:
 
     def pod_remarks(self, pod: Pod) -> Remarks:
         """Yield why the extended resources of a pod could not be served even on an empty cluster."""
-        return self._remarks(PodClass(pod, ResolvedClaims(), (), rulebook=DEVICE_RULES), self._nodes, CONTAINERS)
+        rulebook = DEVICE_RULES._replace(features=self._features)
+        return self._remarks(PodClass(pod, ResolvedClaims(), (), rulebook=rulebook), self._nodes, CONTAINERS)
 
     def _remarks(self, pod_class: PodClass, nodes: Iterable[NodeState], path: str) -> Remarks:
         against = _against(

@@ -3,8 +3,6 @@
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from http import HTTPStatus
 
-import msgspec
-
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.terminal.output import some_of
@@ -14,6 +12,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Taint, Toleration
+from dra_scheduling.wire import read_as
 
 DISCOVERED = ("feature.node.kubernetes.io/", "nvidia.com/gpu.present", "nvidia.com/gpu.deploy.")
 """The labels that Node Feature Discovery sets, and those that NVIDIA's GPU Operator derives from them."""
@@ -101,4 +100,4 @@ def _installs(policy: Json) -> bool:
 
 def _policy_tolerates(policy: Json, gate: Taint) -> bool:
     written = ((policy.get("spec") or {}).get("daemonsets") or {}).get("tolerations") or ()
-    return any(one.tolerates(gate) for one in msgspec.convert(written, tuple[Toleration, ...]))
+    return any(read_as(Toleration, one).tolerates(gate) for one in written)

@@ -15,6 +15,7 @@ from dra_cli.commands.doctor.crd_checks import check_crds
 from dra_cli.commands.doctor.descheduler_checks import check_descheduler
 from dra_cli.commands.doctor.device_checks import check_devices
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
+from dra_cli.commands.doctor.field_checks import check_fields
 from dra_cli.commands.doctor.fraction_checks import check_fractions
 from dra_cli.commands.doctor.installation import Installation, installation_in
 from dra_cli.commands.doctor.job_checks import check_gangs, check_queues, check_resources
@@ -43,6 +44,7 @@ CHECKS: Mapping[str, Check] = {
     "leaders": check_leaders,
     "shards": check_shards,
     "devices": check_devices,
+    "fields": check_fields,
     "resources": check_resources,
     "queues": check_queues,
     "gangs": check_gangs,

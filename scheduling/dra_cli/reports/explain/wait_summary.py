@@ -76,7 +76,7 @@ NOT_ON_THESE_NODES = "not on the nodes as they are"
 MISTAKES = frozenset(
     {
         *("ClaimMissing", "ClaimUnnamed", "ClaimOfAnotherQueue", "DeviceClassMissing", "AdminAccessNotAllowed"),
-        *("QueueInvalid", "PodGroupInvalid", "InvalidPodRule", "FractionNotSupported"),
+        *("QueueInvalid", "PodGroupInvalid", "InvalidPodRule", "FractionNotSupported", "UnknownField"),
         *("VolumeClaimNotFound", "VolumeClaimUnusable"),
     }
 )

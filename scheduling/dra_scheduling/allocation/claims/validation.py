@@ -17,6 +17,7 @@ from dra_scheduling.basics.features import (
     Features,
 )
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.unknown_fields import field_refusal
 from dra_scheduling.devices.device_criteria import SelectorText, selection
 from dra_scheduling.model.claims import (
     ALL_DEVICES,
@@ -39,6 +40,8 @@ INVALID_CLASS = "InvalidDeviceClass"
 CLASS_MISSING = "DeviceClassMissing"
 TOO_MANY_DEVICES = "TooManyDevices"
 TOO_MANY_CONFIGURATIONS = "TooManyConfigurations"
+_OF_SPECIAL_CLAIMS = "DeviceClass.spec.extendedResource"
+"""Fields that begin like this do not concern a claim that names the class."""
 
 Asked = ExactDeviceRequest | DeviceSubRequest
 
@@ -83,6 +86,10 @@ def first_refusal(
     features: Features = DEFAULT_FEATURES,
 ) -> Refusal | None:
     """Return the first thing that keeps the claim from every node, or None. `name` is what messages call the claim."""
+    if spec.unknown_fields and (
+        unknown := field_refusal(subject(name), spec.unknown_fields, features, ClusterEvent.CLAIMS)
+    ):
+        return unknown
     return next(_refusals(name, spec.devices, GivenClaims(classes, features)), None)
 
 
@@ -223,6 +230,10 @@ def _hopeless(claim: Called, name: str, asked: Asked, given: GivenClaims) -> Ite
         message = f'{where}: there is no DeviceClass "{asked.device_class_name}"'
         yield Refusal(reason=CLASS_MISSING, message=message, wake=ClusterEvent.CLASSES)
         return
+    is_special = isinstance(claim, Title) and claim.words
+    fields = (one for one in device_class.spec.unknown_fields if is_special or not one.startswith(_OF_SPECIAL_CLAIMS))
+    if unknown := field_refusal(f"DeviceClass {device_class.name}", fields, given.features, ClusterEvent.CLASSES):
+        yield unknown
     texts = class_selector_texts(device_class)
     yield from _of_selectors(where, texts, len(texts))
     if asked.mode == EXACT_COUNT and asked.wanted > MAX_DEVICES_PER_CLAIM:

@@ -1,6 +1,6 @@
 """The PodGroups of coscheduling (scheduling.x-k8s.io) and Volcano (scheduling.volcano.sh). They are only read."""
 
-from dra_scheduling.model.base import NamespacedObject, Value
+from dra_scheduling.model.base import NamespacedObject, StrictValue, Value
 from dra_scheduling.model.conditions import Condition
 
 COSCHEDULING_LABEL = "scheduling.x-k8s.io/pod-group"
@@ -15,10 +15,13 @@ class OtherGroupStatus(Value, frozen=True):
     conditions: tuple[Condition, ...] = ()
 
 
-class CoschedulingSpec(Value, frozen=True):
-    """How many pods start together."""
+class CoschedulingSpec(StrictValue, frozen=True):
+    """How many pods start together. Its resources and timeout have no effect here."""
 
     min_member: int = 0
+    min_resources: dict[str, object] = {}
+    schedule_timeout_seconds: int | None = None
+    unknown_fields: tuple[str, ...] = ()
 
 
 class CoschedulingPodGroup(NamespacedObject, frozen=True):
@@ -40,7 +43,17 @@ class VolcanoSubGroup(Value, frozen=True):
     name: str = ""
 
 
-class VolcanoSpec(Value, frozen=True):
+class GroupAffinityTerms(StrictValue, frozen=True):
+    """`required` and `preferred` name tiers of HyperNodes, which are not read. So both count as unknown."""
+
+
+class GroupAffinity(StrictValue, frozen=True):
+    """Rules between groups, from Volcano 1.16."""
+
+    pod_group_anti_affinity: GroupAffinityTerms | None = None
+
+
+class VolcanoSpec(StrictValue, frozen=True):
     """How many pods start together, in all and of each task."""
 
     min_member: int = 0
@@ -49,6 +62,9 @@ class VolcanoSpec(Value, frozen=True):
     priority_class_name: str = ""
     network_topology: NetworkTopology | None = None
     sub_group_policy: tuple[VolcanoSubGroup, ...] = ()
+    min_resources: dict[str, object] = {}
+    topology_affinity: GroupAffinity | None = None
+    unknown_fields: tuple[str, ...] = ()
 
 
 class VolcanoPodGroup(NamespacedObject, frozen=True):

@@ -1,6 +1,6 @@
 """KAI's PodGroup (scheduling.run.ai/v2alpha2) and Topology (kai.scheduler/v1alpha1), and PriorityClasses."""
 
-from dra_scheduling.model.base import ClusterScopedObject, NamespacedObject, Value
+from dra_scheduling.model.base import ClusterScopedObject, NamespacedObject, StrictValue, Value
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.kueue import KueueWorkload
 from dra_scheduling.model.crds.other_podgroups import OtherPodGroup
@@ -21,7 +21,7 @@ DEFAULT_STALENESS_SECONDS = 60.0
 MANAGED_BY = {"app.kubernetes.io/managed-by": "dra-scheduler"}
 
 
-class TopologyConstraint(Value, frozen=True):
+class TopologyConstraint(StrictValue, frozen=True):
     """Keeps pods in one domain of a Topology. A level is a node label or its alias.
 
     Without a `topology`, the levels are node labels.
@@ -41,7 +41,7 @@ NO_CONSTRAINT = TopologyConstraint()
 """Only this very object is left out when a group is written."""
 
 
-class SubGroup(Value, frozen=True):
+class SubGroup(StrictValue, frozen=True):
     """A part of a PodGroup. A leaf has `min_member`; the others may have `min_sub_group`."""
 
     name: str
@@ -51,7 +51,7 @@ class SubGroup(Value, frozen=True):
     topology_constraint: TopologyConstraint = NO_CONSTRAINT
 
 
-class PodGroupSpec(Value, frozen=True):
+class PodGroupSpec(StrictValue, frozen=True):
     """What a group of pods needs in order to start. Durations are in Go's notation."""
 
     min_member: int | None = None
@@ -65,6 +65,7 @@ class PodGroupSpec(Value, frozen=True):
     scheduling_backoff: int | None = None
     preemption_delay: str = ""
     staleness_grace_period: str = ""
+    unknown_fields: tuple[str, ...] = ()
 
 
 class QueueDetails(Value, frozen=True):

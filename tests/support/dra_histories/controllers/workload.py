@@ -9,12 +9,12 @@ from dra_histories.manifests import (
     FRACTION,
     GPU,
     NAMESPACE,
-    PRODUCT,
     RACK,
     RESOURCES,
     VALUES,
     claim_spec,
     manifest,
+    on_model,
     reference,
 )
 from dra_histories.plans import ANNOTATION, GUEST, INFERENCE, KUBERNETES, KUEUE, RIVAL, TRAIN, Wish
@@ -176,7 +176,7 @@ class Workload:
             "terminationGracePeriodSeconds": wish.linger + 10,
             "containers": [{"name": "main", "image": "app", "resources": {"limits": limits, "requests": limits}}],
         }
-        spec |= {"nodeSelector": {PRODUCT: wish.model}} if wish.model and not wish.has_claims else {}
+        spec |= on_model(wish.model) if wish.model and not wish.has_claims else {}
         if wish.share_by == ANNOTATION:
             annotations = (annotations or {}) | {FRACTION: str(gpus)}
         elif gpus and wish.has_claims:
