@@ -9,6 +9,7 @@ from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.unknown_fields import UNKNOWN_FIELD
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.topology_domains import named_levels
 from dra_scheduling.jobs.ignored_topology import ignored_levels
@@ -85,7 +86,7 @@ class GroupChecks:
                 yield warning("$.spec.schedulingBackoff", "this has no effect: the group is tried until it is placed")
             job = self.jobs.get(JobKey(*key_of(value), KIND_NAMES[type(value)]))
             if job is not None and job.fault is not None:
-                yield error("$.spec", job.fault.message)
+                yield (warning if job.fault.reason == UNKNOWN_FIELD else error)("$.spec", job.fault.message)
             elif job is not None:
                 yield from self._member_remarks(job)
                 if isinstance(value, PodGroup) and not value.metadata.owner_references:
