@@ -85,7 +85,7 @@ class LeastCosts:
         costs = []
         for lacking in bound.open_gaps():
             some = [one for one in pods if not lacking.keys().isdisjoint(bound.gap_gain(one))]
-            if Gap(lacking, 1).is_closed_by(summed(map(bound.gap_gain, some))):
+            if Gap(lacking).served(summed(map(bound.gap_gain, some))):
                 costs.append(self.of_enough(some, lacking, bound.gap_gain))
         return least_of(costs)
 

@@ -20,14 +20,23 @@ Amounts = Mapping[str, int]
 
 
 class Gap(NamedTuple):
-    """What has to be released at least for one device. That then `serves` so many requests at most."""
+    """What has to be released at least for one device. Each further share of it takes a `portion` more.
+
+    `lacking` is negative where a capacity has more left than one share takes.
+    """
 
     lacking: Amounts
-    serves: float
+    portion: Amounts | None = None
 
-    def is_closed_by(self, freed: Amounts) -> bool:
-        """Whether these amounts are enough."""
-        return all(freed.get(name, 0) >= amount for name, amount in self.lacking.items())
+    def served(self, freed: Amounts) -> float:
+        """Return how many requests the device serves at most once these amounts are free."""
+        lacking = self.lacking
+        for name, amount in lacking.items():
+            if freed.get(name, 0) < amount:
+                return 0
+        if self.portion is None:
+            return 1
+        return 1 + min([(freed.get(one, 0) - lacking[one]) // each for one, each in self.portion.items()], default=inf)
 
 
 class DeviceGaps:
@@ -55,7 +64,7 @@ class DeviceGaps:
 
     def served(self, freed: Amounts) -> float:
         """Return how many devices can be had at most. Those that overlap are each counted."""
-        return sum([gap.serves for gap in self.gaps if gap.is_closed_by(freed)])
+        return sum([gap.served(freed) for gap in self.gaps])
 
     def gain(self, occupant: Occupant) -> Amounts:
         """Return the most that its eviction frees of what is lacking."""
@@ -84,11 +93,14 @@ def _gaps(cluster: Cluster, pool: PoolOnNode, criteria: DeviceCriteria, devices:
     left, portions = dict(zip(pool.profile.keys, free.left, strict=True)), pool.portions(criteria)
     for number in members(devices):
         name, is_shareable = pool.device(number).name, pool.shareable >> number & 1
-        lacking = {
-            f"{title} {name} {one}": amount - free.rooms[number][one] for one, amount in portions.get(number, ())
-        }
+        portion, lacking = {}, {}
+        for capacity, amount in portions.get(number, ()):
+            if amount > 0:
+                portion[key := f"{title} {name} {capacity}"] = amount
+                lacking[key] = amount - free.rooms[number][capacity]
         if taken is not None and (name in taken.dedicated if is_shareable else taken.has(name)):
             lacking[f"{title} {name}"] = 1
         elif free.exhausted >> number & 1:
-            lacking |= {f"{title}:{key[0]} {key[1]}": amount - left[key] for key, amount in pool.charge(number)}
-        yield Gap({name: amount for name, amount in lacking.items() if amount > 0}, inf if is_shareable else 1)
+            drawn = pool.charge(number)
+            lacking |= {f"{title}:{one[0]} {one[1]}": rest for one, amount in drawn if (rest := amount - left[one]) > 0}
+        yield Gap(lacking, portion if is_shareable else None)

@@ -250,9 +250,17 @@ class DomainSearch:
                 some.append(unit)
                 self._release((unit,))
                 if bound.slots > before:
-                    return some
+                    return self._of_one_slot(bound, some, before) if bound.gaps else some
         self._restore(some)
         return []
+
+    def _of_one_slot(self, bound: RoomBound, released: Sequence[Unit], before: int) -> list[Unit]:
+        """Put back the units on cards that did not become free, and return the others."""
+        for unit in reversed(released):
+            self._restore((unit,))
+            if bound.slots <= before:
+                self._release((unit,))
+        return [unit for unit in released if unit in self._counted]
 
     def _may_spare(self, unit: Unit) -> bool:
         self._restore((unit,))

@@ -244,7 +244,7 @@ class VictimSearch:
         self._trials.steps += UNIT_STEPS * (units + sum(map(len, map(self._on.__getitem__, nodes)))) // 2
 
     def _among_cheapest(self, nodes: Domain, least: Cost) -> Victims | None:
-        """Return what `_in_domain` would, if the domain is large and the first set will do. Else no steps count."""
+        """Return victims from a part of the domain, if it is large and the first set will do. Else no steps count."""
         candidates, trials = self._candidates, self._trials
         # Which pods violate a budget depends on all that come before them.
         if not candidates.is_large(nodes) or (self._may_violate and self._occupants.cluster.budgets):
@@ -252,16 +252,33 @@ class VictimSearch:
         before = trials.steps, trials.placements, trials.undecided, candidates.steps
         bounds = candidates.bounds(nodes)
         helpful = bounds[0].nodes
-        # The shortlist's prices know only devices that can be counted.
-        if not any(one.gaps for one in bounds) and len(candidates.with_excluding(helpful, nodes)) == len(helpful):
-            shortlist = Shortlist(
-                self._occupants, self._rights, self._budgets, candidates.prices, helpful, self._allowed
-            )
+        if len(candidates.with_excluding(helpful, nodes)) == len(helpful):
             search = DomainSearch(self._preemptor, trials, frozenset(nodes), bounds, self._now)
-            if found := self._from_shortlist(search, shortlist, nodes, least):
+            if any(one.gaps for one in bounds):
+                found = self._on_cheapest_nodes(search, helpful)
+            else:
+                shortlist = Shortlist(
+                    self._occupants, self._rights, self._budgets, candidates.prices, helpful, self._allowed
+                )
+                found = self._from_shortlist(search, shortlist, nodes, least)
+            if found:
                 return found
         trials.steps, trials.placements, trials.undecided, candidates.steps = before
         return None
+
+    def _on_cheapest_nodes(self, search: DomainSearch, nodes: Domain) -> Victims | None:
+        """Return victims where one member's room costs least. A shortlist cannot price partitions and shares."""
+        demand = msgspec.structs.replace(self._preemptor.demands[0], count=1)
+        member = msgspec.structs.replace(self._preemptor, demands=(demand,), domains=None)
+        ranked = Candidates(self._occupants, member, self._rights, self._trials.check).domains()
+        cheapest = dict(islice(((node, one) for one, (node,) in ranked if node in nodes), 2 * self._preemptor.count))
+        units = self._allowed(self._candidates.units(cheapest))
+        if not units or any(unit.is_substitute for unit in units):
+            return None
+        self._count_reading(cheapest, len(units))
+        found = self._irreducible(search, units, nodes)
+        # Above that tier, other nodes may have better victims.
+        return found if isinstance(found, Victims) and found.cost.tier <= max(cheapest.values()).tier else None
 
     def _from_shortlist(self, search: DomainSearch, shortlist: Shortlist, nodes: Domain, least: Cost) -> Victims | None:
         if not (guess := shortlist.first_guess(search, with_substitutes=False)):

@@ -1,5 +1,6 @@
 """Victims on cards that are partitioned or shared as NVIDIA's driver does it."""
 
+from collections import Counter
 from itertools import combinations
 from random import Random
 
@@ -12,6 +13,7 @@ from dra_cases.gpu_clusters import objects
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.victims.eviction_units import Tier, Unit, loss_by
 from dra_scheduling.victims.occupants import Occupants, OccupantState
+from dra_scheduling.victims.search.candidates import FEW_NODES, Candidates
 from dra_scheduling.wire import read
 
 CARD = {"name": "r", "class": GPU_CLASS}
@@ -103,3 +105,20 @@ def test_a_card_is_freed_without_trying_pods_of_different_cards():
 
     assert calls_of(world.run) < 40_000
     assert len(world.requests) == 2
+
+
+def test_a_gang_in_a_large_cluster_gets_the_cheapest_cards_from_a_few_nodes(monkeypatch):
+    world, held = full_world(0, nvidia.shared, nvidia.held_shares, nodes=FEW_NODES + 1)
+    losses = Counter()
+    for name, one in occupants_by_name(world).items():
+        losses[held[name]["device"]] += loss_by([Unit((one,), Tier(OccupantState.RUNNING))], world.now)
+    cheapest = sorted(losses, key=losses.get)[:2]
+    read_nodes, units = set(), Candidates.units
+    monkeypatch.setattr(Candidates, "units", lambda self, on, **how: read_nodes.update(on) or units(self, on, **how))
+    member = {"priority": 50, "group": "g", "wants": {"requests": [CARD]}}
+
+    world.put(*objects({"groups": {"g": {"min": 2}}, "pods": {"a": member, "b": member}}))
+    world.run()
+
+    assert sorted(world.victims) == sorted(name for name, share in held.items() if share["device"] in cheapest)
+    assert len(read_nodes) <= 4
