@@ -20,8 +20,9 @@ from dra_controlplane.process import guarded
 from dra_controlplane.toolchain import find_or_install_go
 
 PROGRESS_SECONDS = 15.0
-# No C compiler on a bare machine, and no other tool chain than the one that was found.
+# No C compiler on a bare machine, and no other tool chain than the one that was found or that go.mod names.
 GO_ENVIRONMENT = {"CGO_ENABLED": "0", "GOTOOLCHAIN": "local", "GOWORK": "off", "GOFLAGS": ""}
+FETCHES_TOOLCHAINS = (1, 21)
 
 Say = Callable[[str], None]
 
@@ -110,28 +111,31 @@ def download_sources(module: Path, dependency: str) -> Path:
         ControlPlaneError: there is no Go.
         BuildError: the download failed.
     """
-    command = [str(find_or_install_go(_needed_go(module), cache_root())), "mod", "download", "-json", dependency]
-    done = subprocess.run(
-        command, cwd=module, env=os.environ | GO_ENVIRONMENT, capture_output=True, text=True, check=False
-    )
+    go, environment = _go_for(module)
+    command = [str(go), "mod", "download", "-json", dependency]
+    done = subprocess.run(command, cwd=module, env=environment, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise BuildError(f"download of {dependency} failed:\n{done.stdout}{done.stderr}")
     return Path(json.loads(done.stdout)["Dir"])
 
 
-def _needed_go(module: Path) -> tuple[int, ...]:
-    line = re.search(r"^go (\d+)\.(\d+)", (module / "go.mod").read_text(), re.MULTILINE)
-    return (int(line[1]), int(line[2])) if line else (1, 26)
+def _go_for(module: Path) -> tuple[Path, dict[str, str]]:
+    """The program go and its environment. It fetches the tool chain that a module names, like any other module."""
+    text, environment = (module / "go.mod").read_text(), os.environ | GO_ENVIRONMENT
+    if named := re.search(r"^toolchain (\S+)", text, re.MULTILINE):
+        return find_or_install_go(FETCHES_TOOLCHAINS, cache_root()), environment | {"GOTOOLCHAIN": named[1]}
+    line = re.search(r"^go (\d+)\.(\d+)", text, re.MULTILINE)
+    return find_or_install_go((int(line[1]), int(line[2])) if line else (1, 26), cache_root()), environment
 
 
 def _build(program: GoProgram, title: str, say: Say) -> None:
-    go, name = find_or_install_go(_needed_go(program.module), cache_root()), program.target.name
+    (go, environment), name = _go_for(program.module), program.target.name
     unfinished, log = (program.target.with_name(f".{name}.{suffix}") for suffix in ("unfinished", "log"))
     # Go would keep half a program whose header is up to date.
     unfinished.unlink(missing_ok=True)
     command = [str(go), "build", "-mod=readonly", "-buildvcs=false", "-trimpath", "-o", str(unfinished)]
     command += ["-tags", program.tags, "-ldflags", f"-s -w {program.link_flags}", program.package]
-    environment = {**os.environ, **GO_ENVIRONMENT, **program.environment()}
+    environment |= program.environment()
     run_build_step(title, command, cwd=program.module, environment=environment, log=log, say=say)
     unfinished.replace(program.target)
 
