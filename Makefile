@@ -195,7 +195,7 @@ lint-workflows: sync ## check the GitHub workflows with actionlint
 run: sync ## run the operator against the current kubeconfig
 	$(BIN)/kopf run -m dra_operator --all-namespaces --standalone
 
-control-plane: sync ## compile etcd and Kubernetes 1.37, once: 6 to 40 minutes on two cores (DRA_KUBERNETES=1.36; 1.34 is only downloaded)
+control-plane: sync ## compile etcd and Kubernetes 1.37, once: 6 to 40 minutes on two cores (DRA_KUBERNETES=1.36 or 1.38; 1.34 is only downloaded)
 	@$(TOOLS) $(PY) -m dra_controlplane.build
 
 clean: ## remove .venv and caches of this folder (the built control plane stays)

@@ -88,7 +88,7 @@ class Pods(PodBinder, Protocol):
         """Set `status.extendedResourceClaimStatus` and nothing else. It is an error if the server drops it."""
 
     async def patch_taken_of_node(self, pod: Pod, taken: tuple[NodeAllocatableResourceClaimStatus, ...]) -> None:
-        """Set `status.nodeAllocatableResourceClaimStatuses` and nothing else."""
+        """Set `status.nodeAllocatableResourceClaimStatuses`, or its successor of Kubernetes 1.38, and nothing else."""
 
 
 class Evictions(Protocol):

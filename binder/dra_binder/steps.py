@@ -95,7 +95,7 @@ async def show_taken_of_node(
     Like the name of the special claim this is for kubelet, and a former decision's word would mislead it.
     """
     wanted = plan.taken_of_node(special)
-    if plan.pod.status.node_allocatable_resource_claim_statuses == wanted:
+    if plan.pod.status.taken_of_node == wanted:
         return None
     return await _write_pod(ports, request, ports.pods.patch_taken_of_node(plan.pod, wanted))
 

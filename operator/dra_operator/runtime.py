@@ -7,6 +7,8 @@ from functools import partial
 from http import HTTPStatus
 from typing import Any, Protocol
 
+from msgspec.structs import replace
+
 from dra_access.connection import Connection
 from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
@@ -15,7 +17,7 @@ from dra_kube.resources import Kind, Resource
 from dra_operator.api import permissions
 from dra_operator.api.client import HttpApi, Transport
 from dra_operator.api.credentials import Access, NoAccessError, open_connection
-from dra_operator.api.discovery import optional, too_old, unserved
+from dra_operator.api.discovery import optional, server_version, unserved, version_problems
 from dra_operator.api.events import Recorder
 from dra_operator.api.leader_election import Election, Leadership, has_work, leader_name, provider_role
 from dra_operator.api.permissions import Permission
@@ -48,6 +50,7 @@ from dra_operator.watch.served_kinds import Upgrades, unlistable
 from dra_operator.watch.session import open_session
 from dra_operator.watch.shard_intake import ShardIntake
 from dra_operator.watch.watches import Watches
+from dra_scheduling.basics.server_versions import ServerVersion
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -112,14 +115,7 @@ class Runtime:
         self.cache = Cache()
         self.watches = Watches(self._clock, self._listed, self._kinds.required)
         self._gate = CaughtUpGate(self.watches.are_caught_up)
-        self.view = ClusterView(
-            self.cache,
-            scheduler_names=settings.scheduler_name,
-            progress=partial(self._progress, ResourceClaim),
-            clock=self._clock,
-            features=settings.feature_gates,
-            yield_seconds=settings.yield_seconds if {Role.SCHEDULER, Role.BINDER}.intersection(settings.roles) else 0,
-        )
+        self.view = self._new_view()
         read = partial(open_connection, settings.kubeconfig, settings.context)
         self.access = Access(partial(open_session, self.watches), clock=self._clock, read=read)
         self.http = HttpServer(settings.http_address, self.problems)
@@ -149,15 +145,22 @@ class Runtime:
         try:
             if self._transport is None:
                 await self._log_in()
-            outdated = await self._until_served(self._api)
+            version = await self._until_served(self._api)
         except BaseException:
             await self.stop()
             raise
         for resource in self._optional:
             self.watches.add(resource)
-        self._upgrades = Upgrades(self._api, self._optional, self.fail, self._kinds, self._synced.is_set)
+        given = self.settings.feature_gates
+        if (features := given.on_server(version)) != given:
+            _log.info("feature gates are on by the server's version", gates=sorted(features.gates - given.gates))
+            self.settings = replace(self.settings, feature_gates=features)
+            self.view = self._new_view()
+        self._upgrades = Upgrades(
+            self._api, self._optional, self.fail, self._kinds, self._synced.is_set, given, version
+        )
         self._upgrades.take_unread(self._unread)
-        self._upgrades.take_version(outdated)
+        self._upgrades.take_version(version_problems(version))
         self._build(self._api)
         self._spawn(self._upgrades.run())
         self.watches.begin()
@@ -268,6 +271,17 @@ class Runtime:
         audit = Audit(api, self.cache, self.watches, self._intake, clock=self._clock, quiet_seconds=quiet_seconds)
         self._spawn(recorder.run(), audit.run(), self._watch_the_watches(), self._go(api))
 
+    def _new_view(self) -> ClusterView:
+        settings = self.settings
+        return ClusterView(
+            self.cache,
+            scheduler_names=settings.scheduler_name,
+            progress=partial(self._progress, ResourceClaim),
+            clock=self._clock,
+            features=settings.feature_gates,
+            yield_seconds=settings.yield_seconds if {Role.SCHEDULER, Role.BINDER}.intersection(settings.roles) else 0,
+        )
+
     def _new_intake(
         self, api: HttpApi, recorder: Recorder, bad_input: BadInput, listeners: Sequence[CacheListener]
     ) -> Intake:
@@ -326,10 +340,10 @@ class Runtime:
         pod_refused = scheduler.refused if isinstance(scheduler, SchedulerRole) else None
         return BadInput(recorder, pod_refused, supply if isinstance(supply, NodeClaimsRole) else None)
 
-    async def _until_served(self, api: HttpApi) -> tuple[str, ...]:
-        """Wait for a cluster that has every kind, since Kopf looks only once; return a line if it is too old."""
+    async def _until_served(self, api: HttpApi) -> ServerVersion | None:
+        """Wait for a cluster that has every kind, since Kopf looks only once; return its version."""
         logged: tuple[str, ...] = ()
-        outdated: tuple[str, ...] = ()
+        version: ServerVersion | None = None
         while True:
             try:
                 if self._provider is not None:
@@ -338,7 +352,7 @@ class Runtime:
                 served = await optional(api, self._kinds)
                 self._unread = await unlistable(api, served)
                 self._optional = tuple(one for one in served if one not in self._unread)
-                outdated = await too_old(api)
+                version = await server_version(api)
                 self.access.accepted()
             except ApiError as error:
                 if error.code == HTTPStatus.UNAUTHORIZED and not await self.access.refused():
@@ -347,7 +361,7 @@ class Runtime:
             if not lines:
                 watched = tuple(f"{one.plural} in {one.api_version}" for one in self._optional)
                 _log.info("optional kinds", watched=watched)
-                return outdated
+                return version
             self._unready = lines
             if lines != logged:
                 _log.warning("waiting", problems=lines)

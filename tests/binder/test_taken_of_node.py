@@ -1,12 +1,24 @@
 """What devices take of their node is told in the pod's status, before the pod is bound."""
 
+from contextlib import nullcontext
+from types import SimpleNamespace
+
 import msgspec
+import pytest
 
 from dra_binder.plan import Bound
 from dra_binding.world import NODE, World, bind_request, special
 from dra_builders.values import claim, pod, request
+from dra_kube.errors import ApiError
+from dra_operator.api.binder_ports import KubePods
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.pods import NodeAllocatableMappedResources, NodeAllocatableResourceClaimStatus
+from dra_scheduling.model.pods import (
+    NodeAllocatableMappedResources,
+    NodeAllocatableOverheadResources,
+    NodeAllocatableResourceClaimStatus,
+    Pod,
+)
 from kube_cel.quantity import Quantity
 
 CORES = NodeAllocatableMappedResources("cpu", Quantity.parse("8"))
@@ -48,3 +60,30 @@ async def test_what_a_former_decision_told_is_taken_back() -> None:
     await world.run(world.server.put(bind_request(owner, extended=special("gpu-1"))))
 
     assert world.pod("a").status.node_allocatable_resource_claim_statuses == ()
+
+
+@pytest.mark.parametrize("knows_it", [True, False])
+async def test_kubernetes_1_38_gets_the_total_and_the_part_of_each_container(*, knows_it: bool) -> None:
+    field, stored = "extraNodeAllocatableResources", {}
+
+    async def keep_one_field(_method, _path, body, **_):
+        stored[field] = body["status"][field]
+        return {"status": stored if knows_it else {}}
+
+    overhead = NodeAllocatableOverheadResources("memory", Quantity.of("1Gi"), Quantity.of("2Gi"))
+    cpus = (NodeAllocatableMappedResources("cpu", Quantity.of("3")),)
+    taken = (
+        NodeAllocatableResourceClaimStatus("both", ("x", "y"), cpus, (overhead,)),
+        NodeAllocatableResourceClaimStatus("own", ("y",), cpus),
+        NodeAllocatableResourceClaimStatus("nothing", ("z",)),
+    )
+
+    with nullcontext() if knows_it else pytest.raises(ApiError, match="gate DRANodeAllocatableResources"):
+        await KubePods(SimpleNamespace(request=keep_one_field)).patch_taken_of_node(Pod(ObjectMeta(name="a")), taken)
+
+    total = {"cpu": "6", "memory": "5Gi"}
+    assert stored[field] == [
+        {"containerName": "", "requests": total, "limits": total},
+        {"containerName": "x", "requests": {"memory": "2Gi"}, "limits": {"cpu": "3", "memory": "3Gi"}},
+        {"containerName": "y", "requests": {"memory": "2Gi"}, "limits": {"cpu": "6", "memory": "3Gi"}},
+    ]

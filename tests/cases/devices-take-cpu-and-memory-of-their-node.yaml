@@ -25,7 +25,7 @@ spec:
 apiVersion: v1
 kind: Node
 metadata: {name: n1}
-status: {allocatable: {cpu: "18", memory: 64Gi, pods: "110"}, declaredFeatures: [DRANodeAllocatableResources]}
+status: {allocatable: {cpu: "18", memory: 64Gi, pods: "110"}, declaredFeatures: [DRAExtraNodeAllocatableResources, DRANodeAllocatableResources]}
 ---
 apiVersion: resource.k8s.io/v1
 kind: ResourceSlice

@@ -6,5 +6,5 @@ from dra_controlplane.schema_fields import TARGET, rendered
 
 
 @pytest.mark.tools
-def test_the_committed_fields_are_those_of_both_versions() -> None:
+def test_the_committed_fields_are_those_of_all_versions() -> None:
     assert TARGET.read_text() == rendered()

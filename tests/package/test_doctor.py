@@ -23,7 +23,7 @@ pytestmark = [pytest.mark.controlplane, pytest.mark.since("1.36", "DRAListTypeAt
 LEASES = "coordination.k8s.io/v1/leases"
 DEPLOYMENTS = "apps/v1/deployments"
 ROLES = ("scheduler", "binder", "nodeclaims", "podgroups")
-GATE = "DRAListTypeAttributes"
+GATE = "TaintTolerationComparisonOperators"
 
 
 def doctor(kubeconfig, *words):

@@ -16,6 +16,7 @@ from dra_operator.api.object_requests import as_seen, decoded
 from dra_operator.api_resources import BIND_REQUESTS, BY_KIND, CLAIMS, PODS, VOLUME_CLAIMS, VOLUMES
 from dra_operator.rate_limiting import timestamp
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
+from dra_scheduling.devices.node_allocatable_resources import by_container
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
@@ -122,12 +123,17 @@ class KubePods(_Port):
 
     async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus, query: str = "") -> None:
         """Set `status.extendedResourceClaimStatus` and nothing else."""
-        await self._set_status(pod, "extendedResourceClaimStatus", write_value(status), "DRAExtendedResource", query)
+        await self._set_status(pod, {"extendedResourceClaimStatus": write_value(status)}, "DRAExtendedResource", query)
 
     async def patch_taken_of_node(self, pod: Pod, taken: tuple[NodeAllocatableResourceClaimStatus, ...]) -> None:
-        """Set `status.nodeAllocatableResourceClaimStatuses` and nothing else."""
-        entries = [write_value(each) for each in taken]
-        await self._set_status(pod, "nodeAllocatableResourceClaimStatuses", entries, NODE_ALLOCATABLE)
+        """Set the fields of Kubernetes 1.37 and 1.38. Each server keeps its own, also during an upgrade."""
+        fields: Json = {
+            "nodeAllocatableResourceClaimStatuses": [write_value(each) for each in taken],
+            "extraNodeAllocatableResources": [
+                {"containerName": "", **write_value(each)} for each in by_container(taken)
+            ],
+        }
+        await self._set_status(pod, fields, NODE_ALLOCATABLE)
 
     async def bind(self, pod: Pod, node: str, version: str = "") -> None:
         """Bind the pod to the node; with a `version`, only while that is the pod's resourceVersion."""
@@ -148,11 +154,12 @@ class KubePods(_Port):
             if answer["metadata"]["resourceVersion"] != version:
                 return
 
-    async def _set_status(self, pod: Pod, field: str, value: object, gate: str, query: str = "") -> None:
-        """Set a field that kubelet needs. The server drops it without an error where its feature gate is off."""
-        body: Json = {"metadata": {"uid": pod.metadata.uid}, "status": {field: value}}
+    async def _set_status(self, pod: Pod, forms: Json, gate: str, query: str = "") -> None:
+        """Set a field that kubelet needs, in all its forms. The server drops it silently where its gate is off."""
+        body: Json = {"metadata": {"uid": pod.metadata.uid}, "status": forms}
         stored = await _patch(self._api, PODS.object_path(pod.key, "status") + query, body)
-        if value and not (stored.get("status") or {}).get(field):
+        if all(forms.values()) and not any(map((stored.get("status") or {}).get, forms)):
+            field = " and status.".join(forms)
             message = f"the API server dropped status.{field}; turn on the feature gate {gate} in the cluster"
             raise ApiError(f"patch pods/status {pod.key}", 0, reason="FieldPruned", message=message)
 

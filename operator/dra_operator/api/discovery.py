@@ -1,12 +1,12 @@
 """What the API server serves of the kinds that are watched, and whether it is new enough."""
 
-import re
 from typing import NamedTuple
 
 from dra_kube.api import Api
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import BIND_REQUESTS, EVERY_KIND, NODES, PODS, WatchedKinds
+from dra_scheduling.basics.server_versions import ServerVersion, version_in
 
 LEAST_VERSION = (1, 34)
 """The first with resource.k8s.io/v1."""
@@ -30,18 +30,18 @@ class MissingKind(NamedTuple):
         return APPLY_CRDS if self.resource is BIND_REQUESTS else "" if self.resource in {PODS, NODES} else NEEDED
 
 
-async def server_version(api: Api) -> tuple[int, int] | None:
+async def server_version(api: Api) -> ServerVersion | None:
     """Return the version that the API server is, or emulates; None if it names none. Raises `ApiError`."""
-    said = await get_or_none(api, "/version") or {}
-    major, minor = (said.get(f"emulation{part}") or said.get(part.lower()) for part in ("Major", "Minor"))
-    # Managed clusters say "35+", and servers built without a version say nothing.
-    found = re.match(r"(\d+)\.(\d+)", f"{major}.{minor}")
-    return None if found is None else (int(found[1]), int(found[2]))
+    return version_in(await get_or_none(api, "/version") or {})
 
 
 async def too_old(api: Api) -> tuple[str, ...]:
     """Return a line if the API server is, or emulates, an older version than is supported. Raises `ApiError`."""
-    version = await server_version(api)
+    return version_problems(await server_version(api))
+
+
+def version_problems(version: ServerVersion | None) -> tuple[str, ...]:
+    """Return the same for a version that is known."""
     if version is None or version >= LEAST_VERSION:
         return ()
     return (f"the API server acts as Kubernetes {version[0]}.{version[1]}: {NEEDED}",)

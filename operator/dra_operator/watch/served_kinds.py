@@ -1,6 +1,7 @@
 """Detects kinds that the API server has started or stopped serving since this process began.
 
 Kopf looks for kinds only once, and of a kind that has gone what was last seen stays: a new start puts both right.
+A version with other default feature gates needs a new start too.
 A kind of another program that cannot be listed counts as not served, unless the process has listed it before.
 """
 
@@ -14,10 +15,12 @@ from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.api.discovery import optional, too_old, unserved
+from dra_operator.api.discovery import optional, server_version, unserved, version_problems
 from dra_operator.api_resources import EVERY_KIND, FOREIGN_JOBS, WatchedKinds
 from dra_operator.logs import log
 from dra_operator.watch.freshness import NAMES_ONLY
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.basics.server_versions import ServerVersion
 
 PERIOD_SECONDS = 60.0
 MISSING_SECONDS = 10.0
@@ -48,6 +51,10 @@ class Upgrades:
     kinds: WatchedKinds = EVERY_KIND
     has_listed: Callable[[], bool] = lambda: True
     """Whether all watched kinds have been listed. From then on, the last state of a kind is better than none."""
+    features: Features = DEFAULT_FEATURES
+    """As the settings give them."""
+    version: ServerVersion | None = None
+    """That of the server when this process started."""
     unread: tuple[str, ...] = field(init=False, default=())
     """A line for each kind of another program that is served and cannot be listed."""
     problems: tuple[str, ...] = field(init=False, default=())
@@ -56,7 +63,7 @@ class Upgrades:
     """A line if the API server is too old. What works with it goes on."""
 
     def __post_init__(self) -> None:
-        self._served = self.watched
+        self._first = self._last = (self.watched, self.features.on_server(self.version).gates)
         self._times = 0
 
     @property
@@ -76,7 +83,7 @@ class Upgrades:
                 _log.debug("cannot ask what is served", error=str(error))
 
     def take_version(self, outdated: tuple[str, ...]) -> None:
-        """Take what `too_old` has returned."""
+        """Take what `version_problems` has returned."""
         if outdated and outdated != self.outdated:
             _log.error("the API server is too old", problems=outdated)
         self.outdated = outdated
@@ -90,7 +97,8 @@ class Upgrades:
 
     async def check(self) -> None:
         """Ask once. Raises `ApiError`."""
-        self.take_version(await too_old(self.api))
+        version = await server_version(self.api)
+        self.take_version(version_problems(version))
         lines = await unserved(self.api, self.kinds)
         if lines and lines != self.problems:
             _log.warning("kinds are not served any more", problems=lines)
@@ -102,10 +110,13 @@ class Upgrades:
         errors = await unlistable(self.api, (one for one in served if one not in listed))
         self.take_unread(errors)
         served = tuple(one for one in served if one not in errors)
-        is_same = served == self._served
-        self._served = served
-        self._times = 0 if served == self.watched else self._times + 1 if is_same else 1
-        if self._times == CONFIRMATIONS:
+        before, self._last = self._last, (served, self.features.on_server(version).gates)
+        self._times = 0 if self._last == self._first else self._times + 1 if self._last == before else 1
+        if self._times != CONFIRMATIONS:
+            return
+        if gates := ", ".join(sorted(self._last[1] ^ self._first[1])):
+            self.changed(f"the API server's version has other defaults now ({gates}); start the operator again")
+        else:
             new, gone = _names(served, self.watched), _names(self.watched, served)
             self.changed(f"the cluster serves other kinds now (new: {new}; gone: {gone}); start the operator again")
 

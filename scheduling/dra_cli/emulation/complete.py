@@ -56,6 +56,7 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
     `scheduler_names` and `gpu` take the place of those in the `settings`.
     """
     settings = replace(settings, scheduler_names=scheduler_names or settings.scheduler_names, gpu=gpu or settings.gpu)
+    settings = replace(settings, features=settings.features.on_server(loaded.server_version))
     reader = ManifestReader(namespace, kept, settings.scheduler_names, PodBudget(most_pods), settings.opt_in)
     if loaded.others:
         reader.ignored[NO_OBJECT] = loaded.others

@@ -12,10 +12,12 @@ from dra_cli.manifests.file_text import STANDARD_INPUT as STANDARD_INPUT  # noqa
 from dra_cli.manifests.file_text import text_of
 from dra_cli.manifests.helm_and_kustomize import is_kustomization, not_applied, unrendered_folder
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.server_versions import ServerVersion, version_named
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.metadata.format_versions import format_problems
 from dra_scheduling.wire import KubernetesObject
 
+SERVER_VERSION = "dra-scheduler.dev/kubernetes-version"
 MOST_WARNINGS = 20
 EXPECTED_TIME = "expected a time such as 2026-02-03T04:05:06Z (RFC 3339)"
 TABLE_ADVICE = "a table of jobs is played by `dra simulate CLUSTER --jobs TABLE`"
@@ -35,7 +37,7 @@ class RawManifests(msgspec.Struct, frozen=True, kw_only=True):
 
     `now` is the time of the latest dump among them (RFC 3339, UTC), empty where none says when it was made.
     `warnings` are about text that kubectl reads, too, but hardly as it was meant. `stored` are the objects of a
-    cluster, which count as if they stood in a dump called `cluster`.
+    cluster, which count as if they stood in a dump called `cluster`. `server_version` is the newest that a dump names.
     """
 
     manifests: tuple[Manifest, ...] = ()
@@ -44,6 +46,10 @@ class RawManifests(msgspec.Struct, frozen=True, kw_only=True):
     now: str = ""
     warnings: tuple[InputProblem, ...] = ()
     stored: Sequence[KubernetesObject] = ()
+    server_version: ServerVersion | None = None
+
+
+_Found = Manifest | InputProblem | str | ServerVersion | None
 
 
 def load(paths: Sequence[str]) -> RawManifests:
@@ -58,7 +64,7 @@ def load(paths: Sequence[str]) -> RawManifests:
 def load_text(file: str, text: str) -> RawManifests:
     """Return the objects of a file whose text has been read already, as that of a pipe can be only once."""
     warnings: list[InputProblem] = []
-    found: list[Manifest | InputProblem | str | None] = []
+    found: list[_Found] = []
     try:
         for place, document in _documents_of(file, warnings, text):
             found += _contents(file, place, document)
@@ -67,13 +73,16 @@ def load_text(file: str, text: str) -> RawManifests:
     return _loaded(found, warnings)
 
 
-def _loaded(found: list[Manifest | InputProblem | str | None], warnings: list[InputProblem]) -> RawManifests:
+def _loaded(found: list[_Found], warnings: list[InputProblem]) -> RawManifests:
     return RawManifests(
         manifests=tuple(item for item in found if isinstance(item, Manifest)),
         problems=tuple(item for item in found if isinstance(item, InputProblem)),
         others=found.count(None),
         now=max((item for item in found if isinstance(item, str)), default=""),
         warnings=tuple(warnings),
+        server_version=max(
+            (item for item in found if isinstance(item, tuple) and not isinstance(item, InputProblem)), default=None
+        ),
     )
 
 
@@ -83,8 +92,8 @@ def moment_of(value: object) -> str:
     return time_of(seconds) if seconds else ""
 
 
-def _everything_in(path: str, warnings: list[InputProblem]) -> Iterator[Manifest | InputProblem | str | None]:
-    """Yield objects, problems, times of dumps, and None for a document that is no object and that nobody meant."""
+def _everything_in(path: str, warnings: list[InputProblem]) -> Iterator[_Found]:
+    """Yield objects, problems, times and versions of dumps, and None for a document that nobody meant."""
     is_empty = True
     # A folder holds files that nobody meant, such as the values of a Helm chart.
     is_folder = path != STANDARD_INPUT and os.path.isdir(path)  # noqa: PTH112  never raises
@@ -152,14 +161,18 @@ def _is_table(file: str, document: object) -> bool:
     return isinstance(document, str) and (file.lower().endswith((".csv", ".tsv")) or document.startswith("JobID|"))
 
 
-def _contents(file: str, place: str, document: object) -> Iterator[Manifest | InputProblem | str]:
-    """Yield the objects of a document, and its time if it is a dump that has one."""
+def _contents(file: str, place: str, document: object) -> Iterator[_Found]:
+    """Yield the objects of a document, and of a dump its time and the version of its cluster."""
     metadata = document.get("metadata") if isinstance(document, Mapping) and document.get("kind") == "List" else None
     notes = metadata.get("annotations") if isinstance(metadata, Mapping) else None
     written = notes.get(DUMPED_AT) if isinstance(notes, Mapping) else None
     if written is not None:
         path = f'$.metadata.annotations["{DUMPED_AT}"]'
         yield moment_of(written) or InputProblem(file, f"{place}, List", path, EXPECTED_TIME)
+    if isinstance(notes, Mapping) and SERVER_VERSION in notes:
+        path, version = f'$.metadata.annotations["{SERVER_VERSION}"]', notes[SERVER_VERSION]
+        problem = InputProblem(file, f"{place}, List", path, "expected a version such as v1.38")
+        yield (isinstance(version, str) and version_named(version)) or problem
     yield from _objects(file, place, document)
 
 

@@ -17,6 +17,7 @@ from dra_access.blocking import RouteAdapter
 from dra_access.connection import Credentials, connect
 from dra_access.errors import NoAccessError
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.server_versions import ServerVersion, version_in
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.events import KubernetesEvent
@@ -121,6 +122,11 @@ class LiveCluster:
                     raise failure
         finally:
             ended.set()
+
+    def server_version(self) -> ServerVersion | None:
+        """Return the version that the server is or emulates, if it says so. Raises `UnusableInputError`."""
+        _, answer = self.request("GET", "/version")
+        return version_in(answer) if isinstance(answer, dict) else None
 
     def request(self, method: str, path: str, body: object = None, **parameters: object) -> tuple[int, Any]:
         """Return the status, and the answer: decoded if it is JSON, else its text. Raises `UnusableInputError`."""

@@ -21,6 +21,7 @@ from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.sources.shard_filter import ShardFilter, mention_empty_shard, mention_shards, shards_among
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.errors import ApiError
+from dra_scheduling.basics.server_versions import ServerVersion
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
@@ -78,6 +79,14 @@ class Snapshot:
         self.shard = ShardFilter(Shard(shard, self.shard_label), self.scheduler_names) if shard else None
         """With `--shard`, the objects are those that its scheduler sees."""
         self.reads_nodes = True
+        self.server_version: ServerVersion | None = None
+
+    def set_server_version(self, version: ServerVersion | None) -> None:
+        """Take the default gates of this version into arguments and settings. Call it before `cluster` is read."""
+        self.server_version, features = version, self.settings.features.on_server(version)
+        if features != self.settings.features:
+            self.arguments = argparse.Namespace(**{**vars(self.arguments), "features": features})
+            self.settings = simulated_settings(**given_settings(self.arguments))
 
     @property
     def unchosen_shards(self) -> list[str]:
@@ -194,6 +203,7 @@ def snapshots(
 
     live = LiveCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
     snapshot = Snapshot(_with_opt_in(arguments, live), "cluster", live.namespace)
+    snapshot.set_server_version(live.server_version())
     read = () if scope is ReadScope.PERMITTED else (*kinds, *optional)
     snapshot.reads_nodes = not read or Node in read
     namespace = arguments.namespace if scope is ReadScope.NAMESPACE else None
@@ -238,8 +248,9 @@ def mention_gaps(live: "LiveCluster") -> None:
 
 
 def _of_files(arguments: argparse.Namespace) -> Snapshot:
-    snapshot = Snapshot(arguments, "input")
-    manifests = complete(load(arguments.paths), now=arguments.now, settings=snapshot.settings)
+    snapshot, loaded = Snapshot(arguments, "input"), load(arguments.paths)
+    snapshot.set_server_version(loaded.server_version)
+    manifests = complete(loaded, now=arguments.now, settings=snapshot.settings)
     if not manifests.problems:
         mention_ignored(manifests)
     snapshot.now, snapshot.problems, snapshot.workloads = manifests.now, manifests.problems, manifests.workloads

@@ -53,6 +53,7 @@ class ClusterFeed:
     def _take(self, changes: list[Change]) -> None:
         if not self._is_listed:
             snapshot = self._thread.site.snapshot
+            snapshot.set_server_version(self._live.server_version())
             snapshot.unseen = frozenset(kind.model for kind in self._live.unseen)
             snapshot.is_partial = self._live.is_partial
             self._is_listed = True

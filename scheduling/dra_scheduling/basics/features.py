@@ -1,13 +1,15 @@
 """Which features are offered, as one value: named by the feature gates of Kubernetes.
 
-What is stable or beta and on in Kubernetes 1.37 is on; alpha features are switched on by name. What needs a feature
-that is off is refused by that name instead of being misread.
+What is stable or beta and on in Kubernetes 1.37 is on, and on a newer server its defaults too. Other features are
+switched on by name. What needs a feature that is off is refused by that name instead of being misread.
 """
 
 import re
 from collections.abc import Mapping
 
 import msgspec
+
+from dra_scheduling.basics.server_versions import ServerVersion
 
 ADMIN_ACCESS = "DRAAdminAccess"
 PRIORITIZED_LIST = "DRAPrioritizedList"
@@ -50,6 +52,8 @@ ALPHA = frozenset(
         COMPARISON_OPERATORS,
     }
 )
+ON_SINCE: Mapping[str, ServerVersion] = {LIST_ATTRIBUTES: (1, 38), OPTIONAL_NODE_OPERATIONS: (1, 38)}
+"""Later defaults. They must not join `ON_BY_DEFAULT`, which recordings leave out."""
 SWITCHABLE = (ON_BY_DEFAULT | ALPHA | {WORKLOAD_CLAIMS}) - {FRACTIONAL_RANGE}
 """Amounts are exact whatever Kubernetes does, so there is nothing to switch about fractional ranges."""
 KNOWN = SWITCHABLE | {FRACTIONAL_RANGE}
@@ -58,10 +62,12 @@ IGNORE = "ignore:"
 _FIELD_GATE = re.compile(rf"{IGNORE}[A-Z]\w+\.spec\.[^\s\[]+")
 
 
-class Features(msgspec.Struct, frozen=True):
+class Features(msgspec.Struct, frozen=True, omit_defaults=True):
     """The names of the gates that are on."""
 
     gates: frozenset[str] = ON_BY_DEFAULT
+    kept_off: tuple[str, ...] = ()
+    """The later defaults that were switched off by name."""
 
     @classmethod
     def of(cls, switches: Mapping[str, bool]) -> "Features":
@@ -83,7 +89,13 @@ class Features(msgspec.Struct, frozen=True):
             if name not in SWITCHABLE:
                 raise ValueError(f"feature gate {name} is always {'off' if wanted else 'on'} here")
             gates ^= {name}
-        return cls(frozenset(gates))
+        return cls(frozenset(gates), tuple(name for name in ON_SINCE if name in switches and name not in gates))
+
+    def on_server(self, version: ServerVersion | None) -> "Features":
+        """Return these features with the defaults of that version, except those that were switched off."""
+        later = {name for name, since in ON_SINCE.items() if version is not None and version >= since}
+        added = later.difference(self.gates, self.kept_off)
+        return Features(self.gates | added, self.kept_off) if added else self
 
     def has(self, gate: str) -> bool:
         """Whether the gate is on."""
@@ -91,7 +103,7 @@ class Features(msgspec.Struct, frozen=True):
 
     def without(self, *gates: str) -> "Features":
         """Return the same features with these gates off."""
-        return Features(self.gates - set(gates))
+        return Features(self.gates - set(gates), tuple(name for name in ON_SINCE if name in (*self.kept_off, *gates)))
 
 
 DEFAULT_FEATURES = Features()

@@ -33,6 +33,7 @@ def with_claims(total: dict[str, int], of_claims: Iterable[NodeAllocatableResour
 def with_overhead(total: dict[str, int], pod: Pod) -> Resources:
     """Add the overhead and the pod itself to a total in nano units, and return it in base units."""
     _add(total, pod.spec.overhead)
+    total.pop("swap", None)  # Its limit is no request.
     total[PODS] = NANO_PER_UNIT
     return base_units(total)
 

@@ -101,6 +101,11 @@ def _surplus(scored: Resources, requests: Resources) -> tuple[int, int]:
     return scored.get(CPU) - requests.get(CPU), scored.get("memory") - requests.get("memory")
 
 
+def is_resize_deferred(pod: Pod) -> bool:
+    """Whether kubelet lets a resize wait until the node has room."""
+    return ("PodResizePending", "Deferred") in map(_type_and_reason, pod.status.conditions)
+
+
 def _is_infeasible(pod: Pod) -> bool:
     return ("PodResizePending", "Infeasible") in map(_type_and_reason, pod.status.conditions)
 

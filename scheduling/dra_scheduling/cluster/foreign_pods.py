@@ -37,7 +37,7 @@ class ForeignPods:
     def _charge_of(self, pod: Pod, lineage: Lineage) -> PodCharge | None:
         if pod.is_finished or pod.has_claims or pod.has_storage or not self._jobs.has_no_ties(pod, lineage):
             return None
-        return charge_of(pod, pod.status.node_allocatable_resource_claim_statuses)
+        return charge_of(pod, pod.status.taken_of_node)
 
 
 def _are_replicas(pod: Pod, other: Pod) -> bool:

@@ -4,6 +4,7 @@ These amounts count against the node's room, but do not steer the choice of devi
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import product
 from typing import NamedTuple
 
 from dra_scheduling.basics.pod_requests import container_requests, is_pod_level, taken_by_claims, taken_by_containers
@@ -12,6 +13,7 @@ from dra_scheduling.basics.resources import HUGEPAGES_PREFIX
 from dra_scheduling.model.claims import DeviceRequestAllocationResult
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import (
+    ExtraNodeAllocatableResource,
     NodeAllocatableMappedResources,
     NodeAllocatableOverheadResources,
     NodeAllocatableResourceClaimStatus,
@@ -47,6 +49,27 @@ def taken_of_node(pod: Pod, uses: Iterable[ClaimUse], device_of: DeviceLookup) -
                 return Refusal(reason="NodeResourcesUnclear", message=unclear, wake=wake)
             taken.append(_of_claim(pod, mine, devices))
     return _uncovered(pod, taken) or tuple(taken)
+
+
+def by_container(taken: TakenOfNode) -> tuple[ExtraNodeAllocatableResource, ...]:
+    """Return the same as Kubernetes 1.38 stores it: the pod's total, and then an entry for each container.
+
+    A container requests only its own overhead. Its limits also have what it shares with the others.
+    """
+    total: dict[str, Quantity] = {}
+    entries = {"": ExtraNodeAllocatableResource("", total, total)}
+    for claim in taken:
+        shared = [
+            *((one.name, one.quantity) for one in claim.mapping),
+            *((one.name, one.per_pod) for one in claim.overhead),
+        ]
+        users = [entries.setdefault(name, ExtraNodeAllocatableResource(name)) for name in claim.containers]
+        for (name, amount), entry in product(shared, (entries[""], *users)):
+            _add(entry.limits, name, amount)
+        for overhead, entry in product(claim.overhead, users):
+            for amounts in (total, entry.requests, entry.limits):
+                _add(amounts, overhead.name, overhead.per_container)
+    return tuple(entry for entry in entries.values() if entry.limits)
 
 
 def is_mapped(results: Iterable[DeviceRequestAllocationResult], device_of: DeviceLookup) -> bool:

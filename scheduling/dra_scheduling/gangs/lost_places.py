@@ -41,7 +41,7 @@ def left_place(cluster: Cluster, job: Job, pod: Pod) -> Hold:
         # The claim of a PodGroup outlasts its pods.
         if (allocation := cluster.claims.held_allocation(one.key)) is not None and not one.reserving_group
     }
-    place = Assignment(pod=pod, node=pod.spec.node_name, of_node=pod.status.node_allocatable_resource_claim_statuses)
+    place = Assignment(pod=pod, node=pod.spec.node_name, of_node=pod.status.taken_of_node)
     return replace(_hold_of(cluster, job, pod, place, pod), allocations=allocations)
 
 

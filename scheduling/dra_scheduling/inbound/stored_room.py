@@ -72,7 +72,7 @@ class StoredRoom:
 
 
 def _charge(pod: Pod) -> PodCharge:
-    return charge_of(pod, pod.status.node_allocatable_resource_claim_statuses)
+    return charge_of(pod, pod.status.taken_of_node)
 
 
 def _book(ledger: Ledger, key: ObjectKey, claim: ResourceClaim | None) -> None:

@@ -121,6 +121,7 @@ def _kind(
 
 NODE_ROLES = (SCHEDULER, BINDER, NODECLAIMS, KWOK)
 GROUP_APIS = "scheduling.k8s.io/v1beta1,v1alpha3,v1alpha2"
+COMPOSITE_APIS = "scheduling.k8s.io/v1beta1,v1alpha3"
 GROUPERS = (SCHEDULER, PODGROUPS)
 PLANNERS = (SCHEDULER, NODECLAIMS, KWOK, CLUSTER_API)
 
@@ -149,7 +150,7 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(Topology, "kai.scheduler/v1alpha1", "topologies", (SCHEDULER,), "optional"),
     _kind(PodGroup, "scheduling.run.ai/v2alpha2", "podgroups", GROUPERS, "optional namespaced"),
     _kind(KubernetesWorkload, GROUP_APIS, "workloads", (SCHEDULER,), "optional namespaced"),
-    _kind(CompositePodGroup, "scheduling.k8s.io/v1alpha3", "compositepodgroups", (SCHEDULER,), "optional namespaced"),
+    _kind(CompositePodGroup, COMPOSITE_APIS, "compositepodgroups", (SCHEDULER,), "optional namespaced"),
     _kind(KubernetesPodGroup, GROUP_APIS, "podgroups", (SCHEDULER,), "optional namespaced"),
     _kind(CoschedulingPodGroup, "scheduling.x-k8s.io/v1alpha1", "podgroups", (SCHEDULER,), "optional namespaced"),
     _kind(VolcanoPodGroup, "scheduling.volcano.sh/v1beta1", "podgroups", (SCHEDULER,), "optional namespaced"),

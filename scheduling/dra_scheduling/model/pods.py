@@ -77,6 +77,7 @@ class Container(Value, frozen=True):
     image: str = ""
     restart_policy_rules: tuple[ContainerRestartRule, ...] = ()
     volume_mounts: tuple[VolumeMount, ...] = ()
+    host_cgroup_namespace: bool | None = None
 
 
 class NodeAffinity(StrictValue, frozen=True):
@@ -141,6 +142,7 @@ class PodSpec(Value, frozen=True):
     termination_grace_period_seconds: int | None = None
     active_deadline_seconds: int | None = None
     unknown_fields: tuple[str, ...] = ()
+    pod_network: str = ""
 
 
 class PodCondition(Value, frozen=True):
@@ -207,6 +209,14 @@ class NodeAllocatableResourceClaimStatus(Value, frozen=True):
     overhead: tuple[NodeAllocatableOverheadResources, ...] = ()
 
 
+class ExtraNodeAllocatableResource(Value, frozen=True):
+    """The same from Kubernetes 1.38 on, for one container. The entry without a name has the total of the pod."""
+
+    container_name: str = ""
+    requests: dict[str, Quantity] = {}
+    limits: dict[str, Quantity] = {}
+
+
 class ContainerStateRunning(Value, frozen=True):
     """Present while a container runs."""
 
@@ -265,10 +275,20 @@ class PodStatus(Value, frozen=True):
     reason: str = ""
     message: str = ""
     """Only `REJECTED` is kept of it."""
+    extra_node_allocatable_resources: tuple[ExtraNodeAllocatableResource, ...] = ()
 
     def __post_init__(self) -> None:
         if self.message:
             force_setattr(self, "message", REJECTED if self.message.startswith(REJECTED) else "")
+
+    @property
+    def taken_of_node(self) -> tuple[NodeAllocatableResourceClaimStatus, ...]:
+        """What the pod's devices take of its node, by either field. The total of 1.38 is one claim without a name."""
+        for entry in self.extra_node_allocatable_resources:
+            if not entry.container_name:
+                total = tuple(NodeAllocatableMappedResources(*one) for one in sorted(entry.requests.items()))
+                return (NodeAllocatableResourceClaimStatus("", mapping=total),)
+        return self.node_allocatable_resource_claim_statuses
 
 
 class Pod(Value, frozen=True):

@@ -176,7 +176,7 @@ def _shown(value: Any) -> str:  # noqa: ANN401  the value of any field
         case float():
             return f"{value:g}"
         case Features():
-            switched = sorted(value.gates ^ DEFAULT_FEATURES.gates)
+            switched = sorted((value.gates ^ DEFAULT_FEATURES.gates).union(value.kept_off))
             return ",".join(f"{gate}={_shown(value.has(gate))}" for gate in switched)
         case _:
             return "" if value is None else str(value)

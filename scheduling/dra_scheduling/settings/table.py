@@ -78,7 +78,7 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     ] = ""
     feature_gates: Annotated[
         Features,
-        described("A comma list of GATE=true or GATE=false. They are not read from the cluster."),
+        described("A comma list of GATE=true or GATE=false. The defaults follow the API server's version."),
     ] = DEFAULT_FEATURES
     gpu: Annotated[
         str,

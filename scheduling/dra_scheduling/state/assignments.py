@@ -46,7 +46,7 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
         """Whether a Binding is all that has to be written, and no earlier attempt has left anything on the pod."""
         status = self.pod.status
         has_devices = self.pod.spec.resource_claims or self.extended is not None
-        has_leftovers = status.extended_resource_claim_status or status.node_allocatable_resource_claim_statuses
+        has_leftovers = status.extended_resource_claim_status or status.taken_of_node
         depends_on_others = self.was_promised or self.promise or self.gang or self.follows
         return not (has_devices or has_leftovers or self.volumes or depends_on_others)
 

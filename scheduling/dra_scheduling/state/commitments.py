@@ -424,7 +424,7 @@ def derive_commitment(pod: Pod, plan: PlannedPlacement | None, requests: list[Bi
     node = pod.spec.node_name
     intents: tuple[Intent, ...] = ()
     volumes: tuple[VolumeBinding, ...] = ()
-    of_claims = pod.status.node_allocatable_resource_claim_statuses if node else ()
+    of_claims = pod.status.taken_of_node if node else ()
     # A decision for the pod's node knows better than the status, which may be left over from an earlier attempt.
     status = pod.status.extended_resource_claim_status
     mappings = () if status is None else status.request_mappings

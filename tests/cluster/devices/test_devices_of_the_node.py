@@ -6,6 +6,7 @@ from dra_cases import cases
 from dra_cluster.cluster import Cluster
 from dra_cluster.play import Play
 from dra_cluster.world import World
+from dra_controlplane.build import is_at_least
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 
 pytestmark = pytest.mark.controlplane
@@ -23,6 +24,13 @@ def test_the_pods_status_says_what_its_claims_take(apart: Cluster, site: World) 
     finally:
         operator.kill()
 
+    if is_at_least("1.38"):
+        total = {"cpu": "8", "memory": "1536Mi"}
+        assert site.find_pod("first")["status"]["extraNodeAllocatableResources"] == [
+            {"containerName": "", "requests": total, "limits": total},
+            {"containerName": "main", "requests": {"memory": "512Mi"}, "limits": total},
+        ]
+        return
     (told,) = site.find_pod("first")["status"]["nodeAllocatableResourceClaimStatuses"]
     assert told == {
         "resourceClaimName": "first-cores",

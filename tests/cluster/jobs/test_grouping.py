@@ -9,7 +9,7 @@ import pytest
 from dra_builders import manifests
 from dra_builders.gpu_worlds import queue
 from dra_builders.groups import member_of, pod_group
-from dra_cluster.apart import COMPOSITE_API, group_api
+from dra_cluster.apart import composite_api, group_api
 from dra_cluster.cluster import Cluster
 from dra_cluster.faults import Match
 from dra_cluster.job_sets import JOB_SET_API, controller_of, create_jobs, definition
@@ -317,9 +317,9 @@ def test_the_claim_of_a_group_is_reserved_for_the_group(site: World) -> None:
 def test_a_composite_group_starts_whole_and_each_child_has_its_own_claim(site: World) -> None:
     def create(kind: str, name: str, gang: Json, **spec: object) -> None:
         spec |= {"schedulingPolicy": {"gang": gang}, "workloadRef": {"workloadName": "w", "templateName": name}}
-        site.create({"apiVersion": COMPOSITE_API, "kind": kind, "metadata": {"name": name}, "spec": spec})
+        site.create({"apiVersion": composite_api(), "kind": kind, "metadata": {"name": name}, "spec": spec})
 
-    composites, leaves = f"{COMPOSITE_API}/compositepodgroups", f"{group_api()}/podgroups"
+    composites, leaves = f"{composite_api()}/compositepodgroups", f"{group_api()}/podgroups"
     site.gpu_node("n1", 1)
     claim = manifests.from_template("gpu", site.gpu_template(site.gpu_class()))
     create("CompositePodGroup", "top", {"minGroupCount": 2})

@@ -9,6 +9,7 @@ from dra_cluster.planning import types_of
 from dra_cluster.scene import Scene
 from dra_cluster.whole import Whole
 from dra_cluster.world import World
+from dra_controlplane.build import is_at_least
 from dra_controlplane.client import Json
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 
@@ -42,5 +43,9 @@ def test_nodes_have_room_for_what_devices_take_of_them_besides_what_pods_request
 
     assert [types_of(claim) for claim in scene.claims()] == [[large], [large]]
     assert sorted(nodes) == [claim["metadata"]["name"] for claim in scene.claims()]
+    if is_at_least("1.38"):
+        _, main = scene.world.find_pod("a")["status"]["extraNodeAllocatableResources"]
+        assert main == {"containerName": "main", "limits": {"cpu": "8"}}
+        return
     (told,) = scene.world.find_pod("a")["status"]["nodeAllocatableResourceClaimStatuses"]
     assert (told["containers"], told["mapping"]) == (["main"], [{"name": "cpu", "quantity": "8"}])

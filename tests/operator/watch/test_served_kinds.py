@@ -7,6 +7,7 @@ from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
 from dra_operator.api_resources import BIND_REQUESTS, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, TAINT_RULES, WATCHED
 from dra_operator.watch.served_kinds import CONFIRMATIONS, Upgrades
+from dra_scheduling.basics.features import features_named
 
 NODE_KINDS = (NODE_POOLS, INSTANCE_TYPES, NODE_CLAIMS)
 
@@ -155,3 +156,23 @@ async def test_a_server_that_is_too_old_is_named_until_it_is_upgraded(said: dict
     await place.look(1)
 
     assert (place.upgrades.outdated, place.reasons) == ((), [])
+
+
+@pytest.mark.parametrize(
+    ("first", "said", "gates", "changed"),
+    [
+        (37, {"minor": "38+"}, "", "DRAListTypeAttributes, DRAOptionalNodeOperations"),
+        (38, {"minor": "37"}, "DRAListTypeAttributes=true", "DRAOptionalNodeOperations"),
+        (37, {"minor": "38"}, "DRAListTypeAttributes=true,DRAOptionalNodeOperations=false", ""),
+        (37, {"minor": "38", "emulationMinor": "37"}, "", ""),
+        (36, {"minor": "37"}, "", ""),
+    ],
+)
+async def test_another_version_ends_the_process_only_if_its_gates_change(first, said, gates, changed) -> None:
+    place = Place()
+    place.upgrades = Upgrades(place.api, (), place.reasons.append, features=features_named(gates), version=(1, first))
+    place.api.server.version = {"major": "1", **said}
+
+    await place.look(3 * CONFIRMATIONS)
+
+    assert [f"({changed})" in reason for reason in place.reasons] == [True] * bool(changed)

@@ -45,6 +45,10 @@ def test_containers_are_summed_exactly_and_rounded_once() -> None:
     }
 
 
+def test_a_limit_of_swap_is_no_request() -> None:
+    assert amounts(pod("p", container(limits={"swap": "1Gi", "cpu": "1"}))) == {"cpu": 1000}
+
+
 def test_zero_quantities_are_no_requests() -> None:
     assert amounts(pod("p", wants(cpu="0", gpu="0"))) == {}
 

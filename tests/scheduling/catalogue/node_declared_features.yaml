@@ -19,6 +19,15 @@ cases:
   pod: {spec: {initContainers: [{name: init, volumeMounts: [{name: v, mountPath: /v, bindMountOptions: [noexec]}]}]}}
   refuses: VolumeBindMountOptions
   then: [{nodes: {none: {status: {declaredFeatures: [VolumeBindMountOptions]}}}, wakes: true, fits: [none]}]
+- name: an isolated pod needs a kubelet that isolates it
+  pod: {spec: {podNetwork: Isolated}}
+  refuses: NetworkIsolatedPods
+- name: a limit of processes needs a kubelet that enforces it
+  pod: {spec: {resources: {limits: {pids: "2048"}}}}
+  refuses: PerPodPIDLimit
+- name: either choice of a cgroup namespace needs the feature
+  pod: {container: {hostCgroupNamespace: false}}
+  refuses: CgroupNamespacesSupport
 - &fabric
   plugin: DynamicResources
   name: a device that skips node operations is for nodes that declare the feature

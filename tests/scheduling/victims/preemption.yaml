@@ -202,6 +202,12 @@
     l: {runs: a, status: {nodeAllocatableResourceClaimStatuses: [{resourceClaimName: c, mapping: [{name: cpu, quantity: "3"}]}]}}
     h: {priority: 9, cpu: 4}
   victims: [l]
+- name: by the status of Kubernetes 1.38, a victim frees the total of the pod
+  nodes: {a: {cpu: 4}}
+  pods:
+    l: {runs: a, status: {extraNodeAllocatableResources: [{containerName: main, limits: {cpu: "3"}}, {containerName: "", requests: {cpu: "3"}, limits: {cpu: "3"}}]}}
+    h: {priority: 9, cpu: 2}
+  victims: [l]
 - name: the surplus of two gangs rather than one whole gang
   nodes: {a: {cpu: 4}}
   groups: {f: {min: 1}, g: {min: 1}}

@@ -39,7 +39,7 @@ def gpu_manifests(world: Json, now: float = NOW, gpu_class: str = GPU_CLASS) -> 
         yield made("scheduling.k8s.io/v1beta1", "PodGroup", name, spec=spec, namespace="default")
     for name, said in world.get("composites", {}).items():
         spec = {"schedulingPolicy": {"basic": {}}, **said}
-        yield made("scheduling.k8s.io/v1alpha3", "CompositePodGroup", name, spec=spec, namespace="default")
+        yield made("scheduling.k8s.io/v1beta1", "CompositePodGroup", name, spec=spec, namespace="default")
     nodes = {name: one for key, said in world.get("nodes", {}).items() for name, one in copies(key, said or {}).items()}
     slices = [
         {"name": name, "pool": name, "node": name, "devices": [f"g{number}" for number in range(said["gpus"])]}

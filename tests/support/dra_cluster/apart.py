@@ -26,13 +26,17 @@ SINCE_1_37 = dict.fromkeys(
 )
 # Where Kubernetes 1.36 keeps DeviceTaintRules.
 FLAGS = ("--runtime-config=resource.k8s.io/v1beta2=true",)
-COMPOSITE_API = "scheduling.k8s.io/v1alpha3"
 GROUP_GATES = dict.fromkeys(("GenericWorkload", "TopologyAwareWorkloadScheduling", "DRAWorkloadResourceClaims"), True)
 
 
 def group_api() -> str:
     """Where this version of Kubernetes keeps its own PodGroups."""
     return f"scheduling.k8s.io/{'v1beta1' if is_at_least('1.37') else 'v1alpha2'}"
+
+
+def composite_api() -> str:
+    """The same for CompositePodGroups."""
+    return f"scheduling.k8s.io/{'v1beta1' if is_at_least('1.38') else 'v1alpha3'}"
 
 
 @contextmanager
@@ -51,7 +55,7 @@ def _with_every_feature() -> tuple[ControlPlane, Mapping[str, bool]]:
         return ControlPlane(profile=replace(WITHOUT_KUBELETS, controllers=controllers)), {}
     gates = GATES | SINCE_1_37 if is_at_least("1.37") else GATES
     composite = {} if gates is GATES else {"CompositePodGroup": True}
-    apis = (group_api(), COMPOSITE_API) if composite else (group_api(),)
+    apis = (group_api(), composite_api()) if composite else (group_api(),)
     flags = (*FLAGS, *(f"--runtime-config={one}=true" for one in apis))
     # Without it, a deleted PodGroup keeps its finalizer, and its claims keep their devices.
     profile = replace(WITHOUT_KUBELETS, controllers=f"{controllers},podgroup-protection-controller")

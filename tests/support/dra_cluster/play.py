@@ -15,10 +15,11 @@ from dra_cluster.witness import named_special_claim
 from dra_cluster.world import REMOVED_FIRST, World
 from dra_controlplane.client import ApiError, Json
 from dra_controlplane.waiting import wait_until
+from dra_scheduling.basics.pod_requests import taken_by_claims
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.kinds import REGISTRY
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, PodStatus
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as
 
@@ -174,7 +175,12 @@ def not_carried_out(world: World, name: str) -> Iterator[str]:
     for entry in (pod.get("spec") or {}).get("resourceClaims") or ():
         yield from _not_reserved(world.claim_of(name, entry["name"]), pod)
     field = "nodeAllocatableResourceClaimStatuses"
-    yield from _other(f"{name}/{field}", decision.get(field), (pod.get("status") or {}).get(field))
+    status, taken = pod.get("status") or {}, decision.get(field)
+    if field not in status and "extraNodeAllocatableResources" in status:
+        total = taken_by_claims(read_as(PodStatus, {field: taken or []}).taken_of_node)
+        yield from _other(f"{name}/total of node", total, taken_by_claims(read_as(PodStatus, status).taken_of_node))
+    else:
+        yield from _other(f"{name}/{field}", taken, status.get(field))
     special = decision.get("extendedResourceClaimAllocation")
     if special is not None:
         claim = world.claim(named_special_claim(pod))

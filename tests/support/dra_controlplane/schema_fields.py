@@ -1,16 +1,18 @@
-"""Writes which fields the API servers of both Kubernetes versions know, from the schemas in their Go modules.
+"""Writes which fields the API servers of these Kubernetes versions know, from the schemas in their Go modules.
 
-Run `python -m dra_controlplane.schema_fields` after a change of a version in `v1.36/go.mod` or `v1.37/go.mod`.
+Run `python -m dra_controlplane.schema_fields` after a change of a version in one of their `go.mod`.
 """
 
 import json
-import subprocess
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
+from dra_controlplane.build import KUBERNETES
+from dra_controlplane.go_build import download_sources
+
 HERE = Path(__file__).resolve().parents[2] / "controlplane"
 TARGET = HERE.parent.parent / "scheduling" / "dra_cli" / "manifests" / "schema_fields.json"
-VERSIONS = ("1.36", "1.37")
+VERSIONS = ("1.36", "1.37", "1.38")
 GROUPS = (
     "api__v1",
     "apis__apps__v1",
@@ -27,9 +29,7 @@ Types = dict[str, dict[str, str]]
 
 def module_folder(version: str) -> Path:
     """Return the folder of the Kubernetes module of a version, downloaded if it is not there."""
-    command = ["go", "mod", "download", "-json", "k8s.io/kubernetes"]
-    told = subprocess.run(command, cwd=HERE / f"v{version}", check=True, capture_output=True, text=True)
-    return Path(json.loads(told.stdout)["Dir"])
+    return download_sources(HERE / f"v{version}", KUBERNETES)
 
 
 def fields_of(module: Path, groups: Iterable[str] = GROUPS) -> tuple[dict[str, str], Types]:
@@ -63,7 +63,7 @@ def _inner(schema: Mapping[str, object]) -> str:
 
 
 def rendered() -> str:
-    """Return the text of the data file: the fields that either version knows."""
+    """Return the text of the data file: the fields that any version knows."""
     kinds: dict[str, str] = {}
     types: Types = {}
     for version in VERSIONS:

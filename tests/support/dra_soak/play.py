@@ -76,6 +76,8 @@ class _Game:
         self._counts, self._seconds_to_rest = Counter(), 0.0
         self._loop, ids = VirtualLoop(), Random(f"uids {plan.seed}")
         server = MemoryServer(self._loop.wall_time, lambda: f"{ids.getrandbits(48):012x}")
+        if plan.seed % 2:
+            server.version = {"major": "1", "minor": "38"}  # With more gates on.
         for source in sorted({one.source for one in plan.wishes} & KINDS_OF_SOURCES.keys()):
             server.serve(KINDS_OF_SOURCES[source])
         if any(one.kind == "RayService" for one in plan.wishes):

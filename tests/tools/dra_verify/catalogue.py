@@ -34,7 +34,7 @@ def _check_linux() -> None:
         raise ControlPlaneError("needs Linux")
 
 
-def _on_older_servers(name: str, *words: str) -> list[Suite]:
+def _on_other_servers(name: str, *words: str) -> list[Suite]:
     return [
         Suite(
             f"{name}-{one}", ("make", "test-server", f"DRA_KUBERNETES={one}", *words), partial(_check_kubernetes, one)
@@ -66,7 +66,7 @@ SUITES = (
     Suite("oracle", ("make", "oracle", "WORLDS=1000")),
     Suite("histories", ("make", "histories", "HISTORIES=500")),
     Suite("upstream", ("make", "upstream-tests", "ONLY=quick")),
-    *_on_older_servers("smoke", "PYTEST_ARGS=tests/cluster -m smoke"),
+    *_on_other_servers("smoke", "PYTEST_ARGS=tests/cluster -m smoke"),
     Suite("fuzz", ("make", "fuzz", "FUZZ_SECONDS=15"), _check_linux),
     *(Suite(name, ("make", "soak", "MINUTES=2", *first)) for name, first in SOAKS.items()),
 )
@@ -82,7 +82,7 @@ LONG_SUITES = (
         for part, first in enumerate(range(0, HISTORIES, HISTORIES_PER_PART), start=1)
     ),
     Suite("upstream-long", ("make", "upstream-tests")),
-    *_on_older_servers("kubernetes"),
+    *_on_other_servers("kubernetes"),
     Suite("fuzz-long", ("make", "fuzz"), _check_linux),
     *(Suite(f"{name}-long", ("make", "soak", "MINUTES=10", *first)) for name, first in SOAKS.items()),
 )

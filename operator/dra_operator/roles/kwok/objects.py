@@ -21,8 +21,8 @@ LONGEST_LABEL = 63
 LEASE_NAMESPACE = "kube-node-lease"
 LEASE_SECONDS = 60
 VERSION = "v1.37.0+kwok"
-DECLARED = (NODE_ALLOCATABLE,)
-"""The features that a kubelet with their gate on declares in the status of its node, as far as they matter here."""
+DECLARED = {NODE_ALLOCATABLE: NODE_ALLOCATABLE, "DRAExtraNodeAllocatableResources": NODE_ALLOCATABLE}
+"""The features that kubelets of 1.37 and 1.38 declare, with their gates, as far as they matter here."""
 HEALTHY = {
     "MemoryPressure": "KubeletHasSufficientMemory",
     "DiskPressure": "KubeletHasNoDiskPressure",
@@ -60,7 +60,7 @@ def node_of(
         ],
         conditions=[*node_status(is_ready=is_ready)["conditions"], *healthy],
         nodeInfo=_system(labels, claim),
-        declaredFeatures=sorted({*declared, *filter(features.has, DECLARED)}),
+        declaredFeatures=sorted({*declared, *(name for name, gate in DECLARED.items() if features.has(gate))}),
     )
     return node
 

@@ -31,6 +31,7 @@ from dra_operator.roles.scheduler.scheduling_thread import Calls, CaughtUp, Sche
 from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter
 from dra_operator.roles.scheduler.writers.collisions import report_collisions
 from dra_operator.roles.scheduler.writers.default_queue import DefaultQueueWriter
+from dra_operator.roles.scheduler.writers.deferred_resizes import DeferredResizes
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageSampler, DeviceUsageWriter
 from dra_operator.roles.scheduler.writers.disruption import DisruptionWriter
 from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecordWriter
@@ -204,6 +205,7 @@ class SchedulerRole:
         has_usage = DEVICE_USAGES in served
         self._usage = DeviceUsageWriter(api, is_served=has_usage, may_write=term.has_taken_over, record=record)
         self._templates = FractionTemplateWriter(settings, api, cache, report, may_write=term.is_leading)
+        self._resizes = DeferredResizes(settings.scheduler_name, report, may_write=term.is_leading)
         self._writers: tuple[Writer, ...] = (
             self._status,
             self._evictions,
@@ -234,7 +236,9 @@ class SchedulerRole:
         self._status.changed(value)
         self._templates.changed(value)
         self._marks.changed(value)
-        if isinstance(value, BindRequest) and value.phase == FAILED:
+        if isinstance(value, Pod):
+            self._resizes.changed(value)
+        elif isinstance(value, BindRequest) and value.phase == FAILED:
             self._bind_failed(value)
 
     def removed(self, value: KubernetesObject) -> None:
@@ -244,6 +248,7 @@ class SchedulerRole:
         else:
             self._thread.removed(value)
         self._status.removed(value)
+        self._resizes.removed(value.metadata.uid)
         self._gang_jobs.removed(value.metadata.uid)
         self._templates.changed(value, is_gone=True)
 

@@ -36,7 +36,7 @@ def run_check(arguments: argparse.Namespace) -> int:
         loaded, arguments.namespace, kept=Kept.EVERYTHING, settings=simulated_settings(**given_settings(arguments))
     )
     manifests = strictly(manifests) if is_strict(arguments) else manifests
-    findings = check(manifests, arguments.features)
+    findings = check(manifests, manifests.settings.features)
     _print(findings, manifests.problems, arguments.output, () if manifests.problems else left_out_blocks(manifests))
     mention_ignored(msgspec.structs.replace(manifests, warnings=()))
     return SAYS_NO if any(finding.severity is Severity.ERROR for finding in findings) else DONE

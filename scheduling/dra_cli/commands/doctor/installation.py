@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from http import HTTPStatus
 
 import msgspec
@@ -11,6 +12,7 @@ from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.settings import DEFAULT_NAMESPACE, PROGRAM_DEFAULTS, Role, Settings, unknown_variables
+from dra_scheduling.basics.server_versions import ServerVersion
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.settings.setting import SettingsError
 
@@ -53,6 +55,7 @@ class Installation(msgspec.Struct, frozen=True, kw_only=True):
     is_expected: bool
     """False before installing, when it is no fault that something of ours is missing."""
     unreadable: ApiError | None = None
+    server_version: ServerVersion | None = None
 
     def of_role(self, role: Role) -> list[OperatorDeployment]:
         """Return the Deployments that play a role."""
@@ -60,7 +63,8 @@ class Installation(msgspec.Struct, frozen=True, kw_only=True):
 
     def settings_of(self, role: Role) -> Settings:
         """Return the settings of a role; of one that is not deployed, those of the scheduler, or the local ones."""
-        return next((one.settings for one in (*self.of_role(role), *self.of_role(Role.SCHEDULER))), self.local)
+        given = next((one.settings for one in (*self.of_role(role), *self.of_role(Role.SCHEDULER))), self.local)
+        return msgspec.structs.replace(given, feature_gates=given.feature_gates.on_server(self.server_version))
 
     def policy_remedy(self, chart_value: str) -> str:
         """Return how to get a missing admission policy, which the chart has under this value."""
@@ -85,11 +89,14 @@ async def installation_in(cluster: ExaminedCluster, namespace: str | None, *, is
     """Return what is installed, in one namespace or in any. Raises `SettingsError` for a variable of this shell."""
     chosen = {"DRA_NAMESPACE": namespace} if namespace else {}
     local = Settings.from_environment({**PROGRAM_DEFAULTS, "DRA_NAMESPACE": DEFAULT_NAMESPACE, **os.environ, **chosen})
+    installation = partial(
+        Installation, local=local, is_expected=is_expected, server_version=cluster.live.server_version()
+    )
     try:
         found = tuple([await _read(cluster, one) for one in await _deployments(cluster, namespace)])
     except ApiError as error:
-        return Installation(deployments=(), local=local, is_expected=is_expected, unreadable=error)
-    return Installation(deployments=found, local=local, is_expected=is_expected)
+        return installation(deployments=(), unreadable=error)
+    return installation(deployments=found)
 
 
 async def _deployments(cluster: ExaminedCluster, namespace: str | None) -> list[Json]:

@@ -12,8 +12,10 @@ from dra_kube.errors import ApiError
 from dra_operator.api.discovery import server_version, too_old
 from dra_operator.settings import Role
 from dra_scheduling.basics import features as gates
+from dra_scheduling.basics.server_versions import ServerVersion
 
 EXTENDED_RESOURCE = "DRAExtendedResource"
+RESIZE_PREEMPTION = "InPlacePodVerticalScalingSchedulerPreemption"
 GATE = re.compile(r'^kubernetes_feature_enabled\{name="(\w+)"[^}]*\} ([01])$', re.MULTILINE)
 
 
@@ -21,7 +23,7 @@ class _LaterFeature(NamedTuple):
     """What a gate brings, and the first version that has it on by default."""
 
     use: str
-    since: tuple[int, int] = (1, 36)
+    since: ServerVersion = (1, 36)
 
 
 _LATER_FEATURES = {
@@ -57,11 +59,15 @@ async def check_gates(cluster: ExaminedCluster, installation: Installation) -> l
         if not server.get(gate, gate not in later)
     ]
     found += [
-        _difference(gate, is_on=not features.has(gate))
+        _difference(gate, version, is_on=not features.has(gate))
         for gate in sorted(gates.SWITCHABLE - {gates.WORKLOAD_CLAIMS})
         if server.get(gate, False) != features.has(gate) and not (gate in _LATER_FEATURES and features.has(gate))
     ]
-    return found or [Diagnosis(Health.OK, "the API server and the scheduler have the same features of DRA")]
+    found = found or [Diagnosis(Health.OK, "the API server and the scheduler have the same features of DRA")]
+    if server.get(RESIZE_PREEMPTION):
+        message = f"{RESIZE_PREEMPTION} is on in the API server, but this scheduler does not preempt for a resize"
+        found.append(Diagnosis(Health.NOTE, message, "recreate a pod whose resize stays Deferred"))
+    return found
 
 
 async def may_lack_gate(cluster: ExaminedCluster, gate: str) -> bool:
@@ -92,12 +98,12 @@ def _lacking(gate: str, state: str, later: Collection[str]) -> Diagnosis:
     return Diagnosis(status, f"{gate} {state}, which turns off {feature.use}", _switch_on(gate) + upgrade)
 
 
-def _difference(gate: str, *, is_on: bool) -> Diagnosis:
+def _difference(gate: str, version: ServerVersion | None, *, is_on: bool) -> Diagnosis:
     if is_on:
         message = f"{gate} is on in the API server and off in the scheduler, which refuses what needs it"
         return Diagnosis(Health.WARNING, message, f"add {gate}=true to DRA_FEATURE_GATES of all roles")
     # A default of ours that the cluster lacks does no harm: the server drops the fields, so nothing asks for it.
-    status = Health.NOTE if gate in gates.ON_BY_DEFAULT else Health.WARNING
+    status = Health.NOTE if gates.DEFAULT_FEATURES.on_server(version).has(gate) else Health.WARNING
     return Diagnosis(status, f"{gate} is off in the API server, so it cannot be used", _switch_on(gate))
 
 

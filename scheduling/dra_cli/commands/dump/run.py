@@ -5,7 +5,7 @@ import json
 import sys
 
 from dra_cli.commands.command import DONE
-from dra_cli.manifests.load import DUMPED_AT
+from dra_cli.manifests.load import DUMPED_AT, SERVER_VERSION
 from dra_cli.sources.snapshots import Snapshot, snapshots
 from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_cli.terminal.problems import raise_if_any
@@ -28,7 +28,8 @@ def run_dump(arguments: argparse.Namespace) -> int:
     snapshot.mention_shards()
     # Files in which nothing has a time have no present.
     when = {DUMPED_AT: snapshot.now} if snapshot.now else {}
-    metadata = {"annotations": {**when, DUMP_VERSION: str(FORMAT_VERSION), DUMPED_BY: __version__}}
+    server = {SERVER_VERSION: "v{}.{}".format(*snapshot.server_version)} if snapshot.server_version else {}
+    metadata = {"annotations": {**when, **server, DUMP_VERSION: str(FORMAT_VERSION), DUMPED_BY: __version__}}
     objects = (
         value
         for value in _of_its_nodes(snapshot)

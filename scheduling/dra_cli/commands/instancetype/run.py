@@ -34,7 +34,7 @@ def run_from_node(arguments: argparse.Namespace) -> int:
     snapshot = next(snapshots(arguments, (Node, ResourceSlice), (CSINode,)))
     # A slice that cannot be read may be one of theirs.
     raise_if_any(snapshot.problems)
-    slices = NodeSlices(arguments.features)
+    slices = NodeSlices(snapshot.arguments.features)
     for value in snapshot.of(ResourceSlice):
         slices.apply(value)
     machines = [RunningMachine(node, slices) for node in _meant(snapshot)]

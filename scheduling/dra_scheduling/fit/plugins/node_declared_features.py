@@ -42,7 +42,13 @@ def needed_features(pod: Pod) -> Iterator[str]:
     spec = pod.spec
     if spec.host_network and not spec.host_users:
         yield "UserNamespacesHostNetworkSupport"
+    if spec.pod_network == "Isolated":
+        yield "NetworkIsolatedPods"
+    if "pids" in spec.resources.limits:
+        yield "PerPodPIDLimit"
     for container in spec.containers + spec.init_containers:
+        if container.host_cgroup_namespace is not None:
+            yield "CgroupNamespacesSupport"
         for rule in container.restart_policy_rules:
             if rule.action == "RestartAllContainers":
                 yield "RestartAllContainersOnContainerExits"

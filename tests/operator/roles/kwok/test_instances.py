@@ -98,7 +98,10 @@ def test_the_host_name_of_a_long_name_fits_into_a_label() -> None:
 def test_a_node_declares_the_feature_without_which_a_server_refuses_slices_of_its_own_resources() -> None:
     features = Features.of({NODE_ALLOCATABLE: True})
 
-    assert node_of(claim(), is_ready=True, features=features)["status"]["declaredFeatures"] == [NODE_ALLOCATABLE]
+    assert node_of(claim(), is_ready=True, features=features)["status"]["declaredFeatures"] == [
+        "DRAExtraNodeAllocatableResources",
+        NODE_ALLOCATABLE,
+    ]
     assert node_of(claim(), is_ready=True)["status"]["declaredFeatures"] == []
 
 
