@@ -10,14 +10,12 @@ import msgspec
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION, ObjectMeta, Value
 from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestSpec
 from dra_scheduling.model.crds.instancetypes import InstanceType
-from dra_scheduling.model.crds.kueue import KueueWorkload, LocalQueue
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import PodGroup, Topology
 from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.ids import ObjectKey, shared_key
-from dra_scheduling.model.kinds import KIND_OF, REGISTRY, KubernetesObject
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup, KubernetesWorkload
+from dra_scheduling.model.kinds import REGISTRY, KubernetesObject
 from dra_scheduling.model.metadata.format_versions import json_problem
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, restored_decision, restored_minimums
 from dra_scheduling.wire.faults import WireFault, fault_of, faults, unknown_fields, with_keys
@@ -29,11 +27,7 @@ from kube_cel.quantity import Quantity
 T = TypeVar("T", bound=Value)
 
 KINDS: Mapping[tuple[str, str], type[KubernetesObject]] = {
-    (kind.api_versions[0], kind.name): kind.model for kind in REGISTRY
-} | {
-    (api, one.name): one.model
-    for one in (KIND_OF[KubernetesPodGroup], KIND_OF[KubernetesWorkload], KIND_OF[KueueWorkload], KIND_OF[LocalQueue])
-    for api in one.api_versions
+    (api, kind.name): kind.model for kind in REGISTRY for api in kind.api_versions
 }
 STRICT_KINDS = frozenset({InstanceType, NodePool, NodeClaim, Queue, QueueUsage, PodGroup, Topology})
 """Kinds that are read in full, so that a field that is not read is none."""

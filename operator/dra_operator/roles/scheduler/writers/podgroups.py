@@ -225,8 +225,8 @@ class GroupWriter(Writer):
             self._report_event(warning(self._regarding(group), reason, message))
 
     def _regarding(self, group: Group) -> Regarding:
-        if isinstance(group, KubernetesPodGroup):
-            return replace(Regarding.of(group), api_version=self._served[KubernetesPodGroup].api_version)
+        if isinstance(group, KubernetesPodGroup | CompositePodGroup):
+            return replace(Regarding.of(group), api_version=self._served[type(group)].api_version)
         return Regarding.of(group)
 
 
