@@ -13,7 +13,7 @@ from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.jobs.families.built_in import revision_number
-from dra_scheduling.jobs.members.readiness import is_up
+from dra_scheduling.jobs.members.readiness import is_available
 from dra_scheduling.model.base import NamespacedObject
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -34,8 +34,8 @@ class RollingUpdate:
     def advance(self, evictions: SimulatedEvictions) -> list[Pod]:
         """Delete the old pods that may go, create new ones, and return the deleted."""
         old, new = ([pod for key in keys if (pod := self._api.get(Pod, key))] for keys in (self._old, self._new))
-        surplus = max(len(old) + sum(map(_is_available, new)) - self._least, 0)
-        deleted = sorted(old, key=lambda pod: (bool(pod.spec.node_name), _is_available(pod)))[:surplus]
+        surplus = max(len(old) + sum(map(is_available, new)) - self._least, 0)
+        deleted = sorted(old, key=lambda pod: (bool(pod.spec.node_name), is_available(pod)))[:surplus]
         for pod in deleted:
             self._old.remove(pod.key)
             self._scale(pod, -1)
@@ -70,7 +70,3 @@ def rolling_updates(api: SimulatedApi) -> list[RollingUpdate]:
 def _controller(value: Pod | NamespacedObject) -> tuple[str, ObjectKey]:
     owner = value.metadata.controller
     return owner.kind if owner else "", ObjectKey(value.metadata.namespace, owner.name if owner else "")
-
-
-def _is_available(pod: Pod) -> bool:
-    return bool(pod.spec.node_name) and not pod.metadata.is_deleting and is_up(pod)

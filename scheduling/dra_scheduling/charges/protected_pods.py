@@ -175,7 +175,7 @@ class ProtectedPods:
         services, self._mark = self._jobs.services, -1
         self._stale.update(self.readings)
         self._rolled.update(self._roles, self._jobs.rollouts.mixed)
-        self.touch(key for one in services for pods in services.replicas(one).values() for key in pods)
+        self.touch(key for one in services for key in services.pods(one))
 
     def reconsider(self, keys: Iterable[ObjectKey]) -> None:
         """Have the answers for these pods read again, by all who keep them."""

@@ -128,8 +128,7 @@ class ServiceOutages:
         return {pod.key: replica for pod in bound if (replica := self._services.replica_of(pod))}
 
     def _pods(self, service: ServiceKey) -> list[Pod]:
-        keys = (key for some in self._services.replicas(service).values() for key in some)
-        return list(filter(None, map(self._cluster.pod, keys)))
+        return list(filter(None, map(self._cluster.pod, self._services.pods(service))))
 
     def _is_leaving(self, key: ObjectKey) -> bool:
         if key not in self._leaving:

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.jobs.families.family import WHOLE, Replica, ServiceKey
-from dra_scheduling.jobs.members.readiness import is_up
+from dra_scheduling.jobs.members.readiness import is_available
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
@@ -30,10 +30,8 @@ class ServiceIndex:
         self._indispensable: dict[ServiceKey, set[ObjectKey]] = {}
         self._cohorts: dict[ServiceKey, dict[tuple[str, bool], int]] = {}
         self.unbound: dict[ServiceKey, set[ObjectKey]] = {}
-        self.on_replica: Callable[[Replica], object] = lambda _replica: None
-        """Is called, before the watchers, with each replica whose pods have changed."""
-        self.watchers: list[Callable[[ServiceKey], object]] = []
-        """Each is called with a service whose pods have changed, which may be before the placements see that."""
+        self.watchers: list[Callable[[Replica], object]] = []
+        """Each is called with a replica whose pods have changed, which may be before the placements see that."""
 
     def __bool__(self) -> bool:
         return bool(self._members)
@@ -54,6 +52,10 @@ class ServiceIndex:
     def replicas(self, service: ServiceKey) -> Mapping[Replica, set[ObjectKey]]:
         """Return the pods of each replica, pending and terminating ones too."""
         return self._replicas.get(service, {})
+
+    def pods(self, service: ServiceKey) -> list[ObjectKey]:
+        """Return the pods of all its `replicas`."""
+        return [key for keys in self.replicas(service).values() for key in keys]
 
     def cohorts(self, service: ServiceKey) -> int:
         """Return of how many cohorts the service has pods."""
@@ -90,8 +92,7 @@ class ServiceIndex:
     def set_pod(self, pod: Pod, replica: Replica, needed: int) -> None:
         """Take over a pod of a replica that works with `needed` pods."""
         meta, node = pod.metadata, pod.spec.node_name
-        is_ready = bool(node) and not meta.is_deleting and is_up(pod)
-        self._set(pod.key, _Member(replica, needed, is_ready, (meta.uid, node, meta.is_deleting)))
+        self._set(pod.key, _Member(replica, needed, is_available(pod), (meta.uid, node, meta.is_deleting)))
 
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget a pod, if it is known."""
@@ -106,19 +107,19 @@ class ServiceIndex:
         if before == member:
             return
         if before:
-            self.on_replica(before.replica)
             move_member(self._replicas[before.replica.service], key, before.replica, None)
             move_member(self.unbound, key, None if before.state[1] else before.replica.service, None)
             add_count(self._cohorts[before.replica.service], before.replica.cohort, -1)
         if member:
-            self.on_replica(member.replica)
             move_member(self._replicas.setdefault(member.replica.service, {}), key, None, member.replica)
             move_member(self.unbound, key, None, None if member.state[1] else member.replica.service)
             add_count(self._cohorts.setdefault(member.replica.service, {}), member.replica.cohort, 1)
-        for service in dict.fromkeys(one.replica.service for one in (before, member) if one):
+        changed = dict.fromkeys(one.replica for one in (before, member) if one)
+        for service in {one.service for one in changed}:
             self._ready.pop(service, None)
             self._indispensable.pop(service, None)
             if not self._replicas[service]:
                 del self._replicas[service], self._cohorts[service]
-            for watcher in self.watchers:
-                watcher(service)
+        for watcher in self.watchers:
+            for replica in changed:
+                watcher(replica)

@@ -1,9 +1,12 @@
 """What the eviction of one pod does to its workload. This orders victims of equal priority."""
 
+from collections.abc import Iterator
 from enum import IntEnum
 
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.services import Replica, ServiceKey
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
 
@@ -27,3 +30,34 @@ def harm_of(jobs: JobIndex, pod: Pod, job: Job) -> Harm:
         return Harm.END
     is_back = jobs.comes_back(pod) if job.is_gang else jobs.is_replaced(pod) and not jobs.is_vital(pod)
     return Harm.RESTART if is_back else Harm.END
+
+
+class HarmChanges:
+    """Finds the pods of services whose harm may have changed."""
+
+    def __init__(self, jobs: JobIndex) -> None:
+        self._services, self._mixed = jobs.services, jobs.rollouts.mixed
+        self._touched: dict[ServiceKey, set[Replica]] = {one: set() for one in jobs.services}
+        self._last: dict[ServiceKey, tuple[bool, set[ObjectKey]]] = {}
+        """Whether each service had several cohorts, and its indispensable pods."""
+        jobs.services.watchers.append(self._touch)
+
+    def take(self) -> Iterator[ObjectKey]:
+        """Yield these pods since the last call."""
+        services = self._services
+        while self._touched:
+            service, replicas = self._touched.popitem()
+            was_mixed, before = self._last.get(service, (False, set()))
+            is_mixed, now = self._last[service] = service in self._mixed, services.indispensable(service)
+            if was_mixed != is_mixed:
+                yield from services.pods(service)
+            else:
+                yield from (before ^ now).union(*(services.replicas(service)[one] for one in replicas))
+
+    def _touch(self, replica: Replica) -> None:
+        service = replica.service
+        touched, replicas = self._touched.setdefault(service, set()), self._services.replicas(service)
+        (touched.add if replica in replicas else touched.discard)(replica)
+        if not replicas:
+            del self._touched[service]
+            self._last.pop(service, None)

@@ -24,7 +24,6 @@ from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.priority_classes import names_priority
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
-from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import EXACT_COUNT, AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, Hold, HoldCharge
@@ -34,7 +33,7 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.change_log import Everything
 from dra_scheduling.state.node_state import DAEMON_SET, charge_of
-from dra_scheduling.victims.harm import Harm, harm_of
+from dra_scheduling.victims.harm import Harm, HarmChanges, harm_of
 from dra_scheduling.victims.search.node_bounds import NodeBounds
 
 KEPT_TABLES = 64
@@ -276,8 +275,7 @@ class Occupants:
         self._cursor = -1
         self._stale: set[str] = set()
         self._touched_groups: set[JobKey] = set()
-        self._touched_services: set[ServiceKey] = set()
-        cluster.jobs.services.watchers.append(self._service_touched)
+        self._harm_changes = HarmChanges(cluster.jobs)
         cluster.jobs.replacement_watchers.append(self._jobs_changed)
         cluster.placements.node_watchers.append(self._touch)
         cluster.placements.pod_watchers.append(self._pod_changed)
@@ -383,23 +381,15 @@ class Occupants:
         if self.cluster.holds.has_for(key):
             self._touched_groups.add(key)
 
-    def _service_touched(self, service: ServiceKey) -> None:
-        if self.cluster.jobs.services.replicas(service):
-            self._touched_services.add(service)
-        else:
-            self._touched_services.discard(service)
-
     def _outdate_touched(self) -> None:
         """Outdate the held places of changed groups, and the replicas that have become the last, or are so no more."""
         cluster, jobs = self.cluster, self.cluster.jobs
         while self._touched_groups:
             self._stale.update(one.node for one in cluster.holds.held_for(self._touched_groups.pop()))
-        while self._touched_services:
-            keys = (key for some in jobs.services.replicas(self._touched_services.pop()).values() for key in some)
-            for one in self.of(filter(None, map(cluster.pod, keys))):
-                known = one.attributes
-                if known.state is OccupantState.RUNNING and known.harm is not harm_of(jobs, one.pod, one.job):
-                    self._jobs_changed((one.pod,))
+        for one in self.of(filter(None, map(cluster.pod, self._harm_changes.take()))):
+            known = one.attributes
+            if known.state is OccupantState.RUNNING and known.harm is not harm_of(jobs, one.pod, one.job):
+                self._jobs_changed((one.pod,))
 
     def _drop(self, node: str) -> dict[str, Occupant]:
         """Forget the node; return its occupants by UID."""

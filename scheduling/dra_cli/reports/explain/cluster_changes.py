@@ -212,9 +212,7 @@ def _jobs_on(trial: JobTrial, nodes: Sequence[str]) -> dict[JobKey, list[Pod]]:
     cluster, found = trial.cluster, dict[JobKey, list[Pod]]()
     own, replica = cluster.jobs.job_of(trial.lead).key, cluster.jobs.services.replica_of(trial.lead)
     # The service's other replicas would be replaced, or wait for this one in a rollout.
-    siblings = (
-        {key for keys in cluster.jobs.services.replicas(replica.service).values() for key in keys} if replica else ()
-    )
+    siblings = set(cluster.jobs.services.pods(replica.service) if replica else ())
     pods = (pod for node in nodes for pod in cluster.placements.pods_on(node))
     for pod in (one for one in pods if one.key not in siblings or one.metadata.is_deleting):
         job, owner = cluster.jobs.job_of(pod), pod.metadata.controller

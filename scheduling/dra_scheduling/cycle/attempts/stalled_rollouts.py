@@ -58,8 +58,8 @@ def stalled_rollout(cluster: Cluster, pod: Pod, fits_without: Callable[[Sequence
     rollout, own = rollouts.of(pod), services.replica_of(pod)
     if rollout is None or own is None or not rollout.is_under_way:
         return None
-    kind, every = rollout.kind, services.replicas(own.service).values()
-    is_making_room = sum(map(len, every)) > sum(map(len, rollout.replicas.values()))
+    kind = rollout.kind
+    is_making_room = len(services.pods(own.service)) > sum(map(len, rollout.replicas.values()))
     if is_making_room or not (kind.rolling_update and rollout.wanted) or kind.updates_in_place != rollout.has_spares:
         return StalledRollout(rollout)
     old, missing = list[list[Pod]](), rollout.wanted

@@ -21,3 +21,8 @@ def is_up(pod: Pod) -> bool:
     """Whether a bound pod is ready now. One that runs without the condition counts as ready."""
     said = (one.status == "True" for one in pod.status.conditions if one.type == POD_READY)
     return next(said, pod.status.phase == "Running")
+
+
+def is_available(pod: Pod) -> bool:
+    """Whether the pod takes requests: it is bound, ready, and not terminating."""
+    return bool(pod.spec.node_name) and not pod.metadata.is_deleting and is_up(pod)

@@ -87,8 +87,7 @@ class Rollouts:
         self.watchers: list[Callable[[ServiceKey], object]] = []
         """Each is called with a service whose rollout may have changed, and must not ask for it yet."""
         self._readings: dict[Replica, _Reading] = {}
-        services.on_replica = lambda one: self._readings.pop(one, None)
-        services.watchers.append(self.touch)
+        services.watchers.append(self._replica_changed)
 
     def get(self, service: ServiceKey) -> Rollout | None:
         """Return the rollout of a service, if there is one."""
@@ -125,6 +124,10 @@ class Rollouts:
             self._rollouts.pop(service, None)
             for watcher in self.watchers:
                 watcher(service)
+
+    def _replica_changed(self, replica: Replica) -> None:
+        self._readings.pop(replica, None)
+        self.touch(replica.service)
 
     def _read(self, replica: Replica, keys: Iterable[ObjectKey]) -> _Reading:
         pods = sorted(self.pods(sorted(keys)), key=is_stand_in)
