@@ -147,6 +147,8 @@ class Cluster:
         self.classes = ClassIndex()
         self.queues = QueueTree()
         self.nodes: dict[str, NodeState] = {}
+        self.node_watchers: list[Callable[[str], object]] = []
+        """Each is called with the name of a Node that comes, changes or goes, and must not ask for it yet."""
         self.offers: dict[frozenset[str], int] = {}
         """The distinct sets of resources that the `nodes` offer themselves, each with its number of nodes."""
         self._by_machine: dict[str, set[str]] = {}
@@ -444,6 +446,8 @@ class Cluster:
         owners = (None if one is None else one.node_claim for one in (before, now))
         move_member(self._by_machine, name, *machines)
         move_member(self._by_owner, name, *owners)
+        for watcher in self.node_watchers:
+            watcher(name)
 
     def _set_namespace(self, key: ObjectKey, value: Namespace | None) -> ClusterEvent:
         before = exchange(self.namespaces, key.name, value)

@@ -1,6 +1,8 @@
 """Which nodes may be taken away, what that would cost, and what keeps the others."""
 
 from collections.abc import Iterator, Mapping
+from functools import lru_cache
+from math import isfinite
 
 import msgspec
 
@@ -9,7 +11,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, record_of
-from dra_scheduling.disruption.do_not_disrupt import gang_protection, is_protected, pod_protection
+from dra_scheduling.disruption.do_not_disrupt import gang_protection, is_protected, pod_protection, stays_until
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.replacements import REPLACES, is_to_go
@@ -99,23 +101,73 @@ class NodeActivity(msgspec.Struct, frozen=True, kw_only=True):
     since: float = 0.0
 
 
+class _Reading(msgspec.Struct, frozen=True, kw_only=True):
+    """The part of a `Candidate` that does not depend on the time. `protection` is None where it does."""
+
+    claim: NodeClaim
+    node: Node
+    pool: str
+    moved: tuple[Pod, ...]
+    price: float | None
+    whole_cost: float
+    created: float
+    lifetime: float
+    protection: str | None
+    quiet_since: float
+    is_annotated: bool
+    retry_at: float
+    awaits_pods: bool
+
+
 @old_arguments(outlook="view", unrest="activity")
 def survey(view: DisruptionView, now: float, activity: NodeActivity) -> Iterator[Candidate | Ineligible]:
     """Yield the initialized nodes of our NodeClaims whose pool may make others, each with what speaks against it.
 
     `now` is in seconds since 1970.
     """
-    for _, claim in sorted(view.cluster.inventory.claims.items()):
-        pool = view.cluster.inventory.pools.get(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
-        if pool is not None and pool.spec.replicas is None and not pool.metadata.is_deleting:
-            found = _evaluate(view, claim, pool, now, activity)
-            if found is not None:
-                yield found
+    cluster, counted_on = view.cluster, view.nodes_counted_on()
+    every = cluster.inventory.pools.items()
+    pools = {name: pool for name, pool in every if pool.spec.replicas is None and not pool.metadata.is_deleting}
+    serving = view.cache.of_services.each(_serving, view) if cluster.jobs.services else {}
+    for name, one in view.cache.of_pods.each(_read, view).items():
+        if one.pool not in pools:
+            continue
+        claim, node = one.claim, one.claim.status.node_name
+        candidate = Candidate(
+            claim=claim,
+            node=one.node,
+            pool=pools[one.pool],
+            moved=one.moved,
+            price=one.price,
+            cost=one.whole_cost * _lifetime_left(one.lifetime, now - one.created),
+            protection=cannot_be_moved(view, node, now) if one.protection is None else one.protection,
+            quiet_since=max(one.quiet_since, activity.changed.get(node, 0.0)),
+            watched_since=activity.since,
+            serving=serving.get(name, ""),
+        )
+        if one.is_annotated:
+            reason = f"it has the annotation {DO_NOT_DISRUPT}"
+            yield Ineligible(claim=claim, message=reason, is_lasting=candidate.is_consolidated(now))
+        elif one.retry_at > now:
+            yield Ineligible(claim=claim, message="an attempt was given up a short time ago")
+        elif (one.awaits_pods or node in counted_on) and (passing := _hindrance(view, claim, one.node, now)):
+            yield Ineligible(claim=claim, message=passing)
+        else:
+            yield candidate
+
+
+def lifetime_of(claim: NodeClaim) -> float:
+    """Return for how many seconds the NodeClaim may live, 0 for no limit."""
+    return 0.0 if claim.spec.expire_after == NEVER else duration_of(claim.spec.expire_after) or 0.0
 
 
 def consolidate_after(pool: NodePool) -> float | None:
     """Return for how many seconds nothing may have changed on a node before it is consolidated, None for never."""
-    after = pool.spec.disruption.consolidate_after
+    return _quiet_seconds(pool.spec.disruption.consolidate_after)
+
+
+@lru_cache(maxsize=64)
+def _quiet_seconds(after: str) -> float | None:
     seconds = None if after == NEVER else duration_of(after)
     return None if seconds is None else max(seconds, SETTLING_SECONDS)
 
@@ -137,49 +189,50 @@ def still_replaced(cluster: Cluster, claim: NodeClaim) -> frozenset[str]:
     return frozenset(record.node_claims).intersection(cluster.inventory.claims) if record is not None else frozenset()
 
 
-def _evaluate(
-    view: DisruptionView, claim: NodeClaim, pool: NodePool, now: float, activity: NodeActivity
-) -> Candidate | Ineligible | None:
+def _node_in_service(view: DisruptionView, claim: NodeClaim) -> Node | None:
     state = view.cluster.nodes.get(claim.status.node_name)
     if not is_own(claim) or is_to_go(claim) or state is None or not claim.holds(INITIALIZED):
         return None
-    if state.node.is_being_set_up or state.node.metadata.is_deleting:
+    return None if state.node.is_being_set_up or state.node.metadata.is_deleting else state.node
+
+
+def _serving(view: DisruptionView, claim: NodeClaim) -> str | None:
+    node = _node_in_service(view, claim)
+    return view.outages.against_drains({node.name: view.moving_from(node.name)}).get(node.name) if node else None
+
+
+def _read(view: DisruptionView, claim: NodeClaim) -> _Reading | None:
+    cluster, node = view.cluster, _node_in_service(view, claim)
+    if node is None:
         return None
-    candidate = _candidate(view, claim, pool, now, activity)
-    if is_protected(claim.metadata) or is_protected(state.node.metadata):
-        reason = f"it has the annotation {DO_NOT_DISRUPT}"
-        return Ineligible(claim=claim, message=reason, is_lasting=candidate.is_consolidated(now))
-    passing = _hindrance(view, claim, state.node, now)
-    return Ineligible(claim=claim, message=passing) if passing else candidate
-
-
-def _candidate(view: DisruptionView, claim: NodeClaim, pool: NodePool, now: float, activity: NodeActivity) -> Candidate:
-    node = view.cluster.nodes[claim.status.node_name].node
     pods = view.pods_on(node.name)
     moved = view.moving_from(node.name)
     times = [seconds_of(pod.metadata.creation_timestamp) for pod in moved]
     # Somebody may wait for the room of pods that end.
     times += [seconds_of(pod.metadata.deletion_timestamp) for pod in pods]
     known = (claim.since(INITIALIZED), claim.status.last_pod_event_time)
-    return Candidate(
+    is_timed = any(isfinite(stays_until(pod)) for pod in pods)
+    has_nominees = any(map(cluster.is_pending, cluster.nominated_pods(claim)))
+    return _Reading(
         claim=claim,
         node=node,
-        pool=pool,
+        pool=claim.metadata.labels.get(NODE_POOL_LABEL, ""),
         moved=moved,
         # Priced as what was launched: where the cloud calls it otherwise, a replacement would turn out the same.
         price=view.prices.of(node.metadata.labels | claim.metadata.labels),
-        cost=sum(map(_cost_of, moved)) * _lifetime_left(claim, now),
-        protection=cannot_be_moved(view, node.name, now),
-        quiet_since=max([*times, *map(seconds_of, known), activity.changed.get(node.name, 0.0)]),
-        watched_since=activity.since,
-        serving=view.outages.against_drains({node.name: moved}).get(node.name, ""),
+        whole_cost=sum(map(_cost_of, moved)),
+        created=seconds_of(claim.metadata.creation_timestamp),
+        lifetime=lifetime_of(claim),
+        protection=None if is_timed else cannot_be_moved(view, node.name, 0.0),
+        quiet_since=max([*times, *map(seconds_of, known)]),
+        is_annotated=is_protected(claim.metadata) or is_protected(node.metadata),
+        retry_at=seconds_of(claim.metadata.annotations.get(RETRY_AFTER, "")),
+        awaits_pods=has_nominees or is_being_bound_to(view, node.name) or bool(still_replaced(cluster, claim)),
     )
 
 
 def _hindrance(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -> str:
-    """Return in words what keeps the node for some time, empty if nothing does."""
-    if seconds_of(claim.metadata.annotations.get(RETRY_AFTER, "")) > now:
-        return "an attempt was given up a short time ago"
+    """Return in words what keeps a node that `awaits_pods` or is among `nodes_counted_on`, empty if nothing does."""
     if still_replaced(view.cluster, claim):
         return "it replaces a node that is not gone yet"
     return awaited_use(view, claim, node, now)
@@ -230,13 +283,9 @@ def _cost_of(pod: Pod) -> float:
     return min(max(cost, -MOST_COST), MOST_COST)
 
 
-def _lifetime_left(claim: NodeClaim, now: float) -> float:
+def _lifetime_left(whole: float, age: float) -> float:
     """Return the share of its life that the node has before it: one that expires soon is no loss."""
-    whole = None if claim.spec.expire_after == NEVER else duration_of(claim.spec.expire_after)
-    if not whole:
-        return 1.0
-    age = now - seconds_of(claim.metadata.creation_timestamp)
-    return min(max((whole - age) / whole, 0.0), 1.0)
+    return min(max((whole - age) / whole, 0.0), 1.0) if whole else 1.0
 
 
 keep_old_names(__name__)

@@ -132,13 +132,20 @@ def next_steps(view: DisruptionView, options: WhatIfOptions) -> tuple[Step, ...]
     now = seconds_of(options.now)
     found: list[Step] = [
         Remove(claim=claim, reason=EXPIRED, notice=f"it has lived for {claim.spec.expire_after}")
-        for claim in expired(view.cluster, now)
+        for claim in expired(view.cluster, now, view.cache)
     ]
     done = {step.claim.name for step in found if isinstance(step, Remove)}
-    for name, claim in sorted(view.cluster.inventory.claims.items()):
+    for name, claim in view.cache.of_node.each(_if_involved, view).items():
         if is_own(claim) and not claim.metadata.is_deleting and name not in done:
             found += _steps_of(view, claim, options, now)
     return tuple(found)
+
+
+def _if_involved(view: DisruptionView, claim: NodeClaim) -> NodeClaim | None:
+    """Return a NodeClaim that bears any trace of a decision. No other has steps."""
+    node = _node_of(view, claim)
+    is_closed = node is not None and (has_taint(node, DISRUPTED_TAINT) or is_cordoned_by_us(node))
+    return claim if is_closed or is_to_go(claim) or still_replaced(view.cluster, claim) else None
 
 
 def _steps_of(view: DisruptionView, claim: NodeClaim, options: WhatIfOptions, now: float) -> Iterator[Step]:

@@ -5,6 +5,7 @@ that one cheaper node, or none, can replace. Single nodes are simulated in slice
 """
 
 from collections.abc import Callable, Iterator, Sequence
+from functools import cached_property
 from typing import TypeVar
 
 import msgspec
@@ -13,13 +14,15 @@ from dra_deprecated.old_members import old_arguments
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, consolidate_after
-from dra_scheduling.disruption.drift import Drift
+from dra_scheduling.disruption.drift import Difference
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed
 from dra_scheduling.disruption.pool_excess import PoolExcess
 from dra_scheduling.disruption.prices import keep_cheaper, price_of
 from dra_scheduling.disruption.simulate_scheduling import SchedulingSimulation, WhatIfOptions, simulation
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import NODE_POOL_LABEL
+from dra_scheduling.nodeclaims.conditions import is_own
 
 EMPTY = "Empty"
 DRIFTED = "Drifted"
@@ -65,7 +68,7 @@ class Allowance:
         return True
 
 
-class Search(msgspec.Struct, frozen=True, kw_only=True):
+class Search(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     """The input of all methods. `first` is where the search among single nodes begins, `most` how far it goes.
 
     `tell` is called with the reason why single nodes that were looked at stay.
@@ -84,7 +87,14 @@ class Search(msgspec.Struct, frozen=True, kw_only=True):
         """Return what budgets allow now."""
         return Allowance(self.tallies, reason, self.now)
 
-    @property
+    @cached_property
+    def underutilized(self) -> tuple[Candidate, ...]:
+        """The nodes with pods that may be consolidated: a pool's excess first, then those that disturb least."""
+        free = [one for one in self.candidates if one.moved and not one.protection and not one.serving]
+        found, excess = [one for one in free if one.is_consolidated(self.now)], PoolExcess(self.view)
+        return tuple(sorted(found, key=lambda one: (not excess.includes(one.claim), one.cost, one.claim.name)))
+
+    @cached_property
     def idle(self) -> tuple[Candidate, ...]:
         """The nodes without pods that will go if they stay so."""
         empty = (one for one in self.candidates if not one.moved and not one.protection)
@@ -98,8 +108,10 @@ class Search(msgspec.Struct, frozen=True, kw_only=True):
 
 def empty_nodes(search: Search) -> Decision | None:
     """Return the nodes without pods, all that budgets allow. A pool's excess goes first, and does not wait."""
-    allowance, excess, found = search.allowance(EMPTY), PoolExcess(search.view), []
     empty = [one for one in search.candidates if not one.moved and not one.protection and one.is_settled(search.now)]
+    if not empty:
+        return None
+    allowance, excess, found = search.allowance(EMPTY), PoolExcess(search.view), []
     for one in sorted(empty, key=lambda one: (not excess.includes(one.claim), not one.is_quiet(search.now))):
         if (one.is_quiet(search.now) or excess.includes(one.claim)) and allowance.take(one):
             excess.take_off(one.claim)
@@ -113,9 +125,8 @@ def drifted_nodes(search: Search) -> Decision | None:
     What forbids eviction counts unless the node has a termination grace period: then pods have to go in the end.
     """
     allowance = search.allowance(DRIFTED)
-    kinds = {one.instance_type for one in search.view.cluster.inventory.instance_types.values()}
-    drift, outages = Drift(kinds.__contains__), search.view.outages
-    drifted = [(one, why) for one in search.candidates if (why := drift.of(one.claim, one.pool)) is not None]
+    differences, outages = search.view.cache.of_node.each(_difference, search.view), search.view.outages
+    drifted = [(one, why) for one in search.candidates if differences and (why := differences.get(one.claim.name))]
     for one, why in _next_slice(search, drifted):
         is_free = not one.protection or bool(one.claim.spec.termination_grace_period)
         if is_free and allowance.left(one) and not (search.is_late or outages.is_worth_waiting(one.moved, search.now)):
@@ -128,7 +139,7 @@ def drifted_nodes(search: Search) -> Decision | None:
 def several_nodes(search: Search) -> Decision | None:
     """Return the most nodes, of those whose going disturbs least, that go for nothing or for one cheaper node."""
     allowance = search.allowance(UNDERUTILIZED)
-    first = _underutilized(search)[:MOST_TOGETHER]
+    first = search.underutilized[:MOST_TOGETHER]
     later = search.view.outages.against_drains({one.node.name: one.moved for one in first})
     found = [one for one in first if one.node.name not in later and allowance.take(one)]
     best: Decision | None = None
@@ -146,7 +157,7 @@ def several_nodes(search: Search) -> Decision | None:
 def single_node(search: Search) -> Decision | None:
     """Return the first node that goes for nothing or for a cheaper one."""
     allowance = search.allowance(UNDERUTILIZED)
-    for one in _next_slice(search, _underutilized(search)):
+    for one in _next_slice(search, search.underutilized):
         if allowance.left(one) and not search.is_late:
             decision = consolidation(search.view, [one], search.options, search.idle)
             if isinstance(decision, Decision):
@@ -227,10 +238,9 @@ def _total(group: Sequence[Candidate]) -> float | None:
     return sum(known) if len(known) == len(prices) else None
 
 
-def _underutilized(search: Search) -> tuple[Candidate, ...]:
-    found = [one for one in search.candidates if one.moved and not one.protection and one.is_consolidated(search.now)]
-    found, excess = [one for one in found if not one.serving], PoolExcess(search.view)
-    return tuple(sorted(found, key=lambda one: (not excess.includes(one.claim), one.cost, one.claim.name)))
+def _difference(view: DisruptionView, claim: NodeClaim) -> Difference | None:
+    pool = view.cluster.inventory.pools.get(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
+    return view.drift.of(claim, pool) if pool and is_own(claim) else None
 
 
 def _next_slice(search: Search, candidates: Sequence[T]) -> tuple[T, ...]:

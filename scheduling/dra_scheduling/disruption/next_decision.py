@@ -1,13 +1,14 @@
 """The next nodes to be taken away: expired ones at once, and otherwise one decision at a time, within budgets."""
 
 from collections.abc import Callable
+from math import inf
 
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import old_arguments
-from dra_scheduling.basics.times import duration_of, seconds_of
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.disruption.candidates import Candidate, Ineligible, NodeActivity, survey
+from dra_scheduling.disruption.candidates import Candidate, Ineligible, NodeActivity, lifetime_of, survey
 from dra_scheduling.disruption.decision_annotations import annotated
 from dra_scheduling.disruption.methods import (
     Decision,
@@ -18,11 +19,12 @@ from dra_scheduling.disruption.methods import (
     several_nodes,
     single_node,
 )
+from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.nodepool_budgets import tallies
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.inventory.replacements import OVER_LIMITS
-from dra_scheduling.model.crds.nodeclaims import NEVER, NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.conditions import is_own
 from dra_scheduling.provisioning.nodepool_limits import is_in_exceeded_pool
 
@@ -41,20 +43,24 @@ def _nobody(_: Ineligible) -> None:
     pass
 
 
-def expired(cluster: Cluster, now: float) -> tuple[NodeClaim, ...]:
+def expired(cluster: Cluster, now: float, cache: NodeClaimCache | None = None) -> tuple[NodeClaim, ...]:
     """Return the NodeClaims that have lived as long as they may. They go whatever budgets and pods say."""
-    return tuple(
-        claim
-        for _, claim in sorted(cluster.inventory.claims.items())
-        if is_own(claim) and not claim.metadata.is_deleting and has_expired(claim, now)
-    )
+    times = (cache or NodeClaimCache(cluster)).of_node.each(_removed_at, cluster)
+    return tuple(cluster.inventory.claims[name] for name, time in times.items() if now >= time)
 
 
 def has_expired(claim: NodeClaim, now: float) -> bool:
     """Whether the NodeClaim has lived as long as it may by then, in seconds since 1970."""
-    seconds = None if claim.spec.expire_after == NEVER else duration_of(claim.spec.expire_after)
-    created = seconds_of(claim.metadata.creation_timestamp)
-    return bool(seconds) and bool(created) and now >= created + (seconds or 0.0)
+    return now >= _expires_at(claim)
+
+
+def _expires_at(claim: NodeClaim) -> float:
+    seconds, created = lifetime_of(claim), seconds_of(claim.metadata.creation_timestamp)
+    return created + seconds if seconds and created else inf
+
+
+def _removed_at(_: Cluster, claim: NodeClaim) -> float | None:
+    return _expires_at(claim) if is_own(claim) and not claim.metadata.is_deleting else None
 
 
 @old_arguments(outlook="view", unrest="activity")
@@ -81,7 +87,7 @@ def next_decision(
     search = Search(
         view=view,
         candidates=tuple(one for one in seen if isinstance(one, Candidate) and one.node.name not in needed),
-        tallies=tallies(cluster),
+        tallies=tallies(cluster, view.cache),
         options=options,
         now=now,
         first=first,

@@ -1,11 +1,14 @@
 """How many nodes of a NodePool may be taken away at once: the smallest of its budgets that count now."""
 
+from collections import Counter
+
 import msgspec
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.cron import is_open, schedule_of
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.inventory.replacements import is_to_go
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import DisruptionBudget, NodePool
@@ -22,15 +25,10 @@ class Tally(msgspec.Struct, frozen=True):
     disrupted: int = 0
 
 
-def tallies(cluster: Cluster) -> dict[str, Tally]:
+def tallies(cluster: Cluster, cache: NodeClaimCache | None = None) -> dict[str, Tally]:
     """Return the tally of every pool that has nodes. A node counts once it is initialized."""
-    found: dict[str, Tally] = {}
-    for claim in cluster.inventory.claims.values():
-        if claim.holds(INITIALIZED):
-            pool = claim.metadata.labels.get(NODE_POOL_LABEL, "")
-            before = found.get(pool, Tally())
-            found[pool] = Tally(before.nodes + 1, before.disrupted + _is_disrupted(cluster, claim))
-    return found
+    counts = Counter((cache or NodeClaimCache(cluster)).of_node.each(_counted_as, cluster).values())
+    return {pool: Tally(counts[pool, False] + counts[pool, True], counts[pool, True]) for pool, _ in counts}
 
 
 def allowed(pool: NodePool, reason: str, tally: Tally, now: float) -> int:
@@ -57,6 +55,11 @@ def _value(budget: DisruptionBudget, nodes: int) -> int:
     if not is_readable or not number.isdecimal() or bool(budget.schedule) != bool(budget.duration):
         return 0
     return -(-nodes * int(number) // WHOLE) if text.endswith("%") else int(number)
+
+
+def _counted_as(cluster: Cluster, claim: NodeClaim) -> tuple[str, bool] | None:
+    pool = claim.metadata.labels.get(NODE_POOL_LABEL, "")
+    return (pool, _is_disrupted(cluster, claim)) if claim.holds(INITIALIZED) else None
 
 
 def _is_disrupted(cluster: Cluster, claim: NodeClaim) -> bool:

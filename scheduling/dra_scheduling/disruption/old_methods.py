@@ -35,7 +35,7 @@ class OldOutlook:
     def loosened(self: Any, pods: Iterable[Pod], replanning: Replanning) -> Reach:
         """Return the nodes that may reach devices which the pods would leave behind."""
         warn("DisruptionView", "loosened", "take_away")
-        claims = (claim for pod in pods for claim in self._claims.get(pod.metadata.uid, ()))
+        claims = self.cache.users.claims_of(pod.metadata.uid for pod in pods)
         reaches = map(self.cluster.pools.reach_of_device, _devices(filter(replanning.concerns, claims)))
         return reduce(or_, reaches, NO_NODE)
 

@@ -27,6 +27,10 @@ class PoolExcess:
     def __init__(self, view: DisruptionView) -> None:
         self._inventory, self._limits = view.cluster.inventory, view.limits
         self._excess: dict[str, Counter[str]] = {}
+        for (pool, amounts), count in Counter(view.cache.of_node.each(_lasting_part, view).values()).items():
+            self._excess.setdefault(pool, Counter()).update({name: count * amount for name, amount in amounts})
+        for template in filter(None, map(self._inventory.template, self._excess)):
+            self._excess[template.name] -= Counter(template.limits)
 
     def includes(self, claim: NodeClaim) -> bool:
         """Whether the NodeClaim has some of what its pool has too much of."""
@@ -37,16 +41,20 @@ class PoolExcess:
         if part := self._part_of(claim):
             self._excess[claim.metadata.labels[NODE_POOL_LABEL]] -= part
 
-    def _part_of(self, claim: NodeClaim) -> Counter[str]:
-        template = self._inventory.template(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
-        if template is None or not template.limits:
-            return Counter()
-        if template.name not in self._excess:
-            # One that is not launched counts as its largest type, or will be refused.
-            lasting = (one for one in self._inventory.claims.values() if one.holds(LAUNCHED) and not is_to_go(one))
-            self._excess[template.name] = self._limits.excess_of(template, lasting)
-        excess = self._excess[template.name]
-        return excess & self._limits.total_of(template, (claim,)) if excess else Counter()
+    def _part_of(self, claim: NodeClaim) -> Counter[str] | None:
+        pool = claim.metadata.labels.get(NODE_POOL_LABEL, "")
+        if (excess := self._excess.get(pool)) and (template := self._inventory.template(pool)):
+            return excess & self._limits.total_of(template, (claim,))
+        return None
+
+
+def _lasting_part(view: DisruptionView, claim: NodeClaim) -> tuple[str, frozenset[tuple[str, int]]] | None:
+    """Return the NodeClaim's pool, and what it takes of its limits for good."""
+    template = view.cluster.inventory.template(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
+    # One that is not launched counts as its largest type, or will be refused.
+    if template is None or not template.limits or not claim.holds(LAUNCHED) or is_to_go(claim):
+        return None
+    return template.name, frozenset(view.limits.total_of(template, (claim,)).items())
 
 
 def over_limits(supply: Cluster, pool: str, claims: Iterable[NodeClaim]) -> Condition | None:

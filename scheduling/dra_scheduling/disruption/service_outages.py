@@ -9,7 +9,8 @@ from dra_scheduling.cluster.held_places import controller_of
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.inventory.replacements import is_to_go
 from dra_scheduling.jobs.services import Replica, ServiceKey
-from dra_scheduling.model.crds.holds import MOVE
+from dra_scheduling.model.crds.holds import MOVE, Beneficiary
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
@@ -110,9 +111,7 @@ class ServiceOutages:
             found = self._absent[service] = set()
             found.update(one for one in services.replicas(service) if not services.is_ready(one, self._is_leaving))
             wanted = dict(filter(None, map(cluster.jobs.wanted_pods, pods)))
-            moved = (one.pod for one in cluster.holds.of_kind(MOVE) if not cluster.placements.takes_room(one.id))
-            awaited = set(map(controller_of, filter(None, moved)))
-            if len(pods) < sum(wanted.values()) or not awaited.isdisjoint(map(controller_of, pods)):
+            if len(pods) < sum(wanted.values()) or not _moving_owners(cluster).isdisjoint(map(controller_of, pods)):
                 found.add(None)
         return self._absent[service]
 
@@ -135,6 +134,18 @@ class ServiceOutages:
             pod = self._cluster.pod(key)
             self._leaving[key] = key not in self._undecided and (pod is None or _is_to_be_evicted(self._cluster, pod))
         return self._leaving[key]
+
+
+def outage_inputs(cluster: Cluster, claims: Iterable[NodeClaim]) -> object:
+    """Return what `ServiceOutages` reads besides pods and budgets. The `claims` include all that are to go."""
+    going = [(one, state.node) for one in claims if is_to_go(one) and (state := cluster.node_of(one))]
+    return going, frozenset(cluster.faults.evicting), _moving_owners(cluster), cluster.jobs.scalings
+
+
+def _moving_owners(cluster: Cluster) -> set[Beneficiary]:
+    """Return the controllers that have yet to replace a pod that was evicted for a move."""
+    moved = (one.pod for one in cluster.holds.of_kind(MOVE) if not cluster.placements.takes_room(one.id))
+    return set(map(controller_of, filter(None, moved)))
 
 
 def _is_to_be_evicted(cluster: Cluster, pod: Pod) -> bool:

@@ -3,21 +3,26 @@
 The cluster must not change while this is in use, except by a statement that is undone.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
+from functools import cached_property
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import holder_of
+from dra_scheduling.disruption.claim_users import is_held_by_others
+from dra_scheduling.disruption.drift import Drift
+from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.old_methods import OldOutlook
 from dra_scheduling.disruption.prices import Prices
-from dra_scheduling.disruption.service_outages import ServiceOutages
+from dra_scheduling.disruption.service_outages import ServiceOutages, outage_inputs
+from dra_scheduling.inventory.replacements import is_to_go
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.termination import is_drained_from
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import is_in_flight
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.pending_changes import PendingChanges, VanishedPool, replanned
 from dra_scheduling.state.claim_book import claim_source
@@ -27,21 +32,38 @@ from dra_scheduling.template_devices import Replanning
 class DisruptionView(OldOutlook):
     """An index for simulations: the pods of each node, the users of each claim, and the changes under way."""
 
-    def __init__(self, cluster: Cluster, awaited: Iterable[VanishedPool] = ()) -> None:
+    def __init__(
+        self, cluster: Cluster, awaited: Iterable[VanishedPool] = (), cache: NodeClaimCache | None = None
+    ) -> None:
         self.cluster = cluster
-        self.situation = PendingChanges.of(cluster)
+        self.cache = cache = cache or NodeClaimCache(cluster)
+        cache.refresh()
+        unsettled = cache.of_node.each(_if_unsettled, cluster).values()
+        cache.of_services.set_common(outage_inputs(cluster, unsettled))
+        self.situation = PendingChanges.of(cluster, unsettled=unsettled, claims_of=cache.users.claims_of)
         # A node that is being drained loses its slices for good.
-        drained = {one.status.node_name for one in cluster.inventory.claims.values() if one.metadata.is_deleting}
+        drained = {one.status.node_name for one in unsettled if one.metadata.is_deleting}
         pools = [one for one in awaited if one.node not in drained]
         self._awaited_nodes = {one.node for one in pools}
         self._awaited_drivers = {one.key.driver for one in pools}
         self.outages = ServiceOutages(cluster)
         self.limits = Limits(cluster)
-        self.prices = Prices(cluster.inventory)
-        self._held = held_nodes(cluster)
-        self._claims = grouped((user.uid, one) for one in cluster.claims.values() for user in one.status.reserved_for)
-        states = cluster.nodes.items()
-        self._ready = frozenset(name for name, state in states if not state.node.is_being_set_up)
+        self._held = held_nodes(cluster, cache.users.held.values())
+        self._ready = frozenset(cluster.nodes) if self.situation.ready is None else self.situation.ready
+
+    @cached_property
+    def prices(self) -> Prices:
+        """The prices of existing nodes."""
+        return Prices(self.cluster.inventory)
+
+    @cached_property
+    def drift(self) -> Drift:
+        """How NodeClaims differ from their pools."""
+        return Drift({one.instance_type for one in self.cluster.inventory.instance_types.values()}.__contains__)
+
+    def nodes_counted_on(self) -> set[str]:
+        """Return all nodes that have holds, are `held_by_others`, or may await slices."""
+        return set(self.cluster.nodes) if self._awaited_nodes else {*self._held, *self.cluster.holds.nodes}
 
     def pods_on(self, node: str) -> tuple[Pod, ...]:
         """Return the pods that take room on a node, those that are just being bound to it included."""
@@ -55,7 +77,7 @@ class DisruptionView(OldOutlook):
         """Whether the node cannot be judged now: it has lost slices, or a node that its pods might move to has."""
         if not self._awaited_nodes:
             return False
-        claims = (claim for pod in self.moving_from(node) for claim in self._claims.get(pod.metadata.uid, ()))
+        claims = self.cache.users.claims_of(pod.metadata.uid for pod in self.moving_from(node))
         allocations = (claim.status.allocation for claim in claims if claim.status.allocation is not None)
         drivers = (result.driver for allocation in allocations for result in allocation.devices.results)
         return node in self._awaited_nodes or not self._awaited_drivers.isdisjoint(drivers)
@@ -85,7 +107,7 @@ class DisruptionView(OldOutlook):
         candidates = tuple(self.cluster.nodes[name].node for name in sorted(nodes))
         for node in candidates:
             statement.close(node.name)
-        keys = sorted({claim.key for uid in uids for claim in self._claims.get(uid, ())})
+        keys = (claim.key for claim in self.cache.users.claims_of(uids))
         claims = [claim for key in keys if (claim := self.cluster.claims.get(key)) is not None]
         added = replanned(self.cluster, going, claims)
         for claim in claims:
@@ -98,7 +120,7 @@ class DisruptionView(OldOutlook):
             going=going,
             candidates=candidates,
             closed=now.closed | nodes,
-            ready=(now.ready or self._ready) - nodes,
+            ready=self._ready - nodes,
             replanning=replanning,
             in_flight=tuple(claim for claim in now.in_flight if claim.status.node_name not in nodes),
         )
@@ -109,16 +131,15 @@ def is_moved(pod: Pod) -> bool:
     return is_drained_from(pod) and not pod.metadata.is_deleting
 
 
-def held_nodes(cluster: Cluster) -> dict[str, str]:
+def held_nodes(cluster: Cluster, among: Iterable[ResourceClaim] | None = None) -> dict[str, str]:
     """Return the nodes whose devices have consumers that would not go with the node, each with the claim in words.
 
-    A claim keeps its devices as long as anybody may use them but pods of one node: pods elsewhere or without a node,
-    what is no pod, or nobody so far. Devices that other nodes reach, too, do not go with a node.
+    Devices that other nodes reach, too, do not go with a node.
     """
     found: dict[str, str] = {}
-    for claim in sorted(cluster.claims.values(), key=lambda one: one.key):
+    for claim in sorted(cluster.claims.values() if among is None else among, key=lambda one: one.key):
         allocation = claim.status.allocation
-        if allocation is None or not _is_held_by_others(cluster, claim):
+        if allocation is None or not is_held_by_others(cluster, claim):
             continue
         for result in allocation.devices.results:
             for node in cluster.pools.reach_of_device(result.device_id).nodes:
@@ -126,19 +147,6 @@ def held_nodes(cluster: Cluster) -> dict[str, str]:
     return found
 
 
-def _is_held_by_others(cluster: Cluster, claim: ResourceClaim) -> bool:
-    homes = set(_homes(cluster, claim))
-    # The claim of pods that have all ended is about to be free.
-    return "" in homes or len(homes) > 1 or not claim.status.reserved_for
-
-
-def _homes(cluster: Cluster, claim: ResourceClaim) -> Iterator[str]:
-    """Yield the nodes of the consumers, empty for one that has none or is no pod."""
-    for user in claim.status.reserved_for:
-        pod = None
-        if user.resource == "pods" and not user.api_group:
-            pod = cluster.pod(ObjectKey(claim.key.namespace, user.name))
-        if pod is None or pod.metadata.uid != user.uid:
-            yield ""
-        elif not pod.is_finished:
-            yield pod.spec.node_name
+def _if_unsettled(cluster: Cluster, claim: NodeClaim) -> NodeClaim | None:
+    """Return a NodeClaim that is to go, or may be in flight. Until it names its node, any Node may decide that."""
+    return claim if is_to_go(claim) or not claim.status.node_name or is_in_flight(cluster, claim) else None

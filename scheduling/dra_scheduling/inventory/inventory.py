@@ -3,7 +3,7 @@
 Kept up to date object by object. What is found out of the pools and types is kept until one of them changes.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 
 from msgspec.structs import replace
 
@@ -85,6 +85,10 @@ class Inventory:
         self.claim_templates: dict[ObjectKey, ResourceClaimTemplate] = {}
         self.claims: dict[str, NodeClaim] = {}
         """All NodeClaims by name, those included that were only decided."""
+        self.claim_watchers: list[Callable[[str], object]] = []
+        """Each is called with the name of a NodeClaim that has come, changed or gone."""
+        self.revision = 0
+        """Counts the changes of what nodes are made from."""
         self.foreign = ForeignLaunches()
         self._nominated: dict[str, dict[str, None]] = {}
         self.replacements: dict[str, NodeClaim] = {}
@@ -294,6 +298,8 @@ class Inventory:
         if (before := exchange(self.claims, name, now)) is not None:
             self._unlist(before)
         self.foreign.set_claim(name, now)
+        for watcher in self.claim_watchers:
+            watcher(name)
         if now is None:
             return ClusterEvent.SUPPLY
         if is_replacement(now):
@@ -359,6 +365,7 @@ class Inventory:
         return self._groups is None or pool.spec.template.spec.node_class_ref.group in self._groups
 
     def _forget_answers(self) -> ClusterEvent:
+        self.revision += 1
         self._templates = None
         self._tables.clear()
         self._tainted.forget()

@@ -99,6 +99,10 @@ JobWatcher = Callable[[Sequence[Pod]], object]
 KEPT_LONE_JOBS = 4_096
 
 
+def _is_ending(pod: Pod) -> bool:
+    return pod.metadata.is_deleting or pod.is_finished
+
+
 def _was_spare(group: GroupObject | None) -> bool:
     return group is not None and SURGE_ANNOTATION in group.metadata.annotations
 
@@ -335,6 +339,11 @@ class JobIndex:
     def is_replaced(self, pod: Pod) -> bool:
         """Whether a controller creates another pod if this one is evicted, at a cost or not. It may be gone already."""
         return self._replacement(pod) is not Replacement.NONE
+
+    @property
+    def scalings(self) -> int:
+        """How often the replicas of an owner have changed."""
+        return self._owners.scalings
 
     def wanted_pods(self, pod: Pod) -> tuple[OwnerKey, int] | None:
         """Return the Deployment, ReplicaSet or StatefulSet that says how many pods like this run, and that number."""
@@ -672,18 +681,19 @@ class JobIndex:
         return self._leftovers.resolved(pod, lineage, membership_of(pod, lineage, Grouping.SNAPSHOT), Grouping.SNAPSHOT)
 
     def _replacement(self, pod: Pod, spare: int = 0) -> Replacement:
-        known = self._placements.pods.get(pod.key)
         if self.is_stopped(pod):
             return Replacement.NONE
-        is_gone = known is None or known.metadata.uid != pod.metadata.uid
-        member = None if is_gone else self._memberships.get(pod.key)
+        known = self._placements.pods.get(key := pod.key)
+        if known is not None and known.metadata.uid != pod.metadata.uid:
+            known = None
+        member = None if known is None else self._memberships.get(key)
         source = member and member.source
         is_known = source is GroupSource.OWNER or (source is GroupSource.MEMORY and self._grouping is not Grouping.OFF)
         if not is_known and pod.metadata.owner_references:
             member = self._former_membership(pod)
         stages, place = (self._lifecycles.described(member.job), member.place) if member else (None, MemberPlace())
         # The copy in a hold does not show that the pod has ended.
-        is_lost = is_gone or any(one.metadata.is_deleting or one.is_finished for one in (pod, known) if one)
+        is_lost = known is None or _is_ending(known) or (pod is not known and _is_ending(pod))
         return replacement_of(pod, self._lifecycles.batch_jobs, stages, place, is_lost=is_lost, spare=spare)
 
     def _set_kubernetes_group(self, key: JobKey, group: KubernetesGroup | None) -> None:

@@ -1,6 +1,7 @@
 """Services and their replicas. A workload's family says what one replica is."""
 
 from collections.abc import Callable, Iterator, Mapping
+from itertools import islice
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
@@ -77,9 +78,10 @@ class ServiceIndex:
 
     def indispensable(self, service: ServiceKey) -> set[ObjectKey]:
         """Return the pods of which each alone would take the last ready replica with it."""
-        if service not in self._indispensable and (ready := self.ready(service)):
+        if service not in self._indispensable and service in self._replicas:
             found = self._indispensable[service] = set()
-            for part in self._with_head(ready[0]):
+            ready = [] if self._is_redundant(service) else self.ready(service)
+            for part in self._with_head(ready[0]) if ready else ():
                 keys = [key for key in self._replicas[service][part] if self._members[key].is_ready]
                 found.update(() if self.survives(service, keys[:1].__contains__) else keys)
         return self._indispensable.get(service, set())
@@ -98,6 +100,11 @@ class ServiceIndex:
         """Forget a pod, if it is known."""
         if key in self._members:
             self._set(key, None)
+
+    def _is_redundant(self, service: ServiceKey) -> bool:
+        """Whether two replicas are ready that need no head. Mostly the first two are, and no other is read."""
+        alone = (one for one in self._replicas[service] if one.name != WHOLE and len(self._with_head(one)) == 1)
+        return any(islice(filter(self.is_ready, alone), 1, None))
 
     def _with_head(self, replica: Replica) -> set[Replica]:
         return self._replicas[replica.service].keys() & {replica, replica._replace(name=WHOLE)}

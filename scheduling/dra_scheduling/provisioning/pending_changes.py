@@ -1,6 +1,6 @@
 """The changes that a plan anticipates: terminating pods and nodes, in-flight NodeClaims, and returning devices."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 
 import msgspec
 
@@ -86,24 +86,34 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(
-        cls, cluster: Cluster, overdue: str = "", recovering: frozenset[str] = frozenset(), *, may_exceed: bool = True
+        cls,
+        cluster: Cluster,
+        overdue: str = "",
+        recovering: frozenset[str] = frozenset(),
+        *,
+        may_exceed: bool = True,
+        unsettled: Collection[NodeClaim] | None = None,
+        claims_of: Callable[[frozenset[str]], Iterable[ResourceClaim]] | None = None,
     ) -> "PendingChanges":
         """Return how things stand. Pods that should have been gone before `overdue` (RFC 3339) stay.
 
         `recovering` nodes are about to get devices back, and are asked like those that pods leave.
         Unless pools `may_exceed` their limits, the replacements by which they do are left out.
+        A caller with indexes passes the NodeClaims that may be in flight or to go, and a look-up of claims by pod UIDs.
         """
-        flying = tuple(one for one in in_flight(cluster) if not cluster.inventory.is_karpenters(one))
+        claims = cluster.inventory.claims.values() if unsettled is None else unsettled
+        flying = tuple(one for one in in_flight(cluster, claims) if not cluster.inventory.is_karpenters(one))
         if not may_exceed:
             flying = tuple(one for one in flying if not (is_replacement(one) and is_in_exceeded_pool(cluster, one)))
-        leaving = [pod for pod in cluster.placements.pods.values() if _is_going(pod, overdue)]
-        claims = cluster.inventory.claims.values()
+        deleted = [pod for pod in cluster.placements.pods.values() if pod.metadata.deletion_timestamp]
+        leaving = [pod for pod in deleted if pod.spec.node_name and pod.metadata.deletion_timestamp >= overdue]
         closed = frozenset(one.status.node_name for one in claims if one.status.node_name and is_to_go(one))
         going = frozenset(pod.metadata.uid for pod in (*leaving, *_moving(cluster, flying, closed)))
         nodes = cluster.nodes
         is_settling = any(state.node.is_being_set_up for state in nodes.values())
         ready = (name for name, state in nodes.items() if not state.node.is_being_set_up)
-        replanning = replanned(cluster, going, cluster.claims.values() if going else ())
+        used = cluster.claims.values() if claims_of is None else claims_of(going)
+        replanning = replanned(cluster, going, used if going else ())
         return cls(
             going=going,
             emptying=recovering.union(pod.spec.node_name for pod in leaving),
@@ -134,8 +144,3 @@ def _moving(cluster: Cluster, flying: Iterable[NodeClaim], closed: frozenset[str
     """Yield the pods whose nodes are to be replaced by one of these NodeClaims."""
     for claim in filter(is_replacement, flying):
         yield from (pod for pod in cluster.nominated_pods(claim) if pod.spec.node_name in closed)
-
-
-def _is_going(pod: Pod, overdue: str) -> bool:
-    when = pod.metadata.deletion_timestamp
-    return bool(when and pod.spec.node_name) and when >= overdue

@@ -72,6 +72,8 @@ class ClaimBook:
         self._changes = changes
         self.on_change: Callable[[ObjectKey], None] | None = None
         """Is called with every claim that changes, or whose intents do."""
+        self.watchers: list[Callable[[ObjectKey], object]] = []
+        """Each is called with a claim whose object has come, changed or gone, except by trial."""
 
     def get(self, key: ObjectKey) -> ResourceClaim | None:
         """Return the claim as the API server has it."""
@@ -128,6 +130,7 @@ class ClaimBook:
             if before.metadata.uid != claim.metadata.uid:
                 freed += self.hold(claim_source(before), NOTHING_HELD)
         self._claims[key] = claim
+        self._notify(key)
         if claim.reserving_group:
             self.of_groups[key] = claim
         if claim.status.reserved_for[1:]:
@@ -149,6 +152,7 @@ class ClaimBook:
         if claim is None:
             return ClusterEvent.NOTHING
         self._disown(claim)
+        self._notify(key)
         freed = self.hold(claim_source(claim), NOTHING_HELD)
         return ClusterEvent.CLAIMS | self.forget(key) | (ClusterEvent.DEVICES if freed else ClusterEvent.NOTHING)
 
@@ -218,6 +222,11 @@ class ClaimBook:
         # A device that is promised stays taken, but the pod that it is promised to has to hear of this.
         freed = [device for device in before.devices if before.holder not in ledger.holders(device)]
         return freed + [share.device for share in before.shares if not ledger.has_share(before.holder, share)]
+
+    def _notify(self, key: ObjectKey) -> None:
+        if self.watchers and not self._changes.journal.is_open:
+            for watcher in self.watchers:
+                watcher(key)
 
     def _touch(self, key: ObjectKey) -> None:
         if self.on_change is not None:

@@ -1,10 +1,13 @@
 """Services and their replicas as victims, while readiness and owners change and the scheduler restarts."""
 
+from random import Random
+
 import pytest
 from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_cases.background_worlds import BackgroundWorld
+from dra_cases.call_counts import calls_of
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_cases.victim_worlds import VictimWorld
@@ -13,7 +16,7 @@ from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.victims.actions import find_victims
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
-from dra_scheduling.victims.harm import Harm
+from dra_scheduling.victims.harm import Harm, harm_of
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
@@ -132,6 +135,38 @@ def test_a_guest_takes_the_youngest_pod_whatever_it_is():
     world = VictimWorld(objects_of({"nodes": {"a": {"gpus": 2}}, "pods": pods}))
     world.run()
     assert world.victims == ["r"]
+
+
+def test_a_change_of_one_replica_costs_the_same_in_a_larger_service():
+    def calls(size):
+        pods = {f"r{number}": REPLICA | {"runs": f"n{number}"} for number in range(size)}
+        world = VictimWorld(objects_of({"nodes": {one["runs"]: {"gpus": 1} for one in pods.values()}, "pods": pods}))
+        kept = Occupants(world.cluster)
+        kept.refresh(NOW)
+        set_ready(world, "r0", is_ready=False)
+        return calls_of(lambda: kept.refresh(NOW))
+
+    assert calls(50) < 1.2 * calls(5)
+
+
+def test_the_cached_harm_is_right_after_random_changes_of_replicas():
+    random, seen = Random(0), set()
+    world = VictimWorld(objects_of({"nodes": {node: {} for node in "abc"}}))
+    world.put(read(owner("apps/v1", "StatefulSet")))
+    kept = Occupants(world.cluster)
+    for _ in range(200):
+        name = random.choice("abc")
+        said = owned("apps/v1", "StatefulSet", runs=name, gpus=0)
+        said["metadata"]["labels"] = {"controller-revision-hash": random.choice("112")}
+        world.put(*objects({"pods": {name: said}}))
+        set_ready(world, name, is_ready=random.random() < 0.6)
+        if random.random() < 0.2:
+            world.remove(world.find(Pod, name))
+        kept.refresh(NOW)
+        for one in kept.by_uid.values():
+            assert one.attributes.harm is harm_of(world.cluster.jobs, one.pod, one.job)
+            seen.add(one.attributes.harm)
+    assert seen == {Harm.UNREADY_REPLICA, Harm.FEWER_REPLICAS, Harm.OUTAGE}
 
 
 def test_the_cached_harm_follows_other_replicas_and_owners():

@@ -5,6 +5,7 @@ earlier decision, by this process or another, is found on the NodeClaims themsel
 """
 
 from collections.abc import Iterable, Mapping
+from functools import cached_property
 from typing import TypeGuard
 
 import msgspec
@@ -19,8 +20,10 @@ from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.disruption import DisruptionView, Ineligible, Stay, Step, WhatIfOptions
 from dra_scheduling.disruption.execution import GIVEN_UP
+from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.provisioning.pending_changes import VanishedPool
 
 CARRY_SECONDS = 1.0
@@ -173,6 +176,11 @@ class Disruptor(LoopPart):
         if self._searched_at is not None:
             self._decides_at = self._searched_at + max(self._interval, LEAST_REST * seconds)
 
+    @cached_property
+    def _cache(self) -> NodeClaimCache:
+        """Made at the first search, so that a cluster without NodeClaims pays for no watchers."""
+        return NodeClaimCache(self._cluster, follows=True)
+
     def _steps(self, now: float, awaited: Iterable[VanishedPool], *, is_quiet: bool) -> tuple[Step, ...]:
         is_carrying = disruption.is_under_way(self._cluster)
         self._carries_at = now + (CARRY_SECONDS if is_carrying else self._interval)
@@ -182,7 +190,7 @@ class Disruptor(LoopPart):
             self._decides_at = now + (self._interval if is_quiet else CARRY_SECONDS)
         if not is_deciding and not is_carrying:
             return ()
-        view = DisruptionView(self._cluster, awaited)
+        view = DisruptionView(self._cluster, awaited, self._cache)
         self._successors.look(view, now)
         # No deadline here: what was decided is not to be given up because a search took long.
         steps = disruption.next_steps(view, WhatIfOptions(now=time_of(now // 1)))
@@ -232,17 +240,17 @@ class Disruptor(LoopPart):
 
     def _note_changes(self, view: DisruptionView, now: float) -> None:
         """Remember when pods came or went, or what a node replaces, node by node, as far as searches have seen it."""
-        seen: dict[str, frozenset[str]] = {}
-        for claim in self._cluster.inventory.claims.values():
-            node = claim.status.node_name
-            if node in self._cluster.nodes:
-                pods = frozenset(pod.metadata.uid for pod in view.moving_from(node))
-                # Once what it replaces is gone, the pods from there are on their way.
-                seen[node] = pods | disruption.still_replaced(self._cluster, claim)
-                if self._seen.get(node, seen[node]) != seen[node]:
-                    self._changed[node] = now
+        seen = dict(view.cache.of_pods.each(_contents, view).values())
+        self._changed.update({node: now for node, found in seen.items() if self._seen.get(node, found) != found})
         self._seen = seen
         self._changed = {node: when for node, when in self._changed.items() if node in seen}
+
+
+def _contents(view: DisruptionView, claim: NodeClaim) -> tuple[str, frozenset[str]] | None:
+    node = claim.status.node_name
+    pods = frozenset(pod.metadata.uid for pod in view.moving_from(node))
+    # Once what it replaces is gone, the pods from there are on their way.
+    return (node, pods | disruption.still_replaced(view.cluster, claim)) if node in view.cluster.nodes else None
 
 
 def is_taken_back(step: Step) -> TypeGuard[disruption.AbandonDecision | disruption.Remove]:

@@ -98,6 +98,8 @@ class OwnerIndex:
         """
         self._on_edit, self._on_times = on_edit, on_times
         self._owners: dict[OwnerKey, _Owner] = {}
+        self.scalings = 0
+        """How often the replicas of an owner have changed."""
         self._relays: dict[OwnerKey, dict[str, _Owner]] = {}
         """By UID, since the relay of a deleted owner may outlive the arrival of its namesake's."""
         self._relayed: dict[ObjectKey, tuple[OwnerKey, str]] = {}
@@ -179,6 +181,7 @@ class OwnerIndex:
         """Take over an owner's metadata, or with None forget it; return the pods whose lineage has changed."""
         name = OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key)
         was_known = name in self._owners
+        self.scalings += replicas != (self._owners[name].replicas if was_known else None)
         if meta is None:
             self._owners.pop(name, None)
         else:

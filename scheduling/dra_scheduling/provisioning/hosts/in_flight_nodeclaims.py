@@ -94,9 +94,10 @@ def has_no_machine(claim: NodeClaim) -> bool:
     return said is not None and said.status == "False" and said.reason != LAUNCH_TIMEOUT
 
 
-def in_flight(cluster: Cluster) -> tuple[NodeClaim, ...]:
+def in_flight(cluster: Cluster, among: Iterable[NodeClaim] | None = None) -> tuple[NodeClaim, ...]:
     """Return the NodeClaims whose nodes are being set up, then those without a node, each kind the oldest first."""
-    going = [claim for claim in cluster.inventory.claims.values() if is_in_flight(cluster, claim)]
+    claims = cluster.inventory.claims.values() if among is None else among
+    going = [claim for claim in claims if is_in_flight(cluster, claim)]
     going.sort(key=lambda claim: (cluster.node_of(claim) is None, *_age(claim)))
     return tuple(going)
 
