@@ -28,6 +28,7 @@ from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.wire import key_of, read
 
 NODES, PODS = "abcd", "pqrs"
+OWNER = {"name": "o", "namespace": "default", "uid": "o"}
 
 
 class Changes:
@@ -82,7 +83,7 @@ class Changes:
                 "spec": {"minMember": self.pick((1, 2))},
             },
         )
-        self.fleet.show(self.pick(kinds) | {"metadata": {"name": "o", "namespace": "default", "uid": "o"}})
+        self.fleet.show(self.pick(kinds) | {"metadata": OWNER})
 
     def supply(self):
         self.fleet.kind("gpu-4", self.pick("345"), gpus=4)
@@ -131,6 +132,28 @@ def test_kept_readings_equal_fresh_ones_after_random_changes(seed):
         assert view.situation == PendingChanges.of(cluster)
         assert answers(view, changes.now) == answers(DisruptionView(cluster), changes.now)
         changes.step()
+
+
+def scale(fleet, replicas=9):
+    fleet.show({"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": OWNER, "spec": {"replicas": replicas}})
+
+
+def evict_for_a_fault(fleet):
+    fleet.cluster.faults.evicting.add(read(pod("q")).key)
+
+
+@pytest.mark.parametrize("change", [scale, evict_for_a_fault])
+def test_a_node_waits_for_its_service_although_no_pod_has_changed(change):
+    fleet = Changes(0).fleet
+    scale(fleet, len(PODS))
+    cache = NodeClaimCache(fleet.cluster, follows=True)
+
+    def serving():
+        return next(survey(DisruptionView(fleet.cluster, cache=cache), seconds_of(NOW), NodeActivity())).serving
+
+    assert not serving()
+    change(fleet)
+    assert "waiting for another replica" in serving()
 
 
 def calls_after_one_change(nodes, pods):
