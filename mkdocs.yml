@@ -44,6 +44,7 @@ nav:
       - nodes/providers.md
   - Operate:
       - operate/install.md
+      - operate/recipes.md
       - operate/opt-in.md
       - operate/kube-scheduler.md
       - operate/upgrading.md

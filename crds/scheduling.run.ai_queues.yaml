@@ -64,6 +64,39 @@ spec:
                   description: How long a job is safe from this queue's siblings, such as 10m. Inherited if omitted.
                   type: string
                   pattern: *duration
+                stopPolicy:
+                  description: Hold starts no new job here or in the queues below. HoldAndDrain also evicts what runs.
+                  type: string
+                  enum: [None, Hold, HoldAndDrain]
+                fairSharing:
+                  description: Among jobs of one priority, those of the user with the least use go first. Inherited if omitted.
+                  type: object
+                  required: [by]
+                  x-kubernetes-validations:
+                    - rule: (self.by == 'Label') == has(self.label)
+                      message: 'must be {by: Namespace} or {by: Label, label: KEY}'
+                  properties:
+                    by:
+                      description: What tells the queue's users apart.
+                      type: string
+                      enum: [Namespace, Label]
+                    label:
+                      description: The key of the pods' label that names the user.
+                      type: string
+                      maxLength: 317
+                      pattern: '^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'
+                defaultRunTime:
+                  description: The run time of a job that declares none, such as 4h. Inherited if omitted.
+                  type: string
+                  maxLength: 32
+                  x-kubernetes-validations: &runTime
+                    - rule: self.matches('^([0-9]+([.][0-9]+)?[smh])+$') && duration(self) >= duration('1s')
+                      message: must be a duration of at least 1s in h, m and s, such as 90m or 48h
+                maxRunTime:
+                  description: The longest run time of a job here or in the queues below, such as 48h.
+                  type: string
+                  maxLength: 32
+                  x-kubernetes-validations: *runTime
                 resources:
                   type: object
                   properties:

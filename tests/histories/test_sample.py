@@ -8,6 +8,7 @@ from dra_cases.call_counts import calls_to
 from dra_cases.sampling import sample_size
 from dra_histories.checker import events as ev
 from dra_histories.checker.waits import account, judged_part
+from dra_histories.day_two_plans import FIRST_DAY_TWO
 from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
@@ -73,6 +74,12 @@ def test_they_hold_while_services_roll_out_and_are_drained():
     assert {one.kind for one in wishes if not one.priority} >= {"Deployment", "LWS", "RayService"}
     assert any(one.is_semi for one in wishes)
     assert any(one.further_completions for one in wishes)
+
+
+def test_they_hold_on_day_two():
+    played = {seed: judged(plan_of(seed)) for seed in range(FIRST_DAY_TWO, FIRST_DAY_TWO + sample_size(45))}
+
+    assert {seed: found for seed, (_, found) in played.items() if found} == {}
 
 
 def test_they_hold_beside_guests():

@@ -8,6 +8,7 @@ import sys
 
 import pytest
 
+from dra_histories.day_two_plans import FIRST_DAY_TWO
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.service_plans import FIRST_SERVICES
 from dra_soak.__main__ import main
@@ -37,8 +38,8 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
 
 @pytest.mark.parametrize(
     "seed",
-    [FIRST_SHARDED, FIRST_MIXED, FIRST_MODELS, FIRST_SERVICES],
-    ids=["shards", "mixed history", "models", "services"],
+    [FIRST_SHARDED, FIRST_MIXED, FIRST_MODELS, FIRST_SERVICES, FIRST_DAY_TWO],
+    ids=["shards", "mixed history", "models", "services", "day two"],
 )
 def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:
     done = soak("--first", seed, "--seeds", 1)

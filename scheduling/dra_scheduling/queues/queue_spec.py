@@ -11,12 +11,18 @@ from dra_scheduling.basics.label_syntax import is_label_key, is_label_value
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.model.crds.queues import (
+    BY_LABEL,
+    BY_NAMESPACE,
     DEVICE_QUOTAS_ANNOTATION,
     NO_LIMIT,
+    NO_STOP,
+    STOP_POLICIES,
     UNMATCHED_MODELS,
     DeviceQuota,
+    FairSharing,
     Queue,
     QueueResource,
+    QueueSpec,
 )
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, DeviceResource
 from kube_cel import admission_problem
@@ -25,6 +31,15 @@ from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
 SPEC_UNITS = {CPU: NANO_PER_MILLI, MEMORY: 10**6 * NANO_PER_UNIT}
 MOST_DEVICE_RESOURCES = 32
 ANNOTATION_PATH = f"$.metadata.annotations['{DEVICE_QUOTAS_ANNOTATION}']"
+POLICY_FIELDS = {
+    "preemptMinRuntime": "preempt_min_runtime",
+    "reclaimMinRuntime": "reclaim_min_runtime",
+    "stopPolicy": "stop_policy",
+    "fairSharing": "fair_sharing",
+    "defaultRunTime": "default_run_time",
+    "maxRunTime": "max_run_time",
+}
+"""The fields of a spec that also apply to the queues below, with their names in `QueueTerms`."""
 
 
 class ResourceTerms(NamedTuple):
@@ -65,6 +80,10 @@ class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
     defined: tuple[DeviceResource, ...] = ()
     preempt_min_runtime: float | None = None
     reclaim_min_runtime: float | None = None
+    stop_policy: str = NO_STOP
+    fair_sharing: FairSharing | None = None
+    default_run_time: float | None = None
+    max_run_time: float | None = None
     errors: tuple[QueueProblem, ...] = ()
     unmatched: tuple[str, ...] = ()
     """Of an earlier spec: the models whose definition stays in force."""
@@ -108,7 +127,11 @@ def terms_of(queue: Queue) -> QueueTerms:
         defined=tuple(defined),
         preempt_min_runtime=duration_of(spec.preempt_min_runtime),
         reclaim_min_runtime=duration_of(spec.reclaim_min_runtime),
-        errors=(*errors, *_runtime_errors(queue)),
+        stop_policy=spec.stop_policy if spec.stop_policy in STOP_POLICIES else NO_STOP,
+        fair_sharing=spec.fair_sharing if _is_valid_sharing(spec.fair_sharing) else None,
+        default_run_time=_run_time(spec.default_run_time),
+        max_run_time=_run_time(spec.max_run_time),
+        errors=(*errors, *_runtime_errors(queue), *_policy_errors(spec)),
         unmatched=tuple(queue.metadata.annotations.get(UNMATCHED_MODELS, "").splitlines()),
     )
 
@@ -182,6 +205,27 @@ def _runtime_errors(queue: Queue) -> Iterator[QueueProblem]:
         seconds = duration_of(text)
         if text and (seconds is None or seconds < 0):
             yield _invalid(f"$.spec.{field}", f"expected a duration such as 90s or 1h30m, got {text!r}")
+
+
+def _run_time(text: str) -> float | None:
+    seconds = duration_of(text)
+    return seconds if seconds is not None and seconds >= 1 else None
+
+
+def _is_valid_sharing(sharing: FairSharing | None) -> bool:
+    if sharing is None or sharing == FairSharing(BY_NAMESPACE):
+        return True
+    return sharing.by == BY_LABEL and is_label_key(sharing.label)
+
+
+def _policy_errors(spec: QueueSpec) -> Iterator[QueueProblem]:
+    if spec.stop_policy and spec.stop_policy not in STOP_POLICIES:
+        yield _invalid("$.spec.stopPolicy", f"expected None, Hold or HoldAndDrain, got {spec.stop_policy!r}")
+    if not _is_valid_sharing(spec.fair_sharing):
+        yield _invalid("$.spec.fairSharing", "expected {by: Namespace}, or {by: Label, label: KEY} with a label's key")
+    for field, text in (("defaultRunTime", spec.default_run_time), ("maxRunTime", spec.max_run_time)):
+        if text and _run_time(text) is None:
+            yield _invalid(f"$.spec.{field}", f"expected a duration of at least 1s, such as 90m or 48h, got {text!r}")
 
 
 def _invalid(path: str, message: str) -> QueueProblem:

@@ -6,7 +6,7 @@ from functools import cached_property
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueUsage
+from dra_scheduling.model.crds.queues import NO_STOP, STOP_POLICIES, USAGE_NAME, FairSharing, Queue, QueueUsage
 from dra_scheduling.model.shards import OWN_USAGE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, OWN_PODS, DeviceResource
 from dra_scheduling.queues.models import Models
@@ -210,11 +210,36 @@ class QueueTree:
         return next((seconds for seconds in found if seconds is not None), 0.0)
 
     @cached_property
+    def paused(self) -> Mapping[str, QueueTerms]:
+        """By paused queue, the terms with the strictest `stopPolicy` on its path; of equal ones the nearest."""
+        return {
+            name: strictest
+            for name in self._links.all_paths
+            if (strictest := max(self._upwards(name), key=_strictness)).stop_policy != NO_STOP
+        }
+
+    def fair_sharing(self, queue: str) -> FairSharing | None:
+        """Return the nearest `fairSharing` upwards."""
+        return next((one.fair_sharing for one in self._upwards(queue) if one.fair_sharing), None)
+
+    def max_run_time(self, queue: str) -> tuple[float, str] | None:
+        """Return the least `maxRunTime` on the queue's path in seconds, and the queue that sets it."""
+        return min(((one.max_run_time, one.name) for one in self._upwards(queue) if one.max_run_time), default=None)
+
+    def default_run_time(self, queue: str) -> float | None:
+        """Return the nearest `defaultRunTime` upwards in seconds, cut to the `max_run_time`."""
+        seconds = next((one.default_run_time for one in self._upwards(queue) if one.default_run_time), None)
+        return min(seconds, most[0]) if seconds and (most := self.max_run_time(queue)) else seconds
+
+    def _upwards(self, queue: str) -> Iterable[QueueTerms]:
+        return map(self.terms, self.path(queue))
+
+    @cached_property
     def _links(self) -> _Links:
         return _Links(self.repaired.terms)
 
     def _changed(self) -> ClusterEvent:
-        for cached in ("_links", "repaired", "models"):
+        for cached in ("_links", "repaired", "models", "paused"):
             vars(self).pop(cached, None)
         self.revision += 1
         return ClusterEvent.QUEUES
@@ -225,6 +250,10 @@ class QueueTree:
             self.usage = usage
         # Pods are woken only if the shares come out differently.
         return ClusterEvent.NOTHING
+
+
+def _strictness(terms: QueueTerms) -> int:
+    return STOP_POLICIES.index(terms.stop_policy)
 
 
 def _refusal(reason: str, message: str) -> Refusal:

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, NODE_RESOURCES
-from dra_scheduling.queues.queue_spec import ANNOTATION_PATH, QueueProblem, QueueTerms, ResourceTerms
+from dra_scheduling.queues.queue_spec import ANNOTATION_PATH, POLICY_FIELDS, QueueProblem, QueueTerms, ResourceTerms
 
 ROOT = ""
 """The parent of the top-level queues."""
@@ -90,9 +90,8 @@ def _mended(new: QueueTerms, old: QueueTerms) -> QueueTerms:
             *(earlier.get(one.name, one) for one in new.defined),
             *(one for one in old.defined if one.name in lost),
         ),
-        preempt_min_runtime=(old if "$.spec.preemptMinRuntime" in bad else new).preempt_min_runtime,
-        reclaim_min_runtime=(old if "$.spec.reclaimMinRuntime" in bad else new).reclaim_min_runtime,
         errors=(),
+        **{name: getattr(old, name) for field, name in POLICY_FIELDS.items() if f"$.spec.{field}" in bad},
     )
 
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from dra_cases.queue_tables import nano, queue, table_of, tree_of
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, DeviceQuota, Queue, QueueStatus
+from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, DeviceQuota, FairSharing, Queue, QueueStatus
 from dra_scheduling.queues.queue_status import figures_of, queue_status
 from dra_scheduling.wire import write_value
 
@@ -36,6 +36,10 @@ PROBLEMS = {
     "False InvalidSpec: got nan": [queue("q", limit=float("nan"))],
     "False InvalidSpec: overQuotaWeight": [queue("q", weight=-1)],
     "False InvalidSpec: reclaimMinRuntime: expected a duration": [queue("q", reclaim_min_runtime="1d")],
+    "False InvalidSpec: stopPolicy: expected None, Hold or": [queue("q", stop_policy="hold")],
+    "False InvalidSpec: fairSharing: expected": [queue("q", fair_sharing=FairSharing("Label"))],
+    "False InvalidSpec: defaultRunTime: expected a duration": [queue("q", default_run_time="1d")],
+    "False InvalidSpec: maxRunTime: expected a duration of at least 1s": [queue("q", max_run_time="0")],
     "False InvalidSpec: expected a JSON list": [annotated("fpga=2")],
     "False InvalidSpec: unknown field `limits`": [annotated('[{"name": "fpga", "limits": 1}]')],
     "False InvalidSpec: belong in spec.resources": [annotated('[{"name": "cpu"}]')],
@@ -92,6 +96,21 @@ def test_the_minimum_runtime_is_looked_up_where_the_paths_part(preemptor: str, v
     )
 
     assert tree.min_runtime(preemptor, victim) == seconds
+
+
+def test_the_strictest_stop_policy_and_maximum_hold_and_otherwise_the_nearest_value() -> None:
+    by_user, by_namespace = FairSharing("Label", "user"), FairSharing("Namespace")
+    tree = tree_of(
+        queue("a", stop_policy="Hold", fair_sharing=by_user, default_run_time="2m", max_run_time="5m"),
+        queue("a/x", stop_policy="None", fair_sharing=by_namespace, default_run_time="3m", max_run_time="1h"),
+        queue("a/y", stop_policy="HoldAndDrain", max_run_time="1m"),
+        queue("b"),
+    )
+
+    assert {name: tree.paused[name].name for name in "axyb" if name in tree.paused} == {"a": "a", "x": "a", "y": "y"}
+    assert [*map(tree.fair_sharing, "xyb")] == [by_namespace, by_user, None]
+    assert [*map(tree.max_run_time, "xyb")] == [(300, "a"), (60, "y"), None]
+    assert [*map(tree.default_run_time, "xyb")] == [180, 60, None]
 
 
 def test_the_columns_of_kubectl_show_decimals_beside_exact_quantities() -> None:

@@ -10,6 +10,7 @@ from dra_histories.autoscaler import FIRST_AUTOSCALED
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import INVARIANTS
 from dra_histories.checker.waits import account
+from dra_histories.day_two_plans import FIRST_DAY_TWO
 from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import CRASH, judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
@@ -43,13 +44,15 @@ def summary(seed: int) -> tuple[list[ev.Violation], Counter, Counter]:
 
 
 def with_mixed(seeds: range) -> Iterator[int]:
-    """Yield the seeds, for four plain ones a mixed one and one with services, and for eight one of each other sort."""
+    """Yield the seeds, for four plain ones one mixed, with services and of day two, and for eight the other sorts."""
     for seed in seeds:
         yield seed
         if seed < FIRST_MIXED and seed % 4 == 1:
             yield FIRST_MIXED + seed // 4
         if seed < FIRST_MIXED and seed % 4 == 2:
             yield FIRST_SERVICES + seed // 4
+        if seed < FIRST_MIXED and seed % 4 == 3:
+            yield FIRST_DAY_TWO + seed // 4
         if seed < FIRST_MIXED:
             yield OTHER_SORTS[seed % 8] + seed // 8
 

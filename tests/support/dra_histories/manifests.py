@@ -124,8 +124,12 @@ def _with_partitions(spec: dict, *, is_split: bool) -> list[dict]:
 def queue_object(queue: QueueSet) -> dict:
     terms = {"quota": queue.quota, "limit": -1 if queue.limit == inf else queue.limit, "overQuotaWeight": queue.weight}
     runtimes = {"preemptMinRuntime": queue.preempt_after, "reclaimMinRuntime": queue.reclaim_after}
+    runtimes |= {"defaultRunTime": queue.default_run_time, "maxRunTime": queue.max_run_time}
     spec = {"parentQueue": queue.parent, "resources": {"gpu": terms}}
     spec |= {name: f"{seconds}s" for name, seconds in runtimes.items() if seconds is not None}
+    spec |= {"stopPolicy": queue.stop_policy} if queue.stop_policy else {}
+    sharing = {"by": "Namespace"} if queue.fair_by == "Namespace" else {"by": "Label", "label": queue.fair_by}
+    spec |= {"fairSharing": sharing} if queue.fair_by else {}
     spec |= {"deviceResources": [_model_entry(one, queue.weight) for one in queue.models]} if queue.models else {}
     return manifest("scheduling.run.ai/v2", "Queue", queue.name, spec=spec)
 

@@ -5,6 +5,7 @@ from random import Random
 
 from dra_histories.autoscaler import FIRST_AUTOSCALED, with_autoscaler
 from dra_histories.checker.events import SMALL_SECONDS, NodeSet, QueueSet
+from dra_histories.day_two_plans import with_day_two
 from dra_histories.failed_starts import FIRST_UNLUCKY, with_failed_starts
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
 from dra_histories.guest_plans import FIRST_GUESTS, with_guests
@@ -26,7 +27,7 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
     if seed >= FIRST_SERVICES:
-        return _beside_services(seed)
+        return with_day_two(_beside_services(seed), seed)
     if seed >= FIRST_AGED:
         return aged_plan(seed)
     if seed >= FIRST_MODELS:

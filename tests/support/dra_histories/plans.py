@@ -97,6 +97,8 @@ class Step(NamedTuple):
     verb: str
     target: str = ""
     number: int = 0
+    fields: tuple[tuple[str, object], ...] = ()
+    """The new values that the verb `edit` gives a `QueueSet`."""
 
 
 class Cloud(NamedTuple):

@@ -102,7 +102,7 @@ class Outside:
             world.stop_operator(step.number)
         elif step.verb in {"collide", "reject"}:
             world.failed_starts.arm(step)
-        elif step.verb in {"quota", "mistype", "correct", "branch"}:
+        elif step.verb in {"quota", "mistype", "correct", "branch", "edit"}:
             world.note(ev.Acted(step.verb, step.target))
             self._on_queue(step, self._queues[step.target])
         elif step.target in self._nodes:
@@ -120,6 +120,8 @@ class Outside:
             more = max(step.number, sum(one.quota for one in queue.models)) - queue.quota
             for one in (queue, *filter(None, [self._queues.get(parent)])):
                 self._set_queue(one._replace(quota=one.quota + more, limit=one.limit + max(more, 0)))
+        elif step.verb == "edit":
+            self._set_queue(queue._replace(**dict(step.fields)))
         elif step.verb == "branch":
             self._set_queue(ev.QueueSet(f"{queue.name}-child", 0, parent=queue.name))
         else:

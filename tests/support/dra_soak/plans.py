@@ -4,6 +4,7 @@ from random import Random
 from typing import NamedTuple
 
 from dra_histories.checker.events import NodeSet, QueueSet
+from dra_histories.day_two_plans import with_day_two
 from dra_histories.foreign_plans import with_foreign_jobs
 from dra_histories.guest_plans import with_guests
 from dra_histories.manifests import DRIVER, GPU, MIG
@@ -151,7 +152,7 @@ def _work(seed: int) -> SoakPlan:
     if seed >= FIRST_SERVICES:
         base = _waves(seed) if seed % 4 == 3 else (mixed_plan if seed % 4 == 1 else serving_plan)(seed)
         plan = with_services(base if seed % 5 else with_models(base, seed), seed)
-        plan = plan if seed % 7 else with_placeholders(with_guests(plan, seed), seed)
+        plan = with_day_two(plan if seed % 7 else with_placeholders(with_guests(plan, seed), seed), seed)
         return plan if seed % 4 == 3 else _history(seed, plan)._replace(optional_classes=plan.optional_classes)
     history = contested_plan if seed >= FIRST_MODELS and seed % 3 == 1 else mixed_plan
     plan = _history(seed, history(seed)) if seed >= FIRST_MIXED and seed % 3 else _waves(seed)

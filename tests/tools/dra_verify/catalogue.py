@@ -52,6 +52,7 @@ SOAKS = {
     "guests": ("FIRST=7000000",),
     "models": ("FIRST=10000000",),
     "services": ("FIRST=12000000",),
+    "day-two": ("FIRST=13000000",),
 }
 OF_ONE_SIZE = (
     Suite("full", ("make", "test-all", "FULL=1")),

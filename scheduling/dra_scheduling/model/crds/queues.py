@@ -12,6 +12,9 @@ UNMATCHED_MODELS = "unmatched-models"
 NO_LIMIT = -1.0
 USAGE_NAME = "default"
 """The name of the one QueueUsage that is read."""
+NO_STOP, HOLD, HOLD_AND_DRAIN = "None", "Hold", "HoldAndDrain"
+STOP_POLICIES = (NO_STOP, HOLD, HOLD_AND_DRAIN)
+BY_NAMESPACE, BY_LABEL = "Namespace", "Label"
 
 
 class QueueResource(Value, frozen=True):
@@ -44,8 +47,15 @@ class DeviceQuota(Value, frozen=True):
     selectors: tuple[DeviceSelector, ...] = ()
 
 
+class FairSharing(Value, frozen=True):
+    """Who takes turns within a queue: namespaces, or the values of a `label` of the pods."""
+
+    by: str = ""
+    label: str = ""
+
+
 class QueueSpec(Value, frozen=True):
-    """A queue's place in the tree and its terms. The minimum runtimes are Go durations; empty inherits."""
+    """A queue's place in the tree and its terms. The times are Go durations; empty inherits."""
 
     display_name: str = ""
     parent_queue: str = ""
@@ -54,6 +64,10 @@ class QueueSpec(Value, frozen=True):
     reclaim_min_runtime: str = ""
     resources: QueueResources | None = None
     device_resources: tuple[DeviceQuota, ...] = ()
+    stop_policy: str = ""
+    fair_sharing: FairSharing | None = None
+    default_run_time: str = ""
+    max_run_time: str = ""
 
 
 class ShownGPUs(Value, frozen=True):

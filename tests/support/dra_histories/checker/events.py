@@ -29,6 +29,11 @@ class QueueSet(NamedTuple):
     preempt_after: int | None = None
     reclaim_after: int | None = None
     models: tuple[ModelTerms, ...] = ()
+    stop_policy: str = ""
+    fair_by: str = ""
+    """`Namespace`, or the key of a label."""
+    default_run_time: int | None = None
+    max_run_time: int | None = None
 
     def terms(self, model: str) -> ModelTerms:
         return next((one for one in self.models if one.name == model), ModelTerms(model))
