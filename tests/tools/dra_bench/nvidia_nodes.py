@@ -17,7 +17,7 @@ from dra_builders import manifests, nvidia
 from dra_builders.shorthand import Json, merged, request
 
 BIND_NODES, START_NODES = 100, 1_000
-PODS_PER_NODE = 3
+PODS_PER_NODE = 2
 RUNS = 5
 REQUESTS = {
     "partitions": [nvidia.partition(one) for one in ("1g.10gb", "2g.20gb", "3g.40gb", "1g.20gb", "4g.40gb")],

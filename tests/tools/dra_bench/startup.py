@@ -5,12 +5,14 @@ import time
 from collections.abc import Sequence
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_bench import world
 from dra_bench.binds import Workload, operator
-from dra_bench.load import Load
+from dra_bench.load import PLURALS, Load
 from dra_bench.processes import cost
 from dra_bench.report import Say, Table
+from dra_cluster.etcd import multiply
 from dra_cluster.operators import RunningOperator
 from dra_controlplane.installation import DEVELOPMENT, install
 from dra_controlplane.server import ControlPlane
@@ -50,7 +52,8 @@ async def _measure(plane: ControlPlane, running: RunningOperator, workload: Work
     async with Load(plane) as load:
         say(f"creating {nodes:,} nodes and slices and {pods:,} pods (a minute or two)")
         await load.create([world.namespace()])
-        await load.create(workload.cluster())
+        await load.create(replace(workload, nodes=1).cluster())
+        await _copy_first_node(plane, nodes)
         await load.create(world.running_pod(number, world.node_name(number % nodes)) for number in range(pods))
         await load.create(workload.manifests("dra-scheduler"))
         async with load.bound_pods() as bound:
@@ -70,6 +73,15 @@ async def _measure(plane: ControlPlane, running: RunningOperator, workload: Work
         cpu_seconds=own.cpu,
         peak_mib=own.peak_mib,
     )
+
+
+async def _copy_first_node(plane: ControlPlane, nodes: int) -> None:
+    """Store the other nodes and their slices in etcd: the server would take minutes to validate large slices."""
+    multiply(plane.etcd_url, world.node_name(0), range(1, nodes))
+    last_in_cache = {"resourceVersion": "0", "fieldSelector": f"spec.nodeName={world.node_name(nodes - 1)}"}
+    async with asyncio.timeout(WITHIN_SECONDS):
+        while not plane.client().items(PLURALS["ResourceSlice"], selectors=last_in_cache):  # noqa: ASYNC110
+            await asyncio.sleep(LOOK_SECONDS)
 
 
 async def _until_ready(running: RunningOperator) -> float:
