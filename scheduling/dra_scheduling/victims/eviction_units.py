@@ -1,7 +1,7 @@
 """Units, the pods that are evicted together, and what a set of them costs."""
 
 from collections import Counter
-from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
@@ -190,13 +190,15 @@ def beyond_surplus(occupants: Occupants, units: Sequence[Unit]) -> Iterator[Unit
         yield from (unit for unit in some if not spared.issuperset(unit.occupants))
 
 
-def counted_units(occupants: Occupants, units: Sequence[Unit]) -> Iterator[Unit]:
+def counted_units(
+    occupants: Occupants, units: Sequence[Unit], gap_gains: Callable[[Occupant], Hashable] = lambda _one: ()
+) -> Iterator[Unit]:
     """Yield the units for an upper bound: of a flat gang's equal members on a node, no more than it can spare."""
     taken = Counter[object]()
     for unit in units:
         one, job = unit.occupants[0], unit.job
         if unit.is_surplus and not job.root.children:
-            key = job.key, one.node, frozenset(one.gain.items())
+            key = job.key, one.node, frozenset(one.gain.items()), gap_gains(one)
             taken[key] += 1
             if taken[key] > len(occupants.groups[job.key][one.leaf]) - job.root.minimum:
                 continue

@@ -168,11 +168,7 @@ class RoomBound:
         ((node, freed),) = self._freed.items()
         if self._by_gaps(node, self.count) == self.count:
             return []
-        rests = (
-            {name: rest for name, amount in gap.lacking.items() if (rest := amount - freed.get(name, 0)) > 0}
-            for gap in self.gaps[node].gaps
-        )
-        return list(filter(None, rests))
+        return [rest for gap in self.gaps[node].gaps if (rest := gap.rest(freed))]
 
     def gap_gain(self, occupant: Occupant) -> Mapping[str, int]:
         """Return what the occupant holds of the gaps."""

@@ -38,6 +38,13 @@ class Gap(NamedTuple):
             return 1
         return 1 + min([(freed.get(one, 0) - lacking[one]) // each for one, each in self.portion.items()], default=inf)
 
+    def rest(self, freed: Amounts) -> dict[str, int]:
+        """Return what it then lacks to serve one more; nothing if it never does."""
+        portion = self.portion or {}
+        shares = int(self.served(freed)) if portion else 0
+        wanted = ((name, amount + shares * portion.get(name, 0)) for name, amount in self.lacking.items())
+        return {name: rest for name, amount in wanted if (rest := amount - freed.get(name, 0)) > 0}
+
 
 class DeviceGaps:
     """The gaps of the devices that a pod could use on one node. They hold until the node changes."""

@@ -9,13 +9,14 @@ affinity or spread an eviction can make a node worse, so a failure is then no pr
 
 import heapq
 from bisect import bisect_left
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit, cost_of, loss_by, occupants_of
+from dra_scheduling.victims.occupants import Occupant
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.search.bounds import RoomBound
 from dra_scheduling.victims.search.trials import Trials
@@ -65,6 +66,10 @@ class DomainSearch:
         """Return a bound that proves these units to be too few."""
         self._count_only(units)
         return next((bound for bound in self._bounds if not bound.is_met), None)
+
+    def gap_gains(self, one: Occupant) -> Hashable:
+        """Return a value that is equal for occupants that hold the same of the same cards."""
+        return tuple([frozenset(bound.gap_gain(one).items()) for bound in self._bounds if bound.gaps])
 
     def placement(self, units: Sequence[Unit]) -> tuple[Assignment, ...]:
         """Return the job's placement with exactly these units gone, empty if there is none."""

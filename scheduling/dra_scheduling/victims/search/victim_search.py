@@ -306,7 +306,8 @@ class VictimSearch:
         found = self._among(search, usual, nodes, least)
         if len(usual) == len(units) or self._trials.is_spent or (isinstance(found, Victims) and not found.cost.jobs):
             return found
-        if not isinstance(found, Victims) and (bound := search.unmet_bound(counted_units(self._occupants, units))):
+        counted = counted_units(self._occupants, units, search.gap_gains)
+        if not isinstance(found, Victims) and (bound := search.unmet_bound(counted)):
             return bound.shortage()
         # Before a whole job goes, elastic gangs may lose other members than their youngest.
         other = self._among(search, units, nodes, least)
@@ -321,7 +322,8 @@ class VictimSearch:
         """Return the victims with a surplus in place of a gang, where that does. Among all units it can be missed."""
         for gang in [unit for unit in best.units if unit.is_gang]:
             fewer = _with_surplus_for(gang, best.units, units)
-            if fewer and not self._trials.is_spent and not search.unmet_bound(counted_units(self._occupants, fewer)):
+            counted = counted_units(self._occupants, fewer, search.gap_gains)
+            if fewer and not self._trials.is_spent and not search.unmet_bound(counted):
                 other = self._among(search, fewer, nodes, least)
                 best = other if isinstance(other, Victims) and other.cost < best.cost else best
         return best

@@ -11,10 +11,11 @@ from dra_builders.gpu_worlds import GPU_CLASS
 from dra_cases.call_counts import calls_of
 from dra_cases.gpu_clusters import objects
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.victims.eviction_units import Tier, Unit, loss_by
 from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.search.candidates import FEW_NODES, Candidates
-from dra_scheduling.wire import read
+from dra_scheduling.wire import read, read_as
 
 CARD = {"name": "r", "class": GPU_CLASS}
 
@@ -122,3 +123,40 @@ def test_a_gang_in_a_large_cluster_gets_the_cheapest_cards_from_a_few_nodes(monk
 
     assert sorted(world.victims) == sorted(name for name, share in held.items() if share["device"] in cheapest)
     assert len(read_nodes) <= 4
+
+
+def world_of_shares(pods, **more):
+    """Return one node. Each pod has its card, its GiB and its other terms; the further cards are out of reach."""
+    others = {f"fixed-{card}": (card, 79, {"priority": 90}) for card in range(2, nvidia.CARDS)}
+    said = {}
+    for name, (card, size, terms) in (pods | others).items():
+        asked = nvidia.share(f"{size}Gi")
+        held = {"device": f"{nvidia.DRIVER}/n/gpu-{card}", "takes": asked["takes"]}
+        said[name] = {"runs": "n", "wants": {"requests": [asked], "has": [held], "users": [name]}, **terms}
+    published = map(read, (*nvidia.device_classes(), *nvidia.shared("n")))
+    return VictimWorld([*published, *objects({"nodes": {"n": {"cpu": 64}}, "pods": said, **more})])
+
+
+@pytest.mark.parametrize("useful", ["a", "c"])
+def test_an_elastic_gang_loses_only_the_member_whose_card_becomes_free(useful):
+    members = {name: (int(name != useful), 20, {"group": "g", "started": ord(name)}) for name in "abc"}
+    world = world_of_shares(members | {"fixed": (1, 20, {"priority": 90})}, groups={"g": {"min": 2}})
+    budget = {"metadata": {"name": "b", "namespace": world.pods[0].key.namespace}, "spec": {"selector": {}}}
+    world.put(read_as(PodDisruptionBudget, budget | {"status": {"disruptionsAllowed": 1}}))
+
+    submit(world, CARD)
+    world.run()
+
+    assert world.victims == [useful]
+
+
+def test_a_card_with_room_for_one_share_may_be_the_cheapest_place_for_a_second():
+    small = {f"small-{number}": (1, 15, {"started": 100}) for number in range(2)}
+    fixed = {f"fixed-{card}": (card, size, {"priority": 90}) for card, size in enumerate((10, 49))}
+    world = world_of_shares({"cheapest": (0, 20, {"started": 100}), **small, **fixed})
+    requests = [nvidia.share("30Gi") | {"name": name} for name in "ab"]
+
+    world.put(*objects({"pods": {"urgent": {"priority": 50, "wants": {"requests": requests}}}}))
+    world.run()
+
+    assert world.victims == ["cheapest"]
