@@ -81,8 +81,9 @@ def marks(driver: str, reads: frozenset[Read]) -> Callable[[Device], Hashable]:
 
     Comparing marks takes a fraction of what a view and an evaluation take.
     """
-    attributes = [_published(driver, *place) for field, *place in reads if field == "attributes"]
-    capacity = [_published(driver, *place) for field, *place in reads if field == "capacity"]
+    # Equal sets may iterate in different orders, and marks outlast this cache.
+    attributes = [_published(driver, *place) for field, *place in sorted(reads) if field == "attributes"]
+    capacity = [_published(driver, *place) for field, *place in sorted(reads) if field == "capacity"]
 
     def mark(device: Device) -> Hashable:
         found: list[Hashable] = [device.allow_multiple_allocations]
