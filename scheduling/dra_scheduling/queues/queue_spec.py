@@ -25,6 +25,7 @@ from dra_scheduling.model.crds.queues import (
     QueueSpec,
 )
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, DeviceResource
+from dra_scheduling.wire.pruning import decoded
 from kube_cel import admission_problem
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
 
@@ -157,7 +158,7 @@ def _device_quotas(queue: Queue) -> tuple[list[tuple[str, DeviceQuota]], list[Qu
     if text and not entries:
         path = ANNOTATION_PATH
         try:
-            entries = msgspec.json.decode(text, type=tuple[_AnnotatedQuota, ...])
+            entries = decoded(tuple[_AnnotatedQuota, ...], text)
         except (msgspec.DecodeError, UnicodeError) as error:
             return [], [_invalid(path, f"expected a JSON list like spec.deviceResources: {error}")]
     if len(entries) > MOST_DEVICE_RESOURCES:

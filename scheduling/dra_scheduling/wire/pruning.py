@@ -4,8 +4,9 @@ Only an object that the decoder has refused comes here, so all others cost nothi
 """
 
 from collections.abc import Mapping
+from contextlib import suppress
 from functools import cache
-from typing import Any, get_args, get_origin
+from typing import Any, TypeVar, get_args, get_origin
 
 import msgspec
 
@@ -14,6 +15,7 @@ from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.wire.faults import Convert, is_struct, present_type
 
+T = TypeVar("T")
 _RETIRED = frozenset(f"PodGroup.spec.{name}" for name in ("parallelism", "completions", "backoffLimit"))
 """Older releases of KAI have these. They are about the life of a Job."""
 
@@ -23,6 +25,20 @@ def pruned(kind: type[Any], raw: object, convert: Convert) -> object:
     metadata = raw.get("metadata") if isinstance(raw, dict) else None
     pruner = _Pruner(convert, is_stored=isinstance(metadata, dict) and bool(metadata.get("uid")))
     return pruner.with_notes(kind, raw) if kind in KIND_OF else pruner.part(kind, raw, "")
+
+
+def decoded(kind: type[T], text: str) -> T:
+    """Return the JSON of a setting or annotation, without the unknown fields of its `StrictValue`s."""
+    try:
+        return msgspec.json.decode(text, type=kind)
+    except msgspec.ValidationError:
+        with suppress(RecursionError):
+            return _convert(kind, pruned(kind, msgspec.json.decode(text), _convert))
+        raise
+
+
+def _convert(kind: type[T], raw: object) -> T:
+    return msgspec.convert(raw, kind)
 
 
 class _Pruner:

@@ -12,9 +12,12 @@ from dra_cli.manifests.unknown_fields import FIELDS
 from dra_controlplane.schema_fields import VERSIONS, fields_of, module_folder
 from dra_scheduling.basics.features import DEFAULT_FEATURES, features_named
 from dra_scheduling.basics.unknown_fields import unknown_fields_in
+from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.model.base import StrictValue
+from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION
 from dra_scheduling.model.kinds import REGISTRY
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.queues.queue_spec import terms_of
 from dra_scheduling.wire import InvalidObjectError, read, write
 from dra_scheduling.wire.faults import is_struct
 from dra_scheduling.wire.objects import read_list
@@ -123,3 +126,26 @@ def test_a_new_kind_of_request_is_a_mistake_unless_a_server_has_stored_it():
 def test_a_gate_that_can_match_no_field_is_refused(name):
     with pytest.raises(ValueError, match=r"expected ignore:KIND\.spec\.FIELD"):
         features_named(f"ignore:{name}=true")
+
+
+def test_a_toleration_of_the_opt_in_setting_may_have_other_keys():
+    assert opt_in_terms_of('{"tolerations":[{"key":"k","note":1}]}') == opt_in_terms_of('{"tolerations":[{"key":"k"}]}')
+    with pytest.raises(ValueError, match="unknown field `note`"):
+        opt_in_terms_of('{"note":1}')
+
+
+def test_a_queue_keeps_an_annotated_quota_whose_selector_has_other_keys():
+    text = json.dumps(
+        [
+            {
+                "name": "h100",
+                "quota": 2,
+                "deviceClasses": ["c"],
+                "selectors": [{"cel": {"expression": "true", "note": 1}}],
+            }
+        ]
+    )
+    queue = manifest("Queue", "scheduling.run.ai/v2")
+    queue["metadata"]["annotations"] = {DEVICE_QUOTAS_ANNOTATION: text}
+
+    assert terms_of(read(queue)).allowance("h100").quota == 2 * 10**9
