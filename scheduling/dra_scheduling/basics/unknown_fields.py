@@ -7,8 +7,11 @@ from collections.abc import Iterable
 
 from dra_scheduling.basics.features import IGNORE, Features
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.model.slices import DeviceClass
 
 UNKNOWN_FIELD = "UnknownField"
+_OF_SPECIAL_CLAIMS = "DeviceClass.spec.extendedResource"
+"""Fields that begin like this do not concern a claim that names the class."""
 _PREFERENCE = ".preferred"
 """Begins the name of a soft rule in all APIs that are read. Ignoring one misplaces nobody."""
 
@@ -18,6 +21,11 @@ def unknown_fields_in(value: object, features: Features) -> list[str]:
     spec = getattr(value, "spec", None)
     fields = getattr(getattr(spec, "spec", spec), "unknown_fields", ())
     return [one for one in fields if not features.has(IGNORE + one)]
+
+
+def class_fields(device_class: DeviceClass, *, is_special: bool) -> list[str]:
+    """Return the unknown fields that concern a claim for the class, or the special one for its extended resource."""
+    return [one for one in device_class.spec.unknown_fields if is_special or not one.startswith(_OF_SPECIAL_CLAIMS)]
 
 
 def is_preference(field: str) -> bool:

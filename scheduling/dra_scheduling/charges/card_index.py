@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 from dra_scheduling.basics.mappings import exchange, keep_bounded
 from dra_scheduling.basics.requirements import Requirement
+from dra_scheduling.basics.unknown_fields import class_fields, field_problem
 from dra_scheduling.charges.capacity import criteria_of
 from dra_scheduling.charges.device_measure import DeviceMeasure, counts_for, drawn_from_cards
 from dra_scheduling.charges.entries import ChargeSources
@@ -222,11 +223,13 @@ class CardIndex:
         cards, of_plugins = 0, self._by_plugin()
         for name, _ in wish.resources:
             serving = self._sources.classes.serving(name)
-            cards |= of_plugins.get(name, 0) | (self._of_request(serving.metadata.name, ()) if serving else 0)
+            cards |= of_plugins.get(name, 0) | (self._of_request(serving.name, (), is_special=True) if serving else 0)
         return reduce(or_, (ALL_CARDS if one is None else self._of_request(*one) for one in wish.requests), cards)
 
-    def _of_request(self, class_name: str, selectors: tuple[str, ...]) -> Cards:
+    def _of_request(self, class_name: str, selectors: tuple[str, ...], *, is_special: bool = False) -> Cards:
         if (device_class := self._sources.classes.classes.get(class_name)) is None:
+            return 0
+        if field_problem(class_name, class_fields(device_class, is_special=is_special), self._sources.pools.features):
             return 0
         cards = reduce(or_, self._by_driver().values(), 0)
         for expression in (*expressions_of(device_class.spec.selectors), *selectors):

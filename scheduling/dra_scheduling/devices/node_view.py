@@ -54,6 +54,7 @@ class PoolProblem(msgspec.Struct, frozen=True):
     reason: str
     text: str
     has_missing_slices: bool = False
+    has_unknown_field: bool = False
 
 
 class PoolState(Protocol):

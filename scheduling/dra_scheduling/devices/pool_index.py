@@ -211,7 +211,7 @@ class PoolIndex:
 
     def problems(self) -> tuple[tuple[PoolKey, PoolProblem], ...]:
         """Return the pools whose devices must not be handed out, in order, with the reasons."""
-        return tuple((key, pool.problem) for key, pool in sorted(self._pools.items()) if pool.problem is not None)
+        return tuple(sorted((key, pool.problem) for key, pool in self._pools.items() if pool.problem is not None))
 
     def device_count(self) -> int:
         """Return how many devices the present generations of all pools publish."""

@@ -131,7 +131,7 @@ class Generation:
             seen = f"{len(self.slices)} of {expected} slices of generation {self.number} seen"
             return PoolProblem(INCOMPLETE, f"it is being updated, {seen}", self._has_missing_slices)
         if self._unknown:
-            return PoolProblem(INVALID, min(self._unknown.values()))
+            return PoolProblem(INVALID, min(self._unknown.values()), has_unknown_field=True)
         if self.misread:
             # Its other devices might draw from a counter set together with devices that do not go with them.
             return PoolProblem(INCOMPLETE, f"it has compatibility groups, and feature {COMPATIBILITY_GROUPS} is off")

@@ -127,14 +127,64 @@ def test_the_pod_starts_once_the_field_is_removed(field):
     assert site.run().keys() == {"new"}
 
 
-@pytest.mark.parametrize("field", [one for one in CASES if one.startswith(("Pod", "ResourceClaim."))])
+@pytest.mark.parametrize("field", [one for one in CASES if not one.startswith("ResourceSlice.")])
 def test_a_refused_pod_claims_no_share(field):
     site = submit(ForeignSite(1, queues=[QueueSet("default-queue", 0)]), CASES[field])
     assert not site.cluster.charges.claimed("default-queue").get("gpu")
 
-    if field.startswith("PodGroup."):
+    if field.startswith(("PodGroup.", "DeviceClass.")):
         remove_fields(site)
         assert site.cluster.charges.claimed("default-queue").get("gpu")
+
+
+def running_gang():
+    site = ForeignSite(2, queues=[QueueSet("default-queue", 0)])
+    group(site, KAI, minMember=2, queue="default-queue")
+    site.pods("a b", OF_KAI)
+    assert len(site.run()) == 2
+    return site
+
+
+@pytest.mark.parametrize("field", [one for one in CASES if not one.startswith("PodGroup.")])
+def test_a_gang_is_not_stale_while_its_replacement_waits_for_a_field(field):
+    site = running_gang()
+    _, spec = CASES[field](site)
+    site.end("b")
+    site.pods("new", OF_KAI, **spec)
+
+    assert (site.run(200).keys(), site.victims) == ({"a"}, set())
+
+    site.end("new")
+    site.run(30)
+    assert not site.victims
+    site.run(60)
+    assert site.victims == {"a"}
+
+
+def test_a_closed_pool_on_a_node_that_the_replacement_cannot_use_spares_no_gang():
+    site = running_gang()
+    CASES["ResourceSlice.spec.pool.future"](site)
+    site.end("b")
+    site.pods("new", OF_KAI, nodeSelector={"other": "node"})
+
+    site.run(90)
+
+    assert site.victims == {"a"}
+
+
+def test_a_closed_pool_shrinks_no_fair_share():
+    site = ForeignSite(2, 2, queues=[QueueSet("a", 0), QueueSet("b", 0)])
+    site.pods("old", {"labels": {"kai.scheduler/queue": "a"}}, gpus=2)
+    used = site.run()["old"]
+    (idle,) = (one for one in site.objects if isinstance(one, ResourceSlice) and one.spec.node_name != used)
+    site.put(read(merged(write(idle), {"spec": {"future": 1}})))
+    site.pods("new", {"labels": {"kai.scheduler/queue": "b"}})
+
+    assert (site.run(900).keys(), site.victims) == ({"old"}, set())
+
+    site.remove(idle)
+    site.run(900)
+    assert site.victims == {"old"}
 
 
 def test_long_names_do_not_push_the_field_out_of_the_message():

@@ -17,7 +17,7 @@ from dra_scheduling.basics.features import (
     Features,
 )
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.basics.unknown_fields import field_refusal
+from dra_scheduling.basics.unknown_fields import class_fields, field_refusal
 from dra_scheduling.devices.device_criteria import SelectorText, selection
 from dra_scheduling.model.claims import (
     ALL_DEVICES,
@@ -40,8 +40,6 @@ INVALID_CLASS = "InvalidDeviceClass"
 CLASS_MISSING = "DeviceClassMissing"
 TOO_MANY_DEVICES = "TooManyDevices"
 TOO_MANY_CONFIGURATIONS = "TooManyConfigurations"
-_OF_SPECIAL_CLAIMS = "DeviceClass.spec.extendedResource"
-"""Fields that begin like this do not concern a claim that names the class."""
 
 Asked = ExactDeviceRequest | DeviceSubRequest
 
@@ -230,8 +228,7 @@ def _hopeless(claim: Called, name: str, asked: Asked, given: GivenClaims) -> Ite
         message = f'{where}: there is no DeviceClass "{asked.device_class_name}"'
         yield Refusal(reason=CLASS_MISSING, message=message, wake=ClusterEvent.CLASSES)
         return
-    is_special = isinstance(claim, Title) and claim.words
-    fields = (one for one in device_class.spec.unknown_fields if is_special or not one.startswith(_OF_SPECIAL_CLAIMS))
+    fields = class_fields(device_class, is_special=isinstance(claim, Title) and bool(claim.words))
     if unknown := field_refusal(f"DeviceClass {device_class.name}", fields, given.features, ClusterEvent.CLASSES):
         yield unknown
     texts = class_selector_texts(device_class)

@@ -17,6 +17,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
+from dra_scheduling.cycle.gang_health.awaited_fields import awaits_field
 from dra_scheduling.cycle.gang_health.delayed_repairs import DelayedRepairs
 from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
 from dra_scheduling.cycle.holds.held_moves import is_moving
@@ -214,6 +215,7 @@ class StaleGangs(GangTimers):
             return
         held_back = {part: held_back.get(part, changed) for part in losses.held_back(self.now)}
         awaited = self._awaited(key, losses, before, held_back)
+        awaited |= self._awaiting_fields(job, losses.parts.keys() - awaited)
         since = {part: before.get(part, changed) for part in losses.parts if part not in awaited}
         if not since:
             return
@@ -239,6 +241,14 @@ class StaleGangs(GangTimers):
         for end in (*ends.values(), *gone):
             self._check_by(key, end)
         return ends.keys() | losses.being_replaced(self.now, stale)
+
+    def _awaiting_fields(self, job: Job, parts: set[str]) -> set[str]:
+        """Return the parts whose replacements wait for an unknown field. No watcher reports the end of that."""
+        names = (one.name for one in job.root.walk() if one.name in parts)
+        pending = zip(names, self._pending(job, parts), strict=True)
+        if found := {name for name, pods in pending if awaits_field(self._cluster, pods)}:
+            self._check_by(job.key, self.now + RETRY_SECONDS)
+        return found
 
     def _planned(self, job: Job, parts: set[str]) -> Iterator[Pod]:
         """Yield the pending members of parts with a node on its way. A plan has places for a whole minimum or none."""
