@@ -119,11 +119,10 @@ class Ground:
         return sum(self._life.nodes.values()) + sum(sum(step.add.values()) for step in self._life.steps)
 
     def _create_kueues_queues(self, kueue: Kueue) -> None:
-        gpu = kueue_objects.CLAIMED_GPU if self._life.devices == "claims" else GPU
         objects = [*kueue_objects.flavor(self.name, {LIFE: self.name}, kueue.levels), kueue_objects.cohort(self.name)]
         for name, terms in ({"team": {"quota": self._all_gpus()}, "other": {}} | kueue.queues).items():
             full_name = f"{self.name}-{name}"
-            objects.append(kueue_objects.cluster_queue(full_name, self.name, gpu, cohortName=self.name, **terms))
+            objects.append(kueue_objects.cluster_queue(full_name, self.name, GPU, cohortName=self.name, **terms))
             objects.append(kueue_objects.local_queue(name, full_name))
         for one in objects:
             self._api.apply(one, namespace=self.name)

@@ -12,9 +12,9 @@ from dra_controlplane.free_ports import free_port
 from dra_controlplane.installation import await_crds, documents
 from dra_controlplane.server import ControlPlane
 from dra_workloads.build import KUEUE, SUITE
-from dra_workloads.ground import DRIVER
+from dra_workloads.ground import DRIVER, GPU
 from dra_workloads.isolation import with_own_etc
-from dra_workloads.kueue_objects import CLAIMED_GPU, priority_classes
+from dra_workloads.kueue_objects import priority_classes
 from dra_workloads.life import KueueSetup
 from dra_workloads.webhooks import is_open, on_loopback, register, serving_settings
 
@@ -32,6 +32,7 @@ TOPOLOGY_GATES = (
 )
 CLAIM_GATES = (
     "KueueDRAIntegration",
+    "KueueDRAIntegrationExtendedResource",
     "KueueDRAIntegrationPartitionableDevices",
     "KueueDRARejectWorkloadsWhenDRADisabled",
 )
@@ -60,8 +61,6 @@ def start_kueue(plane: ControlPlane, setup: KueueSetup) -> None:
 def _configuration(setup: KueueSetup) -> Json:
     # The server of VisibilityOnDemand would listen on every address.
     gates = {"VisibilityOnDemand": False} | dict.fromkeys(CLAIM_GATES, setup.claims)
-    # It would count the GPUs of device plugins as claimed ones, since the DeviceClass has their name.
-    gates["KueueDRAIntegrationExtendedResource"] = False
     configuration = {
         "apiVersion": "config.kueue.x-k8s.io/v1beta2",
         "clientConnection": {"qps": 500, "burst": 500},
@@ -69,7 +68,8 @@ def _configuration(setup: KueueSetup) -> Json:
         "featureGates": gates | dict.fromkeys(TOPOLOGY_GATES, setup.topology),
     }
     if setup.claims:
-        configuration["resources"] = {"deviceClassMappings": [{"name": CLAIMED_GPU, "deviceClassNames": [DRIVER]}]}
+        # Another name would split the quota: Kueue maps the extended resource in `requests`, but not in `limits` alone.
+        configuration["resources"] = {"deviceClassMappings": [{"name": GPU, "deviceClassNames": [DRIVER]}]}
     if wait := setup.pods_ready:
         configuration["waitForPodsReady"] = {
             "timeout": f"{wait.timeout}s",

@@ -12,8 +12,6 @@ WORKLOAD_MARK = "kueue.x-k8s.io/workload"
 POD_SET_MARK = "kueue.x-k8s.io/podset"
 LOCAL_QUEUE_MARK = "kueue.x-k8s.io/local-queue-name"
 CLUSTER_QUEUE_MARK = "kueue.x-k8s.io/cluster-queue-name"
-CLAIMED_GPU = "example.com/claimed-gpu"
-"""The resource as which Kueue counts the GPUs of claims."""
 PRIORITIES = {"low": 10, "high": 1000}
 # Kueue admits nothing that asks for a resource without a quota.
 PLENTY = {"cpu": "1000", "memory": "1000Gi"}

@@ -14,6 +14,7 @@ from dra_operator.roles.kwok.behaviour import RUNS_FOR
 from dra_workloads import kueue_objects
 from dra_workloads.build import KUEUE
 from dra_workloads.expectations import outcomes
+from dra_workloads.ground import GPU
 from dra_workloads.isolation import UNSHARE_MOUNTS, check_allowed
 from dra_workloads.kueue import start_kueue
 from dra_workloads.life import KueueSetup
@@ -48,7 +49,7 @@ def start(plane: ControlPlane, screen: Screen) -> tuple[str, ...]:
     return (
         f"kubectl create -f {job}    # a Job of {RUN_TIME} for Kueue and kube-scheduler; create several",
         f"kubectl get clusterqueues,localqueues,workloads.kueue.x-k8s.io,pods -n {TEAM} -o wide",
-        f"{DRA} import queues --gpu {kueue_objects.CLAIMED_GPU}    # the name in Kueue's deviceClassMappings",
+        f"{DRA} import queues    # the ClusterQueue as a Queue",
     )
 
 
@@ -59,7 +60,7 @@ def _team(quota: int) -> Iterator[Json]:
         yield manifests.node(name, labels=ROOM)
         yield objects.gpu_slice(name, range(GPUS_EACH))
     yield from kueue_objects.flavor(TEAM, ROOM)
-    yield kueue_objects.cluster_queue(TEAM, TEAM, kueue_objects.CLAIMED_GPU, quota=quota)
+    yield kueue_objects.cluster_queue(TEAM, TEAM, GPU, quota=quota)
     yield kueue_objects.local_queue(TEAM, TEAM)
 
 

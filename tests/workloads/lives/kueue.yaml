@@ -44,6 +44,18 @@ lives:
         status: {train: Complete}
         kueue: {job-train-*: Finished}
 
+  job-with-extended-resources:
+    devices: extended
+    nodes: {a1: 1}
+    kueue: {queues: {team: {quota: 2, limit: 2}}}
+    steps:
+      - {create: {train: {kind: Job, local_queue: team, spec: *two}}, pending: {worker: 2}, says: {worker: room for 1 of 2 pods}}
+      - add: {a2: 2}
+        create: {later: {kind: Job, local_queue: team, spec: {template: *next}}}
+        running: {worker: 2}
+        kueue: {job-later-*: Pending}
+      - {succeed: [worker], running: {next: 1}, admitted: {next: team}}
+
   # Neither side evicts the other, whatever the priorities. The lost member's place is held although one has succeeded.
   job-beside-a-queue:
     devices: claims
