@@ -110,21 +110,6 @@ spec:
                         maxLength: 316
                         pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                         x-kubernetes-validations:
-                          - message: 'label domain "kubernetes.io" is restricted'
-                            rule: >-
-                              self in ["beta.kubernetes.io/arch", "beta.kubernetes.io/instance-type",
-                              "beta.kubernetes.io/os", "failure-domain.beta.kubernetes.io/region",
-                              "failure-domain.beta.kubernetes.io/zone", "kubernetes.io/arch",
-                              "kubernetes.io/os", "node.kubernetes.io/windows-build",
-                              "topology.kubernetes.io/region", "topology.kubernetes.io/zone",
-                              "node.kubernetes.io/instance-type"] ||
-                              self.find("^([^/]+)").endsWith("node.kubernetes.io") ||
-                              self.find("^([^/]+)").endsWith("node-restriction.kubernetes.io") ||
-                              !self.find("^([^/]+)").endsWith("kubernetes.io")
-                          - message: 'label domain "k8s.io" is restricted'
-                            rule: >-
-                              self.find("^([^/]+)").endsWith("kops.k8s.io") ||
-                              !self.find("^([^/]+)").endsWith("k8s.io")
                           - message: 'label domain "karpenter.sh" is restricted'
                             rule: >-
                               self in ["karpenter.sh/capacity-type", "karpenter.sh/nodepool"] ||

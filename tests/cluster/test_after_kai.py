@@ -143,7 +143,8 @@ def test_requests_that_need_the_binder_of_another_scheduler_are_left_to_it(
     result = manifests.result("gpu", driver=site.driver, pool_name=node, device_name="gpu-0")
     operator.wait_seen(site.allocate("card", manifests.allocation(node, result), volume))
 
-    site.create(as_kai_writes(fraction, node, receivedResourceType="Fraction"))
+    groups = [{"id": "a", "computeSharingMode": "time-slicing"}]
+    site.create(as_kai_writes(fraction, node, receivedResourceType="Fraction", selectedFractionalGpuGroups=groups))
     site.create(as_kai_writes(volume, node))
     site.create(as_kai_writes(site.pod("plain", schedulerName="other"), node))
 

@@ -5,6 +5,7 @@
   patch: {spec: {podUID: null}}
 - name: a share of a GPU, as KAI writes it
   patch: {spec: {receivedResourceType: Fraction, receivedGPU: {count: 1, portion: "0.50"},
+    selectedFractionalGpuGroups: [{id: 7f6c1b1a-group, computeSharingMode: sm-sharing}, {id: other}],
     selectedGPUGroups: [7f6c1b1a-group], extendedResourceClaimAllocation: null}}
 - name: NUMA zones, as KAI writes them
   patch: {spec: {predictedNUMAZones: [{zone: node-0, amount: {cpu: 500m, memory: 1Gi, nvidia.com/gpu: 1}}]}}

@@ -33,6 +33,21 @@
         - {nodes: 100%, schedule: "0 9 * * mon-fri", duration: 8h30m}
     limits: {cpu: "1000", memory: 1000Gi, nvidia.com/gpu: 2}
     weight: 10
+- name: a NodePool with a budget for repairs, and labels in Kubernetes' domains
+  kind: NodePool
+  spec:
+    template:
+      metadata:
+        labels: {node-role.kubernetes.io/gpu: "", example.k8s.io/tier: a}
+      spec: &own-domains
+        nodeClassRef: {group: karpenter.k8s.aws, kind: EC2NodeClass, name: default}
+        requirements:
+          - {key: node-role.kubernetes.io/worker, operator: Exists}
+          - {key: cluster.x-k8s.io/pool, operator: In, values: [a]}
+    disruption: {budgets: [{nodes: "1", reasons: [Unhealthy]}]}
+- name: a NodeClaim of that NodePool
+  kind: NodeClaim
+  spec: *own-domains
 - name: a NodePool of fixed size
   kind: NodePool
   spec:

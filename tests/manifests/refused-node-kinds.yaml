@@ -141,7 +141,7 @@
   kind: NodePool
   patch: {spec: {template: {spec: {requirements: [{key: a, operator: Exists, minValues: 51}]}}}}
   field: spec.template.spec.requirements[0].minValues
-- name: a label of Kubernetes' own domain
+- name: a label with the name of the node
   kind: NodePool
   patch: {spec: {template: {metadata: {labels: {kubernetes.io/hostname: a}}}}}
   field: spec.template.metadata.labels

@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from dra_cli.manifests.crd_schema import refused_by_schema
-from dra_controlplane.client import ApiError, Json
+from dra_controlplane.client import ApiClient, ApiError, Json, path_of
 
 VERSIONS = {"PodGroup": "scheduling.run.ai/v2alpha2", "Topology": "kai.scheduler/v1alpha1"}
 CASES = [
@@ -31,6 +31,14 @@ def test_the_server_validates(try_to_create: Callable[[Json], Json], subtests: p
             else:
                 with pytest.raises(ApiError, match=re.escape(refused)):
                     try_to_create(body)
+
+
+def test_the_server_keeps_the_pods_that_kai_protects(api: ApiClient, create: Callable[[Json], Json]) -> None:
+    meta = create({"apiVersion": VERSIONS["PodGroup"], "kind": "PodGroup", "metadata": {"name": "x"}})["metadata"]
+    path = path_of(f"{VERSIONS['PodGroup']}/podgroups", "x", namespace=meta["namespace"])
+    status = {"schedulingState": {"corePods": ["a", "b"]}}
+
+    assert api.patch(f"{path}/status", {"status": status})["status"] == status
 
 
 @pytest.mark.parametrize(("body", "refused"), CASES)

@@ -18,7 +18,7 @@ from dra_scheduling.gangs.lost_places import standing_in
 from dra_scheduling.grouping.pod_grouper import updated
 from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_NAME, LWS_SIZE, LWS_WORKER, REVISION
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
-from dra_scheduling.model.crds.podgroups import QUEUE_LABEL, PodGroup
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL, PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from kube_cel.quantity import NANO_PER_UNIT
@@ -142,6 +142,48 @@ def test_two_rollouts_at_their_quota_end_on_one_idle_gpu(play, steps):
 
     assert world.running == ["chat-v2-0", "chat-v2-1", "rank-v2-0", "rank-v2-1"]
     assert (world.evicted, world.most_protected) == ([], 4)
+
+
+def left_by_kai(manifests, preemptibility="non-preemptible"):
+    """KAI 0.18 has put the Deployment's running pods into one PodGroup. Later pods do not name it."""
+    name, spec = "pg-chat-Deployment-chat", {"minMember": 1, "queue": "web", "preemptibility": preemptibility}
+    manifests[0]["metadata"]["labels"] = dict.fromkeys(SAFE, preemptibility)
+    for one in manifests:
+        if "status" in one:
+            one["metadata"]["annotations"] = {POD_GROUP_ANNOTATION: name}
+    return [*manifests, manifest("scheduling.run.ai/v2alpha2 PodGroup", name, manifests[0], spec=spec)]
+
+
+@pytest.mark.parametrize("preemptibility", ["non-preemptible", "semi-preemptible"])
+def test_a_deployment_rolls_out_of_kais_podgroup(play, preemptibility):
+    world = play(*cluster(3), *left_by_kai(deployment("RR", "P"), preemptibility), rolls=True)
+
+    assert (world.running, world.evicted, world.most_protected) == (["chat-v2-0", "chat-v2-1"], [], 2)
+
+
+@pytest.mark.parametrize(
+    ("revisions", "preemptibility"),
+    [
+        (["RRR"], "semi-preemptible"),
+        (["RRP"], "semi-preemptible"),
+        (["RR", "P"], "non-preemptible"),
+        (["RR", "U"], "non-preemptible"),
+    ],
+)
+def test_replicas_in_kais_podgroup_are_safe_up_to_the_quota(play, revisions, preemptibility):
+    world = play(*cluster(3, other=2), *left_by_kai(deployment(*revisions), preemptibility))
+    world.put(training("first", "P"), training("second", "P"))
+
+    assert (len(world.evicted), world.most_protected) == (1, 2)
+    assert sorted(world.running) == ["chat-v1-0", "chat-v1-1", "first"]
+
+
+def test_no_place_is_held_for_kais_podgroup_against_the_replacement_of_its_last_pod(play):
+    world = play(*cluster(1), *left_by_kai(deployment("RP")))
+    world.played.api.delete(next(one for one in world.played.api.of(Pod) if one.spec.node_name))
+    world.run(1)
+
+    assert world.running == ["chat-v1-1"]
 
 
 def test_a_rollout_that_is_undone_ends(play):

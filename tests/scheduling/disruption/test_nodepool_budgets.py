@@ -24,6 +24,7 @@ FRIDAY = "2026-01-02T09:30:00Z"
         ([{"nodes": "5"}, {"nodes": "50%"}, {"nodes": "3"}], 100, 0, 3),
         ([{"nodes": "1", "reasons": ["Empty"]}, {"nodes": "7", "reasons": ["Drifted"]}], 100, 0, 1),
         ([{"nodes": "0", "reasons": ["Drifted", "Underutilized"]}], 10, 0, 10),
+        ([{"nodes": "0", "reasons": ["Unhealthy"]}, {"nodes": "3"}], 10, 0, 3),
         ([{"nodes": "0", "schedule": "0 9 * * fri", "duration": "1h"}], 10, 0, 0),
         ([{"nodes": "0", "schedule": "0 9 * * mon-thu", "duration": "1h"}], 10, 0, 10),
         ([{"nodes": "9", "schedule": "sometimes", "duration": "1h"}], 10, 0, 0),

@@ -86,21 +86,6 @@ spec:
                             maxLength: 63
                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                           x-kubernetes-validations:
-                            - message: 'label domain "kubernetes.io" is restricted'
-                              rule: >-
-                                self.all(x, x in ["beta.kubernetes.io/arch",
-                                "beta.kubernetes.io/instance-type", "beta.kubernetes.io/os",
-                                "failure-domain.beta.kubernetes.io/region",
-                                "failure-domain.beta.kubernetes.io/zone", "kubernetes.io/arch",
-                                "kubernetes.io/os", "node.kubernetes.io/windows-build",
-                                "topology.kubernetes.io/region", "topology.kubernetes.io/zone"] ||
-                                x.find("^([^/]+)").endsWith("node.kubernetes.io") ||
-                                x.find("^([^/]+)").endsWith("node-restriction.kubernetes.io") ||
-                                !x.find("^([^/]+)").endsWith("kubernetes.io"))
-                            - message: 'label domain "k8s.io" is restricted'
-                              rule: >-
-                                self.all(x, x.find("^([^/]+)").endsWith("kops.k8s.io") ||
-                                !x.find("^([^/]+)").endsWith("k8s.io"))
                             - message: 'label domain "karpenter.sh" is restricted'
                               rule: >-
                                 self.all(x, x in ["karpenter.sh/capacity-type", "karpenter.sh/nodepool"] ||
@@ -147,21 +132,6 @@ spec:
                                 maxLength: 316
                                 pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                                 x-kubernetes-validations:
-                                  - message: 'label domain "kubernetes.io" is restricted'
-                                    rule: >-
-                                      self in ["beta.kubernetes.io/arch", "beta.kubernetes.io/instance-type",
-                                      "beta.kubernetes.io/os", "failure-domain.beta.kubernetes.io/region",
-                                      "failure-domain.beta.kubernetes.io/zone", "kubernetes.io/arch",
-                                      "kubernetes.io/os", "node.kubernetes.io/windows-build",
-                                      "topology.kubernetes.io/region", "topology.kubernetes.io/zone",
-                                      "node.kubernetes.io/instance-type"] ||
-                                      self.find("^([^/]+)").endsWith("node.kubernetes.io") ||
-                                      self.find("^([^/]+)").endsWith("node-restriction.kubernetes.io") ||
-                                      !self.find("^([^/]+)").endsWith("kubernetes.io")
-                                  - message: 'label domain "k8s.io" is restricted'
-                                    rule: >-
-                                      self.find("^([^/]+)").endsWith("kops.k8s.io") ||
-                                      !self.find("^([^/]+)").endsWith("k8s.io")
                                   - message: 'label domain "karpenter.sh" is restricted'
                                     rule: >-
                                       self in ["karpenter.sh/capacity-type", "karpenter.sh/nodepool"] ||
@@ -278,11 +248,11 @@ spec:
                             default: 10%
                             pattern: ^((100|[0-9]{1,2})%|[0-9]+)$
                           reasons:
-                            description: What the budget is about; unset, everything.
+                            description: What the budget is about; unset, everything. Only Karpenter reads Unhealthy.
                             type: array
                             items:
                               type: string
-                              enum: [Underutilized, Empty, Drifted]
+                              enum: [Underutilized, Empty, Drifted, Unhealthy]
                           schedule:
                             description: When the budget begins to hold, as a cron line in UTC; unset, it always holds.
                             type: string

@@ -101,6 +101,15 @@ spec:
                   type: array
                   maxItems: 128
                   items: {type: string, maxLength: 253}
+                selectedFractionalGpuGroups:
+                  description: The same groups as KAI writes them since 0.18. Only KAI's binder reads either field.
+                  type: array
+                  maxItems: 128
+                  items:
+                    type: object
+                    properties:
+                      id: {type: string, maxLength: 253}
+                      computeSharingMode: {type: string, enum: [time-slicing, sm-sharing]}
                 resourceClaimAllocations:
                   description: The allocation of each claim of the pod.
                   type: array

@@ -159,6 +159,11 @@ spec:
                             reason: {type: string}
                             message: {type: string}
                             details: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                schedulingState:
+                  description: The pods of a semi-preemptible group that KAI protects. Only KAI writes and reads it.
+                  type: object
+                  properties:
+                    corePods: {type: array, items: {type: string}}
                 line:
                   description: Its place while it waits. Small changes are not written.
                   type: object
