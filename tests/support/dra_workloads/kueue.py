@@ -47,7 +47,9 @@ def start_kueue(plane: ControlPlane, setup: KueueSetup) -> None:
     # Kueue wants a certificate in /etc/kueue/metrics/certs even without metrics, and no setting moves that.
     etc, path = plane.folder / KUEUE / "etc", plane.folder / KUEUE / "configuration.yaml"
     serving = serving_settings(plane, KUEUE, port, etc / "kueue/metrics/certs")
-    path.write_text(yaml.safe_dump(serving | _configuration(setup)))
+    # Without the shipped numbers of workers, all Jobs wait for a single one.
+    shipped = documents(components / "manager/controller_manager_config.yaml")[0]
+    path.write_text(yaml.safe_dump(serving | {"controller": shipped["controller"]} | _configuration(setup)))
     command = [str(SUITE.programs()[KUEUE].target), f"--kubeconfig={plane.kubeconfig}", f"--config={path}"]
     plane.run(KUEUE, with_own_etc(etc, [*command, "--zap-log-level=2"]))
     plane.wait_for(KUEUE, partial(is_open, port), "Kueue to listen")
