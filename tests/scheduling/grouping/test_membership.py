@@ -172,9 +172,14 @@ def test_both_versions_of_kubernetes_give_one_form(version: str, mode: object, e
     assert (job.disruption, job.priority, job.queue) == (expected, 9, "q")
 
 
-@pytest.mark.parametrize("spec", [{"schedulingPolicy": {"future": {}}}, {"schedulingPolicy": {"gang": {}}}])
-def test_a_group_of_kubernetes_that_cannot_be_honoured_holds_its_pods(spec: Json) -> None:
-    assert "is invalid" in fault_in(cluster_with(kubernetes_group("v1beta1", **spec), owned("Pod", spec=IN_GROUP)))
+@pytest.mark.parametrize(
+    ("policy", "text"),
+    [({}, "is invalid"), ({"gang": {}}, "is invalid"), ({"future": {}}, "unknown field spec.schedulingPolicy.future")],
+)
+def test_a_group_of_kubernetes_that_cannot_be_honoured_holds_its_pods(policy: Json, text: str) -> None:
+    group = kubernetes_group("v1beta1", schedulingPolicy=policy)
+
+    assert text in fault_in(cluster_with(group, owned("Pod", spec=IN_GROUP)))
 
 
 @pytest.mark.parametrize(

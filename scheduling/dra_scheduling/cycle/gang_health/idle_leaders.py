@@ -11,6 +11,7 @@ from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
+from dra_scheduling.cycle.gang_health.awaited_fields import awaits_field
 from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
 from dra_scheduling.cycle.gang_health.lone_leaders import may_have_autoscaler
 from dra_scheduling.cycle.gang_health.stale_gangs import AwaitsNode
@@ -103,6 +104,7 @@ class IdleLeaders(GangTimers):
             or holds_of(cluster, job.key)
             or is_being_evicted(cluster, job.key)
             or stale_parts(jobs, job, leaders, cluster.reached_minimums.get(job.key))
+            or awaits_field(cluster, later)
         )
 
     def _has_worked_alone(self, job: Job, leaders: Sequence[Pod], later: Sequence[Pod]) -> bool:

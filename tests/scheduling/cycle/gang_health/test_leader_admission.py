@@ -258,6 +258,13 @@ def test_the_clock_of_a_lone_leader_starts_when_the_last_of_its_pods_is_created(
     assert [run.running_after(*step) for step in ((60,), (15, "w-0-1"), (20, "w-0-2"), (2,))] == [1, 1, 1, 0]
 
 
+def test_a_leader_stays_while_its_later_pods_wait_for_an_unknown_field():
+    run = alone()
+    run.change(StagedStep(creates=("w-0-*",), admitted={"spec": {"affinity": {"future": 1}}}))
+
+    assert run.running_after(25) == 1
+
+
 def test_a_leader_stays_while_room_is_held_for_pods_that_are_slow_to_be_created():
     run = OnMachine(gpus=3)
 
