@@ -25,6 +25,7 @@ from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.wire import KubernetesObject
 
 MOST_KEPT = 5_000
+DRAINED = events.EvictionCause.QUEUE_DRAINED.value
 REASONS = {
     events.PREEMPTED: PREEMPT,
     events.STALE_EVICTED: STALE,
@@ -32,12 +33,14 @@ REASONS = {
     events.FAULTY_EVICTED: DEVICE_FAULT,
     events.COLLIDING_EVICTED: events.EvictionCause.COLLISION.value,
     MOVED: MOVED,
+    DRAINED: DRAINED,
 }
 """By the reason of an Event, that of the eviction unless the message names another."""
 MEANINGS = {
     PREEMPT: "A job of higher priority needed the room.",
     RECLAIM: "Its queue had borrowed, and another queue took back its share.",
     CONSOLIDATE: "It fits elsewhere, and was moved to make room.",
+    DRAINED: "Its queue had the stopPolicy HoldAndDrain.",
     "EvictionByEvictionAPI": "The Eviction API was called, as for draining a node.",
 }
 BY_CONDITION, BY_PROMISE, BY_EVENT = range(3)

@@ -47,6 +47,7 @@ _OTHERS = (
     _NO_VOLUME,
     PendingCause(OVER_LIMIT, "Queue at its limit"),
     PendingCause(OVER_QUOTA, "Queue at its quota"),
+    PendingCause("QueuePaused", "Its queue is paused"),
     PendingCause(INCOMPLETE, "Members are missing"),
     PendingCause(PENDING, "Not decided yet", "plain"),
     PendingCause("SchedulingGated", "Scheduling gate", "plain"),

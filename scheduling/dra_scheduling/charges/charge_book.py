@@ -37,6 +37,7 @@ class ChargeBook:
     def __init__(self, reader: EntryReader, journal: Journal, last: Iterable[LastCharge] = ()) -> None:
         self.reader = reader
         self.is_preemptible: IsPreemptible = as_its_job
+        self.is_paused: Callable[[ObjectKey], bool] = lambda _pod: False
         self.watcher: Callable[[Iterable[ObjectKey]], object] = lambda _pods: None
         """Is called with the pods whose entries, or whose claims with a charge, were derived again."""
         self.sums = QueueSums()
@@ -141,6 +142,8 @@ class ChargeBook:
 
     def _refresh_pod(self, key: ObjectKey) -> None:
         now = self.reader.of_pod(key, self.is_preemptible)
+        if now is not None and now.own.payer.stage is Stage.PENDING and self.is_paused(key):
+            now = None
         before = exchange(self.pods, key, now)
         if self._has_queues:
             self.changed_pods.add(key)

@@ -12,6 +12,7 @@ from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.entries import ChargeSources, ClaimEntry, EntryReader, LastCharge, PodEntry
+from dra_scheduling.charges.paused_queues import PausedQueues
 from dra_scheduling.charges.protected_pods import ProtectedPods
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
 from dra_scheduling.charges.restricted_nodes import barrier_of, is_down
@@ -50,6 +51,8 @@ class ClusterCharges:
         self._usable: tuple[int, Amounts] = (-1, NO_AMOUNTS)
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
+        self.pauses = PausedQueues(sources, journal)
+        self.pauses.watchers.append(self._follow_pauses)
         self.protection = ProtectedPods(sources)
         self.protection.watchers.append(self._touch_keys)
         sources.jobs.watchers.append(self._touch_pods)
@@ -302,6 +305,8 @@ class ClusterCharges:
 
     def touch_pod(self, key: ObjectKey) -> None:
         """Note that a pod, its commitment or its job has changed."""
+        if self.pauses.policies:
+            self.pauses.touch(key)
         if self._followed is not None:
             self._followed.touch_pod(key)
         if self._book is None and self.protection.readings:
@@ -346,6 +351,8 @@ class ClusterCharges:
         """Return the entries as the cluster is now, None if it has no Queues."""
         if self._tree_revision != self.sources.tree.revision:
             self._follow_tree()
+        if self.pauses.policies or self.sources.tree.paused:
+            self.pauses.settle()
         book = self._book
         if book is None or self._capacity is None:
             if not self._journal.is_open:
@@ -385,6 +392,10 @@ class ClusterCharges:
         for key in keys:
             self.touch_pod(key)
 
+    def _follow_pauses(self, keys: set[ObjectKey], _workloads: set[str]) -> None:
+        if self._book is not None:
+            self._book.touched_pods |= keys
+
     def _touch_hold(self, before: Hold | None, now: Hold | None) -> None:
         if (hold := now or before) is not None and hold.pod is not None:
             self.touch_pod(hold.key)
@@ -414,6 +425,7 @@ class ClusterCharges:
             reader = self._new_reader(DeviceMeasure(resources, self.sources.classes))
             book = self._book = ChargeBook(reader, self._journal, last)
             book.is_preemptible, book.watcher = self.protection.is_preemptible, self.protection.touch
+            book.is_paused = self.pauses.was_waiting
             self._follow_requests(book)
         self._followed = book
         book.follow_tree()

@@ -195,6 +195,7 @@ class Cluster:
             self.journal,
             gpu,
         )
+        self.pauses = self.charges.pauses
         self.charges.is_stuck = self.volumes.lacks_claim
         self.shares = FairShares(
             self.queues, self.charges, self.charges.usable, self.charges.smallest_parts, self.charges
@@ -301,10 +302,10 @@ class Cluster:
         return self.nodes[min(names)] if names else None
 
     def nominated_pods(self, claim: NodeClaim) -> Iterator[Pod]:
-        """Yield the pods that the NodeClaim names and that still exist, in the order of their planning."""
+        """Yield the pods that the NodeClaim names and that exist and may start, in the order of their planning."""
         for nominee in nominees_of(claim):
             pod = self.pod(nominee.key)
-            if pod is not None and pod.metadata.uid == nominee.uid:
+            if pod is not None and pod.metadata.uid == nominee.uid and not self.pauses.keeps_waiting(pod.key):
                 yield pod
 
     def nodes_made_for(self, pod: Pod) -> Iterator[tuple[NodeClaim, NodeState]]:

@@ -51,12 +51,14 @@ STEPS = (
     steps.hold_for_replacements,  # places for the replacements of those that are members of gangs
     steps.choose_lone_leader,  # beside an autoscaler, a leader that starts without room for its gang
     steps.admit_leaders,  # stand-ins: placeholders for the pods that a leader pod will create
+    steps.follow_pauses,  # which pods of paused queues are replacements, and may start
     steps.await_launches,  # holds an autoscaler's fresh nodes for the gangs that wait for more
     steps.reserve,  # room for jobs that have waited long, before later jobs take it
     steps.tidy_up,  # decides nothing: caches, background searches, ended holds
     steps.evict_stale_gangs,  # below their minimum for too long
     steps.evict_unready_gangs,  # bound, but never ready; these go out together with the stale ones
     steps.evict_idle_leaders,  # started alone, and the rest got no nodes; also with the stale ones
+    steps.drain_queues,  # the jobs of queues with the stopPolicy HoldAndDrain
     steps.resolve_collisions,  # bound pods whose device or room another scheduler has given out too
     steps.repair_gangs,  # a free spare, else victims, else a move, before new work takes that room
     steps.withdraw_duplicates,  # NodeClaims for pods that have an older one

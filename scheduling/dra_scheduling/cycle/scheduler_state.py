@@ -12,6 +12,7 @@ from dra_scheduling.cycle.attempts.mix_learning import MixState
 from dra_scheduling.cycle.attempts.yielding import YieldState
 from dra_scheduling.cycle.background.searches import BackgroundState
 from dra_scheduling.cycle.evictions.colliding_pods import CollisionState
+from dra_scheduling.cycle.evictions.drained_queues import DrainState
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedState
 from dra_scheduling.cycle.evictions.faulty_devices import FaultState
 from dra_scheduling.cycle.gang_health.held_replacements import ReplacementsState
@@ -94,6 +95,8 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     background: BackgroundState = BackgroundState()
     yielding: YieldState | None = None
     lost_room: LostState = LostState()
+    paused_pods: tuple[ObjectKey, ...] = ()
+    drains: DrainState = DrainState()
 
 
 keep_old_names(__name__)

@@ -87,6 +87,12 @@ def admit_leaders(loop: Wiring, cycle: Cycle) -> None:
     cycle.most_pods = loop.most_pods
 
 
+@_step(lambda loop, cycle: loop.pauses.is_due(cycle.now))
+def follow_pauses(loop: Wiring, cycle: Cycle) -> None:
+    """Store the sizes of the workloads in paused queues, and retry the pods that this concerns."""
+    loop.pauses.update(cycle.now)
+
+
 @_step(lambda loop, cycle: loop.launches.is_due(cycle.now))
 def await_launches(loop: Wiring, cycle: Cycle) -> None:
     """Find the gangs for which an autoscaler is launching nodes, and hold those that have come."""
@@ -129,6 +135,12 @@ def evict_idle_leaders(loop: Wiring, cycle: Cycle) -> None:
     """Evict the leaders whose later pods got no nodes in time."""
     if loop.idle is not None:
         cycle.decisions = Decisions(stale=cycle.decisions.stale + loop.idle.decide())
+
+
+@_step(lambda loop, cycle: loop.drains.is_due(cycle.now))
+def drain_queues(loop: Wiring, cycle: Cycle) -> None:
+    """Evict the jobs of queues with the `stopPolicy` HoldAndDrain."""
+    cycle.decisions = Decisions(stale=tuple(loop.drains.decide(cycle.now)))
 
 
 @_step(lambda loop, cycle: loop.colliding.is_due(cycle.now), adds=True)

@@ -16,6 +16,7 @@ from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event
 from dra_scheduling.cycle.evictions.colliding_pods import CollidingPods
 from dra_scheduling.cycle.evictions.detaching_volumes import DetachingVolumes
+from dra_scheduling.cycle.evictions.drained_queues import QueueDrains
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.faulty_devices import FaultEvictions
 from dra_scheduling.cycle.evictions.outranked_reclaims import MOST_RIVALS
@@ -33,6 +34,7 @@ from dra_scheduling.cycle.gang_health.unready_gangs import UnreadyGangs
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
 from dra_scheduling.cycle.holds.queue_edits import QueueEdits
+from dra_scheduling.cycle.holds.queue_pauses import QueuePauses
 from dra_scheduling.cycle.holds.reservations import Reservations
 from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
 from dra_scheduling.cycle.nodes.awaited_launches import AwaitedLaunches
@@ -192,6 +194,8 @@ class Wiring:
         cooldown = settings.cooldown_seconds
         unseen = UnseenAllocations(cluster, cooldown, pods.in_flight, known) if cooldown else None
         self.faults = FaultEvictions(cluster, eviction, self.evictions, known.faults) if eviction.fault_taints else None
+        self.pauses = QueuePauses(cluster, pods.queue, known.paused_pods)
+        self.drains = QueueDrains(cluster, eviction, self.evictions, known.drains)
         self.mix = MixLearning(cluster, known.mix) if scoring_named(settings.profile).has(DEVICE_WASTE) else None
 
         self.hooks = LoopParts(
@@ -225,6 +229,8 @@ class Wiring:
             self.launches,
             self.reservations,
             QueueEdits(cluster),
+            self.pauses,
+            self.drains,
             # After all parts that end holds, so that it wakes the pods for all of them.
             self.holds,
             None if settings.patience_seconds is None else self.searches,

@@ -34,6 +34,7 @@ class EvictionCause(StrEnum):
     DEVICE_FAULT = DEVICE_FAULT
     COLLISION = "Collision"
     """Another scheduler has given the same device or room to one of its pods."""
+    QUEUE_DRAINED = "QueueDrained"
     NODE_DRAINED = "NodeDrained"
     """The pod's NodeClaim is being deleted, by disruption or by anybody else."""
 

@@ -212,6 +212,8 @@ class QueueTree:
     @cached_property
     def paused(self) -> Mapping[str, QueueTerms]:
         """By paused queue, the terms with the strictest `stopPolicy` on its path; of equal ones the nearest."""
+        if all(one.stop_policy == NO_STOP for one in (*self._terms.values(), *self._kept.values())):
+            return {}
         return {
             name: strictest
             for name in self._links.all_paths

@@ -19,6 +19,7 @@ from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.readiness import has_been_ready
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, RECLAIM
+from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
@@ -67,6 +68,14 @@ class OnFaultyDevice(msgspec.Struct, frozen=True):
     under_way: Sequence[Pod] = ()
 
 
+class Drained(msgspec.Struct, frozen=True):
+    """Pods of one job whose queue is drained, and the pods whose evictions for that are `under_way`."""
+
+    job: Job
+    pods: Sequence[Pod]
+    under_way: Sequence[Pod] = ()
+
+
 class OwnerLosses:
     """The pods that their controllers lose and may not have counted yet, in one state of the cluster."""
 
@@ -99,7 +108,7 @@ class GivingWay(msgspec.Struct, frozen=True):
     losses: OwnerLosses
 
 
-Eviction = ForJob | Stranded | OnFaultyDevice | GivingWay
+Eviction = ForJob | Stranded | OnFaultyDevice | GivingWay | Drained
 
 
 def eviction_refusal(cluster: Cluster, eviction: Eviction, settings: EvictionSettings, now: float) -> str:
@@ -115,6 +124,8 @@ def eviction_obstacle(cluster: Cluster, eviction: Eviction, settings: EvictionSe
         return next(_of_faulty(cluster, eviction, settings, now), "")
     if isinstance(eviction, GivingWay):
         return next(_of_colliding(cluster, eviction, settings, now), "")
+    if isinstance(eviction, Drained):
+        return next(_of_drained(cluster, eviction, settings), "")
     if isinstance(eviction, Stranded):
         return next(_of_stranded(cluster, eviction, settings, now), "")
     with victims_staying(cluster, evicting_nominees(cluster, (one.pod for one in eviction.found.pods))):
@@ -221,6 +232,18 @@ def _of_stranded(cluster: Cluster, eviction: Stranded, settings: EvictionSetting
         rest = (pod for pod in staying if pod.key not in gone and jobs.leaf_of(job, pod) in leaves)
         yield from (f"{pod.key} would be left behind by {job.key}" for pod in rest)
     yield from _of_budgets(cluster, (pod for pod in pods if not cluster.placements.is_victim(pod.metadata.uid)))
+
+
+def _of_drained(cluster: Cluster, eviction: Drained, settings: EvictionSettings) -> Iterator[str]:
+    job, pods = eviction.job, eviction.pods
+    if not all(terms and terms.stop_policy == HOLD_AND_DRAIN for terms in map(cluster.pauses.paused_by, pods)):
+        yield "its queue is not drained"
+    for pod in () if job.is_evicted_singly else left_behind(cluster, job, pods):
+        yield f"{pod.key} would be left behind by {job.key}"
+    refusals = budgets_left(cluster).refusals((*eviction.under_way, *pods)) if cluster.budgets else {}
+    yield from (f"{pod.key}: {refusals[pod.key]}" for pod in pods if pod.key in refusals)
+    if settings.mode is EvictionMode.REPORT:
+        yield "evictions are only reported"
 
 
 def _of_faulty(

@@ -2,10 +2,11 @@
 
 from collections.abc import Callable
 
+from dra_histories.pause_plans import with_pauses
 from dra_histories.plans import Plan
 
 FIRST_DAY_TWO = 13_000_000
-FEATURES: list[Callable[[Plan, int], Plan]] = []
+FEATURES: list[Callable[[Plan, int], Plan]] = [with_pauses]
 """Each adds to a plan, of the histories or the soak, by dice of its own. It leaves some seeds as they are."""
 
 

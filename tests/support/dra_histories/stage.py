@@ -12,7 +12,7 @@ from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_cli.simulation.node_life_cycle import SimulatedNodes
-from dra_histories.checker.events import IN_QUEUES, QUEUE_SPEC, Place
+from dra_histories.checker.events import IN_QUEUES, ROOMLESS, Place
 from dra_histories.grouping import SimulatedGrouping
 from dra_histories.manifests import DRIVER, FAULT, GPU, MIG
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
@@ -137,7 +137,7 @@ class Stage(SimulatedCluster):
 
     def places(self) -> tuple[Place, ...]:
         """Return the holds that keep room, and are no reservations."""
-        holds = (one for one in getattr(self.cluster, "holds", ()) if one.kind not in {*RESERVATIONS, QUEUE_SPEC})
+        holds = (one for one in getattr(self.cluster, "holds", ()) if one.kind not in {*RESERVATIONS, *ROOMLESS})
         found = (
             Place(one.node, one.charge.queue, one.charge.amounts.get("gpu", 0) / 1e9) if one.charge else Place(one.node)
             for one in holds

@@ -65,6 +65,7 @@ POD_REMEDIES = {
     "NonPreemptibleOverQuota": REMEDIES["NonPreemptibleOverQuota"],
     "QueueDoesNotExist": "the pod's scheduler has that Queue, or the pod names another one",
     "TooManyDrivers": "other drivers get an executor or end, or the pod has a higher priority",
+    "QueuePaused": "an administrator sets the stopPolicy of that Queue to None",
     "QueueInvalid": "the field of the Queue that the message names is corrected",
     "ClaimOfAnotherQueue": "the pod is in the claim's queue, or has a claim of its own",
     "InvalidPodRule": "the pod is created again with that field corrected",

@@ -77,7 +77,7 @@ MISTAKES = frozenset(
     {
         *("ClaimMissing", "ClaimUnnamed", "ClaimOfAnotherQueue", "DeviceClassMissing", "AdminAccessNotAllowed"),
         *("QueueInvalid", "PodGroupInvalid", "InvalidPodRule", "FractionNotSupported", "UnknownField"),
-        *("VolumeClaimNotFound", "VolumeClaimUnusable"),
+        *("VolumeClaimNotFound", "VolumeClaimUnusable", "QueuePaused"),
     }
 )
 """The reasons that hold on every node until somebody changes an object."""

@@ -19,7 +19,7 @@ from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET, Scheduling
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
-from dra_scheduling.model.crds.holds import MOVE, QUEUE_SPEC, QUOTA, RESERVATION, Hold
+from dra_scheduling.model.crds.holds import MOVE, PAUSED_SIZE, QUEUE_SPEC, QUOTA, RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, Unschedulable, reclaim_delay_of
 
@@ -200,7 +200,7 @@ class EqualJobs:
 
     def _has_holds(self) -> bool:
         """Whether room is held that looks free, which a refusal explains. A move is over within a grace period."""
-        return any(hold.kind not in {RESERVATION, QUOTA, MOVE, QUEUE_SPEC} for hold in self._cluster.holds)
+        return any(hold.kind not in {RESERVATION, QUOTA, MOVE, QUEUE_SPEC, PAUSED_SIZE} for hold in self._cluster.holds)
 
     def _hold_ended(self, _: Hold) -> None:
         self._has_hold_ended = True

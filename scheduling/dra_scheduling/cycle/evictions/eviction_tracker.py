@@ -200,7 +200,7 @@ class DecidedEvictions(LoopPart):
         cluster, pod = self._cluster, gang.pods[0]
         stranded = Stranded(cluster.jobs.job_of(pod), gang.pods, is_unready=gang.cause == EvictionCause.NEVER_READY)
         if why := eviction_refusal(cluster, stranded, self._settings, now):
-            self._notify(pod, REFUSED, f"{gang.message}; nobody is evicted: {why}")
+            self.notify(pod, REFUSED, f"{gang.message}; nobody is evicted: {why}")
         else:
             self.decided((gang.pods,), now, RETRY_SECONDS, is_awaited=gang.cause == EvictionCause.GANG_MOVED)
         return not why
@@ -230,7 +230,7 @@ class DecidedEvictions(LoopPart):
         message = f"the eviction of {job.key} has begun and was not completed"
         pods = tuple(pod for pod in rest if pod.key not in refusals)
         if why := eviction_refusal(self._cluster, Stranded(job, pods or rest, has_begun=True), self._settings, now):
-            self._notify(rest[0], REFUSED, f"{message}: {why}")
+            self.notify(rest[0], REFUSED, f"{message}: {why}")
         else:
             yield EvictionRequest(job.key, pods, message, EvictionCause.STALE)
 
@@ -275,7 +275,8 @@ class DecidedEvictions(LoopPart):
             return running
         return below_minimum(self._cluster, job, running, self._cluster.jobs.tally(job).counts)
 
-    def _notify(self, pod: Pod, reason: str, message: str) -> None:
+    def notify(self, pod: Pod, reason: str, message: str) -> None:
+        """Have a warning Event written about the pod's job."""
         job = eviction_backoff.job_reference(self._cluster, pod)
         self._notices.append(EvictionNotice(pod.metadata.namespace, job, reason, message))
 

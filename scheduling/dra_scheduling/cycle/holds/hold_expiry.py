@@ -63,7 +63,7 @@ class HoldEnds(LoopPart):
 
     def saved(self) -> Mapping[str, object]:
         """Return the held places and reservations. Cool-downs and whole nodes are in the state of their own parts."""
-        own = (one for one in self._book if one.pod or one.reservation or one.quota or one.queue)
+        own = (one for one in self._book if one.pod or one.reservation or one.quota or one.queue or one.size)
         places = sorted(own, key=lambda one: one.key)
         return {"holds": tuple(places), "writes_holds": self._stored.is_writing}
 

@@ -23,7 +23,9 @@ from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED
 from dra_scheduling.state.assignments import Nominated, Refused, Waiting
 
-OF_QUEUES = frozenset({OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE, "QueueDoesNotExist", "QueueInvalid"})
+OF_QUEUES = frozenset(
+    {OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE, "QueuePaused", "QueueDoesNotExist", "QueueInvalid"}
+)
 COUNTED_SECONDS = 900.0
 """The length of a turn. A pod that got no node in this time may never get one, and must let the others ask."""
 _OVERTIME_SECONDS = 60.0

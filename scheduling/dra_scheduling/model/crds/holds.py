@@ -18,6 +18,7 @@ from dra_scheduling.model.volume_sources import Volume
 
 COOLDOWN, GANG_NODE, LEADER, MOVE, REPLACEMENT = "cooldown", "gang-node", "leader", "move", "replacement"
 RESERVATION, QUOTA, FRESH_NODE, QUEUE_SPEC = "reservation", "quota", "fresh-node", "queue-spec"
+PAUSED_SIZE = "paused-size"
 """The kinds of holds. Each has one part of the loop that makes them."""
 _BIND, _GANG_MOVE = "bind ", "for the move of "
 CONTROLLER = "controller"
@@ -164,6 +165,8 @@ class Hold(Value, frozen=True, kw_only=True):
     """Whether it is a new place of a gang that could not be repaired where it ran. No promise stands behind it."""
     queue: Queue | None = None
     """A Queue as it was before a harmful edit. Like `quota`, it keeps nothing of its `node`."""
+    size: int = 0
+    """How many pods a workload may have while its queue is paused. It too keeps nothing of its `node`."""
 
     @property
     def key(self) -> ObjectKey:

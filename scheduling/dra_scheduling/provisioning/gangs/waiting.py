@@ -30,7 +30,7 @@ def gangs_of(cluster: Cluster, pods: Iterable[Pod]) -> Iterable[Job]:
 
 def pending_members(cluster: Cluster, job: Job) -> list[Pod]:
     """Return the members that wait for a place."""
-    return list(filter(cluster.is_pending, cluster.jobs.members(job)))
+    return [pod for pod in filter(cluster.is_pending, cluster.jobs.members(job)) if not cluster.pauses.refusal(pod)]
 
 
 def awaits_nodes(cluster: Cluster, job: Job) -> bool:

@@ -140,6 +140,7 @@ class Books:
         self.pods: dict[str, Member] = {}
         self.known: dict[str, Member] = {}
         """Also the pods that are gone: victims may make room for their replacements."""
+        self._started: set[str] = set()
         self.rollouts: dict[str, ev.Rolls] = {}
         self.down_until = -inf
         self.spared_until: dict[str, float] = {}
@@ -240,6 +241,18 @@ class Books:
         """Whether its queue's parent was mistyped while it was idle or no scheduler ran. Else the old one holds."""
         return any(one.parent and one.parent not in self.queues for one in self.path(job.queue))
 
+    def stop_policy(self, gang: Gang) -> str:
+        policies = {one.stop_policy for one in self.path(gang.workload.queue)}
+        return next((one for one in (ev.DRAIN, ev.HOLD) if one in policies), "")
+
+    def is_barred(self, gang: Gang) -> bool:
+        """Whether a pause surely keeps it from starting."""
+        policy = self.stop_policy(gang)
+        return policy == ev.DRAIN or (policy == ev.HOLD and gang.workload.workload not in self._started)
+
+    def may_be_paused(self, gang: Gang) -> bool:
+        return bool(self.stop_policy(gang)) and (self.is_barred(gang) or not gang.is_in_part)
+
     def _edit(self, gang: Gang, needs: ev.Needs) -> None:
         gang.edit, gang.needs = Edit(self.now, gang.needs, list(gang.members), gang.reached), needs
 
@@ -265,6 +278,7 @@ class Books:
         return any(self.used(queue, one) > self.quota(queue, one) for one in self.accounts())
 
     def _bind(self, pod: Member, event: ev.Bound) -> None:
+        self._started.add(pod.made.workload)
         time, reached = pod.gang.emptied
         if reached and not pod.gang.running and -inf < pod.nomination[0] < time and self._is_unseen(time):
             # To the scheduler the gang has never been without a member.
@@ -283,7 +297,7 @@ class Books:
     @property
     def waiting_gangs(self) -> list[Gang]:
         """The gangs with pods that wait for our scheduler."""
-        gangs = dict.fromkeys(one.gang for one in self.pods.values() if not one.node)
+        gangs = dict.fromkeys(one.gang for one in self.pods.values() if not (one.node or self.may_be_paused(one.gang)))
         return [one for one in gangs if not one.workload.is_rivals and one.workload.workload not in self.refused]
 
     @property

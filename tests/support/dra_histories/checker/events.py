@@ -5,6 +5,7 @@ from math import inf
 from typing import NamedTuple
 
 STALE, MOVED, GANG_MOVED = "Stale", "Consolidate", "GangMoved"
+HOLD, DRAIN, DRAINED = "Hold", "HoldAndDrain", "QueueDrained"
 BY_LABEL, BY_SELECTOR = "nodeSelector", "selectors"
 NODE_CPUS = 64
 
@@ -247,8 +248,8 @@ class Acted(NamedTuple):
 
 
 IN_QUEUES = "queues of "
-QUEUE_SPEC = "queue-spec"
-"""The kind of hold that keeps no room, but what a Queue was before an edit."""
+ROOMLESS = {"queue-spec", "paused-size"}
+"""The kinds of holds that keep no room, but what a Queue was before an edit, or a workload before a pause."""
 
 
 class Stopped(NamedTuple):

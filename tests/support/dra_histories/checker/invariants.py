@@ -8,6 +8,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member
 from dra_histories.checker.last_retries import LastRetries
 from dra_histories.checker.launches import Launches
+from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.places import Places
 from dra_histories.checker.rights import Evictions, awaits_victims_until
 from dra_histories.checker.room import bind_faults, idle_faults
@@ -36,6 +37,7 @@ INVARIANTS = {
     "phantom": "pods that can never start take no share from a job that could",
     "failure": "no move or repair uses up a workload's last retry while another way exists",
     "launch": "a gang outlasts the boot of its replacement node, and leaders do not block each other",
+    "pause": "a paused queue starts only replacements and keeps no room for new jobs, and a drained one gets empty",
     "outage": "a service within its quota keeps a ready replica, unless priorities that a user named demand otherwise",
     "rollout": "a rollout that has room ends",
 }
@@ -66,6 +68,7 @@ class _Reader:
         self._books = Books()
         self._places = Places(self._books)
         self._waits, self._retries = Waits(self._books, waited), LastRetries(self._books)
+        self._pauses = Pauses(self._books)
         self._launches = Launches(self._books)
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}
@@ -87,6 +90,7 @@ class _Reader:
             yield from self._repeated(events)
             self._disturbed_at = time
         for event in events:
+            yield from self._pauses.see(event)
             yield from self._places.see(event)
             yield from self._retries.see(event)
             yield from self._launches.see(event)

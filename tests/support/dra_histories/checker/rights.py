@@ -47,6 +47,9 @@ class Evictions:
             by = self._books.known.get(eviction.preemptor)
             if pod.gang.workload.is_kueues or (by and by.gang.workload.is_kueues and pod.gang.workload.priority >= 0):
                 yield "right", f"{eviction.pod} is evicted ({eviction.reason}), though that is for Kueue to decide"
+            if eviction.reason == ev.DRAINED:
+                yield from self._drained(pod)
+                continue
             is_stale = eviction.reason in {ev.STALE, ev.GANG_MOVED}
             found = self._stale(pod, eviction.reason) if is_stale else self._for_job(pod, eviction)
             yield from ((invariant, f"{eviction.pod} is evicted ({eviction.reason}) {why}") for invariant, why in found)
@@ -63,6 +66,10 @@ class Evictions:
 
     def _left(self, gang: Gang) -> list[Member]:
         return [one for one in gang.running if one not in self._victims]
+
+    def _drained(self, pod: Member) -> Iterator[tuple[str, str]]:
+        if self._books.stop_policy(pod.gang) != ev.DRAIN:
+            yield "right", f"{pod.made.pod} is evicted, though its queue is not drained"
 
     def _stale(self, pod: Member, reason: str) -> Iterator[tuple[str, str]]:
         gang, now = pod.gang, self._books.now
@@ -155,7 +162,7 @@ class Evictions:
 
     def _is_reclaimed(self, pod: Member) -> bool:
         eviction = self._victims[pod]
-        if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED}:
+        if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED, ev.DRAINED}:
             return False
         return not _may_preempt(self._books, self._books.known[eviction.preemptor].gang.workload, pod.gang.workload)
 

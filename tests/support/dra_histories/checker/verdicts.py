@@ -173,4 +173,5 @@ class Verdicts:
         """All pods but those that can never start."""
         books = self._books
         hopeless = {gang for gang, ask in self.waiting.items() if ask and not may_start(books, ask, gang.running)}
+        hopeless.update(filter(books.is_barred, {one.gang for one in books.pods.values()}))
         return without_excess(books, [one for one in books.pods.values() if one.node or one.gang not in hopeless])

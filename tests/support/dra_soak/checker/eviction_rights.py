@@ -104,8 +104,10 @@ def _runs(books: Books, made: ev.Created) -> bool:
 
 
 def _unpromised(made: ev.Created) -> Iterator[ev.Evicted]:
-    """Yield the evictions that need no BindRequest: of a broken gang, and from a faulty or taken GPU."""
-    yield from (ev.Evicted(made.pod, reason) for reason in (ev.STALE, ev.GANG_MOVED, ev.FAULTY, ev.COLLISION))
+    """Yield the evictions that need no BindRequest: of a drained queue or broken gang, and from a faulty or taken GPU."""
+    yield from (
+        ev.Evicted(made.pod, reason) for reason in (ev.DRAINED, ev.STALE, ev.GANG_MOVED, ev.FAULTY, ev.COLLISION)
+    )
 
 
 def _fault(books: Books, evicted: list[ev.Evicted], name: str) -> str:

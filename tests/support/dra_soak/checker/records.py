@@ -12,7 +12,7 @@ RESERVATIONS = frozenset({"reservation", "quota"})
 def all_holds(stored: Stored) -> list[dict]:
     """Return the holds that keep room."""
     holds = (hold for one in stored.of("HoldSet").values() for hold in one.get("spec", {}).get("holds", ()))
-    return [one for one in holds if one["kind"] != ev.QUEUE_SPEC]
+    return [one for one in holds if one["kind"] not in ev.ROOMLESS]
 
 
 def held(stored: Stored, books: Books) -> ev.Held:

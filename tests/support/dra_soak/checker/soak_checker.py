@@ -36,7 +36,7 @@ INVARIANTS = {
     "mark": "a node is marked for autoscalers while it is held and no longer, and a user's mark stays",
     "start": "once the faults stop, every job that fits runs",
     "rest": "once the faults stop, the cluster comes to rest",
-    **{name: invariants.INVARIANTS[name] for name in (*PATIENCE, "failure", "launch", "outage")},
+    **{name: invariants.INVARIANTS[name] for name in (*PATIENCE, "failure", "launch", "outage", "pause")},
     "crash": "nothing raises an exception",
 }
 LOOSE_SECONDS = 300.0

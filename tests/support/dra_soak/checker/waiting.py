@@ -7,6 +7,7 @@ from math import floor
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
 from dra_histories.checker.last_retries import LastRetries
+from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.room import CanMount
 from dra_histories.checker.waits import Waits
 from dra_soak.checker.trouble import Trouble
@@ -30,6 +31,7 @@ class Waiting:
         self._books, self.outages = Books(), Trouble()
         self._books.pool = ev.PoolSet(machines, MACHINE) if machines else None
         self._books.refused, self._books.can_mount = refused, can_mount
+        self._pauses = Pauses(self._books, FIRST_LOOK_SECONDS)
         self.waited = Counter()
         self._waits, self._retries = Waits(self._books, self.waited), LastRetries(self._books)
 
@@ -49,6 +51,7 @@ class Waiting:
             # In whole seconds, the evictions of one decision are of one moment, as in a history.
             yield from self._waits.until(floor(time))
             books.down_until = max(self._trouble.end_of(time), self.outages.end_of(time))
+            yield from self._pauses.see(event)
             if time > books.down_until:
                 yield from self._retries.see(event)
             self._waits.see(event)

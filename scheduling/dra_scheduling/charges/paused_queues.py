@@ -1,0 +1,193 @@
+"""Which pending pods a Queue's `stopPolicy` keeps waiting. Like gated pods, they request nothing of their queue.
+
+Under `Hold` a workload keeps the size that it had: a pod may start for each one that it loses. The loop stores that
+size in a hold, since no object shows it once a pod is gone. A gang that runs gets its minimum, and a driver its
+executors, or they would keep their devices and never end. A trial changes no verdict.
+"""
+
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, field
+from heapq import nlargest
+from typing import NamedTuple
+
+from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.charges.entries import ChargeSources
+from dra_scheduling.jobs.families.family import Lifetime
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.kept_queues import is_loose
+from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.model.crds.holds import PAUSED_SIZE, Hold, hold_key
+from dra_scheduling.model.crds.queues import HOLD
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.queue_spec import QueueTerms
+from dra_scheduling.state.node_state import DAEMON_SET
+
+QUEUE_PAUSED = "QueuePaused"
+
+
+class PausedPod(NamedTuple):
+    """A living pod of a paused queue. It has no `workload` if the queue is drained, or nothing would replace it."""
+
+    workload: str
+    gang: JobKey | None
+    is_placed: bool
+    is_needed: bool
+
+
+@dataclass
+class PausedWorkload:
+    """The pods of one workload, and those of the `pending` that may start."""
+
+    placed: set[ObjectKey] = field(default_factory=set)
+    pending: set[ObjectKey] = field(default_factory=set)
+    gangs: dict[JobKey, set[ObjectKey]] = field(default_factory=dict)
+    passing: set[ObjectKey] = field(default_factory=set)
+
+
+class PausedQueues:
+    """The pods of paused queues. A workload is named by its queue, a space, and its owner."""
+
+    def __init__(self, sources: ChargeSources, journal: Journal) -> None:
+        self._sources, self._journal = sources, journal
+        self._tree, self._jobs, self._placements = sources.tree, sources.jobs, sources.placements
+        self.policies: dict[str, tuple[str, str]] = {}
+        """By paused queue, its policy and the queue that sets it."""
+        self.pods: dict[ObjectKey, PausedPod] = {}
+        self.workloads: dict[str, PausedWorkload] = {}
+        self.watchers: list[Callable[[set[ObjectKey], set[str]], object]] = []
+        """Each is called with the pods and workloads that were judged again."""
+        self._touched, self._resized, self._revision = set[ObjectKey](), set[str](), 0
+        if sources.holds is not None:
+            sources.holds.watchers.append(self._touch_hold)
+
+    def paused_by(self, pod: Pod) -> QueueTerms | None:
+        """Return the queue whose `stopPolicy` applies to the pod. No node could do without its daemons."""
+        if not self._tree.paused or pod.spec.scheduler_name not in self._sources.scheduler_names:
+            return None
+        is_daemon = (owner := pod.metadata.controller) is not None and owner.kind == DAEMON_SET
+        return None if is_daemon or is_system_pod(pod) else self._tree.paused.get(self._jobs.job_of(pod).charged_queue)
+
+    def refusal(self, pod: Pod) -> Refusal | None:
+        """Return why the pod may not start, or for a placed one, why its replacement may not."""
+        if (terms := self.paused_by(pod)) is None or (terms.stop_policy == HOLD and self._passes(pod)):
+            return None
+        message = f"queue {terms.name} is paused by its stopPolicy {terms.stop_policy}"
+        return Refusal(reason=QUEUE_PAUSED, message=message, wake=ClusterEvent.QUEUES | ClusterEvent.POD)
+
+    def keeps_waiting(self, key: ObjectKey) -> bool:
+        """Whether the pod is pending and has a `refusal`."""
+        self.settle()
+        return self.was_waiting(key)
+
+    def was_waiting(self, key: ObjectKey) -> bool:
+        """Whether that was so at the last `settle`."""
+        if not self.pods or (known := self.pods.get(key)) is None or known.is_placed or known.is_needed:
+            return False
+        return not known.workload or key not in self.workloads[known.workload].passing
+
+    def size_hold(self, workload: str) -> Hold | None:
+        """Return the hold that has the workload's size."""
+        return self._sources.holds.get(hold_key(PAUSED_SIZE, workload)) if self._sources.holds else None
+
+    def touch(self, key: ObjectKey) -> None:
+        """Note that a pod, its commitment or its job has changed."""
+        self._touched.add(key)
+
+    @property
+    def is_stale(self) -> bool:
+        """Whether `settle` has anything to do."""
+        is_edited = self._revision != self._tree.revision and (self.policies or self._tree.paused)
+        return bool(self._touched or self._resized or is_edited)
+
+    def settle(self) -> None:
+        """Judge the workloads again that have changed, unless a statement is open."""
+        if not self.is_stale or self._journal.is_open:
+            return
+        if self._revision != self._tree.revision:
+            before, self._revision = self.policies, self._tree.revision
+            self.policies = {name: (one.stop_policy, one.name) for name, one in self._tree.paused.items()}
+            self._touched.update(() if before == self.policies else self._placements.pods)
+        touched, self._touched = self._touched, set()
+        pods = set(filter(self._read, touched))
+        names, self._resized = self._resized - {""}, set()
+        for name in self.workloads.keys() & names:
+            workload = self.workloads[name]
+            passed, workload.passing = workload.passing, set(self._passing(name) if workload.pending else ())
+            pods |= passed ^ workload.passing
+            if not (workload.placed or workload.pending):
+                del self.workloads[name]
+        for watcher in self.watchers:
+            watcher(pods, names)
+
+    def _touch_hold(self, before: Hold | None, now: Hold | None) -> None:
+        if (hold := now or before) is not None and hold.kind == PAUSED_SIZE:
+            self._resized.add(hold.id)
+
+    def _passes(self, pod: Pod) -> bool:
+        self.settle()
+        if pod.key in self.pods:
+            return not self.was_waiting(pod.key)
+        # It exists only in a trial, in place of a lost or moved pod.
+        name = self._workload_of(pod)
+        return self.size_hold(name) is not None or (name in self.workloads and bool(self.workloads[name].placed))
+
+    def _is_needed(self, pod: Pod) -> bool:
+        """Whether a running job cannot end without the pod."""
+        jobs, driver = self._jobs, self._jobs.drivers.driver_of(pod)
+        return jobs.serves_running_job(pod) or (driver is not None and jobs.lifetime(driver) is not Lifetime.SERVICE)
+
+    def _workload_of(self, pod: Pod) -> str:
+        job, member, owner = self._jobs.job_of(pod), self._jobs.membership(pod), pod.metadata.controller
+        if (replica := self._jobs.services.replica_of(pod)) is not None:
+            return " ".join((job.queue, *replica.service))
+        if member is not None and not is_loose(member):
+            return " ".join((job.queue, *member.job, job.uid))
+        return "" if owner is None else f"{job.queue} {pod.metadata.namespace} {owner.name} {owner.uid}"
+
+    def _read(self, key: ObjectKey) -> bool:
+        """Index a pod again; return whether it is or was in a paused queue."""
+        pod, now = self._placements.pods.get(key), None
+        if pod is not None and not (pod.is_finished or pod.metadata.is_deleting) and (terms := self.paused_by(pod)):
+            job, name = self._jobs.job_of(pod), self._workload_of(pod) if terms.stop_policy == HOLD else ""
+            is_needed = terms.stop_policy == HOLD and self._is_needed(pod)
+            now = PausedPod(name, job.key if job.is_gang else None, self._placements.is_committed(key), is_needed)
+        before = exchange(self.pods, key, now)
+        if before and before.workload:
+            workload = self.workloads[before.workload]
+            (workload.placed if before.is_placed else workload.pending).remove(key)
+            move_member(workload.gangs, key, before.gang, None)
+        if now and now.workload:
+            workload = self.workloads.setdefault(now.workload, PausedWorkload())
+            (workload.placed if now.is_placed else workload.pending).add(key)
+            move_member(workload.gangs, key, None, now.gang)
+        self._resized.update(one.workload for one in (before, now) if one)
+        return bool(before or now)
+
+    def _passing(self, name: str) -> Iterator[ObjectKey]:
+        """Yield the members of gangs below their minimum, then single pods, as far as the workload has lost any."""
+        workload, hold, jobs = self.workloads[name], self.size_hold(name), self._jobs
+        room = (hold.size if hold else 0) - len(workload.placed)
+        gangs = [(workload.placed.isdisjoint(pods), key) for key, pods in workload.gangs.items()]
+        taken: set[ObjectKey] = set()
+        for is_new, key in sorted(gangs):
+            if (room > 0 or not is_new) and (job := jobs.get(key)) and (lacking := self._lacking(job)):
+                room -= lacking
+                taken |= workload.gangs[key] & workload.pending
+        yield from taken
+        if room > 0:
+            yield from (pod.key for pod in nlargest(room, self._ungated(workload.pending - taken), key=self._urgency))
+
+    def _lacking(self, job: Job) -> int:
+        return self._jobs.whole(job).root.lacking(self._jobs.tally(job).counts)
+
+    def _ungated(self, keys: Iterable[ObjectKey]) -> Iterator[Pod]:
+        return (pod for pod in map(self._placements.pods.__getitem__, keys) if not pod.spec.scheduling_gates)
+
+    def _urgency(self, pod: Pod) -> tuple[bool, bool, str, str, str]:
+        """Rank a promised pod highest, then one whose subgroup runs, then the newest: that is the replacement."""
+        job, meta = self._jobs.job_of(pod), pod.metadata
+        leaf, is_promised = self._jobs.leaf_of(job, pod), self._placements.promise_of(meta.uid) is not None
+        return is_promised, bool(leaf and self._jobs.tally(job).counts[leaf]), meta.creation_timestamp, leaf, meta.name

@@ -1,0 +1,104 @@
+"""Follows paused queues in the loop: stores the sizes of their workloads, and retries pods whose verdict has changed.
+
+The attempt of a pod that has to wait ends its promise, its reservation and its part in a plan.
+"""
+
+from collections.abc import Iterable, Mapping
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.charges.paused_queues import PausedWorkload
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import controller_of
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
+from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+from dra_scheduling.jobs.members.membership import has_completed
+from dra_scheduling.model.crds.holds import MOVE, PAUSED_SIZE, REPLACEMENT, Hold
+from dra_scheduling.model.crds.queues import HOLD, Queue
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Node, Pod
+
+ABSENT_SECONDS = 900.0
+"""So long a workload without pods keeps its size. A Job backs off for up to ten minutes."""
+
+
+class QueuePauses(LoopPart):
+    """The part that makes and ends the holds of sizes."""
+
+    def __init__(self, cluster: Cluster, queue: SchedulingQueue, waiting: Iterable[ObjectKey]) -> None:
+        self._cluster, self._pauses, self._book, self._queue = cluster, cluster.pauses, cluster.holds, queue
+        self._waiting = set(waiting)
+        self._pods = {*self._waiting, *self._pauses.pods}
+        self._workloads = {*self._pauses.workloads, *(one.id for one in self._book.of_kind(PAUSED_SIZE))}
+        self._pauses.watchers.append(self._judged)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the pods that were last known to wait."""
+        return {"paused_pods": tuple(sorted(self._waiting))}
+
+    def next_time(self) -> float | None:
+        """Return now if something has changed in a paused queue."""
+        return 0.0 if self._pods or self._workloads or self._pauses.is_stale else None
+
+    @hears(Pod, foreign=False)
+    def before_change(self, change: ObservedChange) -> None:
+        """Shrink a workload whose pod has done its work: the next one would be a new job, and no replacement."""
+        if not (self._pauses.policies and isinstance(pod := change.value, Pod) and has_completed(pod)):
+            return
+        self._pauses.settle()
+        known, is_leading = self._pauses.pods.get(pod.key), self._cluster.stored_holds.is_writing
+        is_done = known and not (known.gang or pod.metadata.is_deleting or self._cluster.jobs.serves(pod))
+        if known and is_done and is_leading and (hold := self._pauses.size_hold(known.workload)):
+            self._book.put(replace(hold, size=hold.size - 1))
+
+    @hears(Queue, Node)
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
+        """Look at the sizes again whose queue may be resumed, or whose node is gone."""
+        if wake & ClusterEvent.QUEUES or change.is_removed:
+            self._workloads.update(one.id for one in self._book.of_kind(PAUSED_SIZE))
+
+    def update(self, now: float) -> None:
+        """Bring the sizes up to date, and retry the pods that have to wait from now on, or no longer."""
+        self._pauses.settle()
+        for name in sorted(self._workloads):
+            self._store(name, now)
+        self._pauses.settle()
+        changed = sorted(key for key in self._pods if self._pauses.keeps_waiting(key) != (key in self._waiting))
+        self._waiting.symmetric_difference_update(changed)
+        self._queue.retry(filter(None, map(self._cluster.pod, changed)), now)
+        self._pods, self._workloads = set(), set()
+
+    def _judged(self, pods: set[ObjectKey], workloads: set[str]) -> None:
+        # What is gone without a trace must not pile up in a replica that stands by.
+        pauses = self._pauses
+        for key in pods:
+            (self._pods.add if key in pauses.pods or key in self._waiting else self._pods.discard)(key)
+        for name in workloads:
+            is_known = name in pauses.workloads or pauses.size_hold(name)
+            (self._workloads.add if is_known else self._workloads.discard)(name)
+
+    def _store(self, name: str, now: float) -> None:
+        hold, workload, nodes = self._pauses.size_hold(name), self._pauses.workloads.get(name), self._cluster.nodes
+        terms = self._cluster.queues.paused.get(name.partition(" ")[0])
+        size = max(hold.size if hold else 0, len(workload.placed) + self._held_places(workload) if workload else 0)
+        if terms is None or terms.stop_policy != HOLD or size <= 0:
+            self._book.end(*filter(None, (hold,)))
+            return
+        own = min(map(self._cluster.placements.node_of, workload.placed), default="") if workload and not hold else ""
+        node = hold.node if hold else own
+        node = node if node in nodes else min(nodes, default=node)
+        until = None if workload else (hold and hold.until) or now + ABSENT_SECONDS
+        reason = f"for the replacements of a workload while queue {terms.name} is paused"
+        if (new := Hold(kind=PAUSED_SIZE, id=name, node=node, reason=reason, size=size, until=until)) != hold:
+            self._book.put(new)
+
+    def _held_places(self, workload: PausedWorkload) -> int:
+        """Return how many of its pending pods have a place that is held since a loss or a move."""
+        book, at = self._book, self._cluster.placements
+        if not (book.count_of(REPLACEMENT) or book.count_of(MOVE)):
+            return 0
+        owners = {*workload.gangs, *(controller_of(at.pods[key]) for key in workload.pending)}
+        held = (one.id for owner in owners for one in book.held_for(owner) if one.kind in {REPLACEMENT, MOVE})
+        left = sum(pod is None or pod.key not in workload.placed for pod in map(at.pod_with, held))
+        return min(left, len(workload.pending))

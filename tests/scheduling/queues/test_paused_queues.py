@@ -1,0 +1,136 @@
+"""A Queue's `stopPolicy`: what still starts, what is given up, and what is evicted."""
+
+import pytest
+from msgspec.structs import replace
+
+from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.model.crds.holds import PAUSED_SIZE
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import GPU
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+
+HOLD, DRAIN = "Hold", "HoldAndDrain"
+PAUSED = "queue lab is paused by its stopPolicy Hold"
+POD = {"queue": "team", "gpus": 1}
+RIVAL, WEB, MEMBER = POD | {"queue": "rival"}, POD | {"replicaOf": "web"}, POD | {"group": "g"}
+
+
+class Site(VictimWorld):
+    """A node with 8 GPUs. The queue `team` is below `lab`, which gets paused."""
+
+    @classmethod
+    def of(cls, pods: dict, mode: EvictionMode = EvictionMode.ON, **more) -> "Site":
+        quotas = {"lab": 4, "team": {"quota": 4, "parent": "lab"}, "rival": 4}
+        world = {"nodes": {"n": {"cpu": 64, "gpus": 8}}, "groups": {"g": {"min": 2, "queue": "team"}}}
+        settings = replace(DEFAULT_SETTINGS, eviction=EvictionSettings(mode=mode, reclaim_delay_seconds=0))
+        return cls(objects_of(world | {"quotas": quotas, "pods": pods} | more), settings)
+
+    def stop(self, policy: str) -> "Site":
+        return self.add(quotas={"lab": {"quota": 4, "spec": {"stopPolicy": policy}}})
+
+    def add(self, **world) -> "Site":
+        self.put(*objects(world))
+        self.run()
+        self.run(5)
+        return self
+
+
+def test_nothing_new_starts_below_a_held_queue_or_claims_a_share_until_it_is_resumed() -> None:
+    pods = {"lone": POD, "cpu": {"queue": "team"}, "g": MEMBER | {"count": 2}, "other": RIVAL}
+    site = Site.of(pods).stop(HOLD)
+
+    assert site.says == dict.fromkeys(("lone", "cpu", "g-0", "g-1"), PAUSED)
+    assert (set(site.placed), site.scheduler.cluster.charges.claimed("lab")) == ({"other"}, {})
+    assert len(site.stop("None").placed) == 5
+
+
+def test_what_runs_keeps_its_quota_and_what_it_borrowed_is_reclaimed() -> None:
+    site = Site.of({"old": POD | {"runs": {"n": 6}}}).stop(HOLD).add(pods={"other": RIVAL | {"count": 8}})
+
+    assert (len(site.victims), site.scheduler.cluster.charges.staying("team")[GPU]) == (2, 4 * 10**9)
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_service_gets_a_pod_for_a_lost_one_and_does_not_grow(size: int, *, restarts: bool) -> None:
+    site = Site.of({f"old{n}": WEB | {"runs": "n"} for n in range(size)}).stop(HOLD)
+    site.ends("old0")
+    site.run(60)
+    if restarts:
+        site = Site([*site.objects, site.scheduler.cluster.stored_holds.hold_set("n")])
+
+    site.add(pods={"new": WEB | {"count": 3}})
+
+    assert (len(site.placed), [*site.says.values()]) == (1, [PAUSED] * 2)
+    assert not site.stop("None").scheduler.cluster.holds.count_of(PAUSED_SIZE)
+
+
+@pytest.mark.parametrize(("phase", "placed"), [("Failed", {"next"}), ("Succeeded", set())])
+def test_a_failed_pod_is_replaced_but_the_next_one_after_a_success_waits(phase: str, placed: set[str]) -> None:
+    task = POD | {"moves": True}
+    site = Site.of({"old": task | {"runs": "n"}, "next": task | {"replaces": "old"}}).stop(HOLD)
+    old = site.find(Pod, "old")
+
+    site.put(replace(old, status=replace(old.status, phase=phase)))
+
+    assert set(site.add().placed) == placed
+
+
+def test_a_gang_that_runs_gets_its_minimum_and_no_surplus() -> None:
+    site = Site.of({"old": MEMBER | {"runs": "n"}, "new": MEMBER | {"count": 3}}).stop(HOLD)
+
+    assert (len(site.placed), [*site.says.values()]) == (1, [PAUSED] * 2)
+
+
+def test_a_promise_is_withdrawn() -> None:
+    site = Site.of({"other": RIVAL | {"runs": {"n": 8}}, "g": MEMBER | {"count": 2}}).add()
+    assert len(site.requests) == 2
+
+    assert (site.stop(HOLD).requests, site.says["g-0"]) == ({}, PAUSED)
+
+
+def test_a_reservation_ends() -> None:
+    site = Site.of({"other": RIVAL | {"runs": {"n": 4}}, "large": POD | {"gpus": 8}}).add()
+    site.run(1000)
+    assert site.scheduler.backlog.reserving_jobs == 1
+
+    assert site.stop(HOLD).scheduler.backlog.reserving_jobs == 0
+
+
+def test_a_nodeclaim_is_no_longer_kept_for_the_pod() -> None:
+    site = Site.of({"large": POD | {"gpus": 9}}, nodeclaims={"c": {"pods": ["large"]}})
+    cluster = site.scheduler.cluster
+    assert any(cluster.nominated_pods(cluster.inventory.claims["c"]))
+
+    site.stop(HOLD)
+
+    assert not any(cluster.nominated_pods(cluster.inventory.claims["c"]))
+
+
+def test_a_drain_evicts_all_but_daemons_replaces_nothing_and_stops_when_undone() -> None:
+    running = {"web": WEB | {"priority": 125}, "other": RIVAL, "agent": {"queue": "team", "daemon": "agent"}}
+    site = Site.of({name: one | {"runs": "n"} for name, one in running.items()}).stop(DRAIN).add(pods={"new": WEB})
+    assert (site.stranded, site.placed) == (["web"], {})
+
+    site.run(15)
+    site.stop(HOLD).run(600)
+
+    assert site.stranded == ["web", "web"]
+
+
+def test_a_drain_evicts_a_gang_only_once_its_budget_allows_all_of_it() -> None:
+    pods = {"g": MEMBER | {"runs": {"n": 2}, "budget": "g"}, "web": WEB | {"runs": {"n": 3}, "budget": "web"}}
+    site = Site.of(pods, budgets={"g": 1, "web": 1}).stop(DRAIN)
+    assert site.stranded == ["web-n-0"]
+    assert "protected by PodDisruptionBudget default/g" in site.notices[0]
+
+    assert site.add(budgets={"g": 2}).stranded == ["web-n-0", "g-n-0", "g-n-1"]
+
+
+@pytest.mark.parametrize("mode", [EvictionMode.OFF, EvictionMode.REPORT])
+def test_without_eviction_a_drain_says_once_why_the_pod_stays(mode: EvictionMode) -> None:
+    site = Site.of({"old": POD | {"runs": "n"}}, mode).stop(DRAIN).add(budgets={"any": 1})
+
+    assert (site.stranded, len(site.notices)) == ([], 1)
