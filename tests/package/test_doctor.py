@@ -186,19 +186,22 @@ def test_a_right_that_a_role_lacks_is_named(plane) -> None:
         eventually(plane, "rights error", "dra-binder cannot act as binder: no permission to create pods/binding")
 
 
+NOT_OF_KAI = ("stopPolicy", "fairSharing", "defaultRunTime", "maxRunTime", "deviceResources")
+
+
 @pytest.mark.parametrize(
     ("is_ours", "said"),
     [
         (True, ("crds error", "older than this release, and lacks spec.deviceResources", "--crds | kubectl")),
-        (False, ("crds warning", "is KAI's, and lacks spec.deviceResources", "--without kai")),
+        (False, ("crds warning", f"is KAI's, and lacks spec.{', spec.'.join(NOT_OF_KAI)}", "--without kai")),
     ],
     ids=["of an earlier release", "KAI's"],
 )
 def test_a_field_that_a_crd_drops_is_named(plane, is_ours, said) -> None:
     def prune(crd):
-        del crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"][
-            "deviceResources"
-        ]
+        fields = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]
+        for name in ("deviceResources",) if is_ours else NOT_OF_KAI:
+            del fields[name]
         if not is_ours:
             del crd["metadata"]["labels"]
 

@@ -60,6 +60,8 @@ class QueueSummary(msgspec.Struct, frozen=True, kw_only=True):
     created: str
     resources: tuple[QueueAmounts, ...]
     problems: tuple[str, ...]
+    stop_policy: str = ""
+    """Its own or an ancestor's; empty unless it is paused."""
 
     @property
     def notable(self) -> tuple[QueueAmounts, ...]:
@@ -173,4 +175,5 @@ def _state(tree: QueueTree, one: QueueFigures) -> QueueSummary:
         created=stored.metadata.creation_timestamp if stored else "",
         resources=tuple(resources),
         problems=tuple(map(str, (*one.errors, *one.warnings))) if stored else (missing,),
+        stop_policy=tree.paused[one.name].stop_policy if one.name in tree.paused else "",
     )

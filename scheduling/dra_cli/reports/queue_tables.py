@@ -95,6 +95,7 @@ def queue_record(queue: QueueSummary, jobs: Jobs) -> dict[str, object]:
     return {
         "name": queue.name,
         "parent": queue.parent,
+        **({"stopPolicy": queue.stop_policy} if queue.stop_policy else {}),
         **{key: written(field) for key, field in AMOUNTS.items()},
         "pastUsage": {one.name: one.past_usage for one in queue.resources if one.past_usage is not None},
         "waiting": waiting_records(jobs),
@@ -105,9 +106,11 @@ def queue_record(queue: QueueSummary, jobs: Jobs) -> dict[str, object]:
 def queue_blocks(report: QueueReport, ages: Mapping[str, str] | None = None) -> list[Block]:
     """Return the table of queues, and that of their problems."""
     has_usage = any(each.past_usage is not None for one in report.queues for each in one.resources)
-    headers = (*HEADERS, *(["PAST USAGE"] if has_usage else []), *(["AGE"] if ages else []), "WAITING")
+    policies = {one.name: one.stop_policy for one in report.queues if one.stop_policy}
+    optional = {header: cells for header, cells in (("STOP POLICY", policies), ("AGE", ages)) if cells}
+    headers = (*HEADERS, *(["PAST USAGE"] if has_usage else []), *optional, "WAITING")
     rows = (
-        (*row[:-1], *(["" if number else ages[one.name]] if ages else []), row[-1])
+        (*row[:-1], *("" if number else cells.get(one.name, "-") for cells in optional.values()), row[-1])
         for one in report.queues
         for number, row in enumerate(_rows(one, report.labels[one.name], report.waiting.get(one.name, {})))
     )

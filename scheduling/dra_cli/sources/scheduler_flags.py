@@ -33,11 +33,11 @@ _UNBOUNDED = frozenset({"ready_seconds", "replacement_seconds", "reservation_sec
 """Durations that a simulation takes beyond the operator's maximum, and also as `1m30`."""
 
 
-def add_setting_flags(command: argparse._ActionsContainer, fields: Container[str]) -> None:
+def add_setting_flags(command: argparse._ActionsContainer, fields: Container[str], action: str = "store") -> None:
     """Add the flags of the scheduling settings with these names. `given_settings` reads them."""
     for setting in (one for one in SCHEDULING_SETTINGS if one.field in fields):
         field, values = setting.field, setting.placeholder
-        how: dict[str, Any] = {"metavar": values, "type": partial(_value, setting)}
+        how: dict[str, Any] = {"action": action, "metavar": values, "type": partial(_value, setting)}
         if setting.default == "false":
             how = {"action": "store_const", "const": True}
         elif field in _ATTRIBUTES:

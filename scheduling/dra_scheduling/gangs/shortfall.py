@@ -157,8 +157,8 @@ class NextStep:
         return None if self._unit is None or self._unit.is_satisfied(counts) else self._too_few(self._unit, counts)
 
     def _too_few(self, group: MemberGroup, counts: Mapping[str, int]) -> Refusal:
-        if all(paused := list(map(self._cluster.pauses.refusal, self.pods))) and paused[0]:
-            return paused[0]
+        if (paused := self._cluster.pauses.refusal(self.pods[0])) and all(map(self._cluster.pauses.refusal, self.pods)):
+            return paused
         if stand_in := next((pod for pod in self.pods if pod.key in self.unready and is_stand_in(pod)), None):
             # It has no condition of its own that could say this.
             why = self.unready[stand_in.key]

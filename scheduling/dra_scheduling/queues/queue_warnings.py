@@ -102,7 +102,7 @@ def _about_limits(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
         quota, limit, _ = terms.allowance(resource)
         subject = f"the {resource} limit of {figure(resource, limit)}"
         if limit < quota and (quota < INFINITE or not limit) and resource not in tree.models.only_limited:
-            advice = "" if limit else "; an omitted limit is 0, write -1 for none"
+            advice = "" if limit else "; an omitted limit is 0, write -1 for none, and pause a queue by its stopPolicy"
             message = f"{subject} is below the quota ({figure(resource, quota)}){advice}"
             yield QueueProblem("LimitBelowQuota", f"{path}.limit", message)
         above = tree.terms(terms.parent).allowance(resource).limit

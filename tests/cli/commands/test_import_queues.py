@@ -97,6 +97,27 @@ def test_volcanos_queues_keep_their_tree_and_units():
     assert findings(ended.out) == []
 
 
+def test_stopped_queues_stay_paused_and_admission_fair_sharing_goes_by_namespace():
+    ended = imported(
+        kueue_queue("ClusterQueue", "a", stopPolicy="HoldAndDrain"),
+        kueue_queue("ClusterQueue", "b", admissionScope={"admissionMode": "UsageBasedAdmissionFairSharing"}),
+        kueue_queue("ClusterQueue", "c", stopPolicy="None", admissionScope={"admissionMode": "NoAdmissionFairSharing"}),
+        volcano("d") | {"status": {"state": "Closed"}},
+    )
+
+    specs = [one["spec"] for one in yaml.safe_load_all(ended.out)][:4]
+    assert [one.get("stopPolicy") for one in specs] == ["HoldAndDrain", None, None, "Hold"]
+    assert [one.get("fairSharing") for one in specs] == [None, {"by": "Namespace"}, None, None]
+
+
+def test_volcanos_device_classes_are_read_and_the_advised_flags_add_up():
+    others = volcano("b", deserved={"deviceclass/x.example.com": 1, "example.com/y": 2})
+    ended = imported(volcano("a", deserved={"deviceclass/gpu.nvidia.com": 4}), others)
+    advised = [word for line in ended.err.splitlines() for word in line.partition(", pass ")[2].split()]
+
+    assert (gpu_terms(ended)["a"][1], gpu_terms(imported(others, flags=advised))["b"][1]) == (4, 3)
+
+
 def test_a_quota_under_another_name_is_a_loss_until_it_is_named():
     flavors = [{"name": "any", "resources": [{"name": "example.com/gpu", "nominalQuota": 2}]}]
     queue = kueue_queue("ClusterQueue", "team", resourceGroups=[{"flavors": flavors}])

@@ -20,6 +20,11 @@ REFUSED: dict[str, Json] = {
     "cpu.limit": {"resources": {"cpu": {"limit": -0.5}}},
     "overQuotaWeight": {"resources": {"memory": {"overQuotaWeight": -1}}},
     "reclaimMinRuntime": {"reclaimMinRuntime": "1d"},
+    "stopPolicy: Unsupported": {"stopPolicy": "hold"},
+    "label: KEY": {"fairSharing": {"by": "Label"}},
+    "fairSharing.label": {"fairSharing": {"by": "Label", "label": "a b"}},
+    "defaultRunTime.*such as 90m": {"defaultRunTime": "1d"},
+    "maxRunTime.*at least 1s": {"maxRunTime": "0s"},
     "belong in spec.resources": {"deviceResources": [{"name": "gpu"}]},
     "need deviceClasses": {"deviceResources": [{"name": "x", "counter": "memory"}]},
     "Duplicate": {"deviceResources": [{"name": "x"}, {"name": "x"}]},
@@ -48,6 +53,34 @@ def test_the_server_accepts_the_overlay(api: ApiClient) -> None:
     made = [dry_run(api, one) for name in files for one in yaml.safe_load_all((OVERLAY / name).read_text())]
 
     assert [one.get("value") for one in made] == [None, 50, 75, 100, 125]
+
+
+@pytest.mark.controlplane
+def test_a_queue_is_held_drained_and_resumed(world: World, scheduler: RunningOperator) -> None:
+    team = world.named("team")
+
+    def submit(name: str) -> None:
+        world.create({**manifests.pod(name), "metadata": {"name": name, "labels": {"kai.scheduler/queue": team}}})
+
+    def stop(policy: str) -> None:
+        scheduler.wait_seen(world.api.patch(path_of(QUEUES, team), {"spec": {"stopPolicy": policy}}))
+
+    def drained() -> list[str]:
+        events = world.api.items("v1/events", namespace=world.namespace)
+        return [one["involvedObject"]["name"] for one in events if one["reason"] == "QueueDrained"]
+
+    world.gpu_node("n1", 2)
+    world.create(queue(team, maxRunTime="1h30m", fairSharing={"by": "Label", "label": "example.com/user"}))
+    submit("old")
+    world.bound("old")
+    stop("Hold")
+    submit("new")
+    world.pending("new", f"queue {team} is paused")
+    assert drained() == []
+    stop("HoldAndDrain")
+    wait_until(lambda: drained() == ["old"], "the eviction")
+    stop("None")
+    world.bound("new")
 
 
 @pytest.mark.controlplane

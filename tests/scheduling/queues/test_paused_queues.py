@@ -41,7 +41,7 @@ def test_nothing_new_starts_below_a_held_queue_or_claims_a_share_until_it_is_res
     pods = {"lone": POD, "cpu": {"queue": "team"}, "g": MEMBER | {"count": 2}, "other": RIVAL}
     site = Site.of(pods).stop(HOLD)
 
-    assert site.says == dict.fromkeys(("lone", "cpu", "g-0", "g-1"), PAUSED)
+    assert site.says == dict.fromkeys(("lone", "cpu", "g-00", "g-01"), PAUSED)
     assert (set(site.placed), site.scheduler.cluster.charges.claimed("lab")) == ({"other"}, {})
     assert len(site.stop("None").placed) == 5
 
@@ -88,7 +88,7 @@ def test_a_promise_is_withdrawn() -> None:
     site = Site.of({"other": RIVAL | {"runs": {"n": 8}}, "g": MEMBER | {"count": 2}}).add()
     assert len(site.requests) == 2
 
-    assert (site.stop(HOLD).requests, site.says["g-0"]) == ({}, PAUSED)
+    assert (site.stop(HOLD).requests, site.says["g-00"]) == ({}, PAUSED)
 
 
 def test_a_reservation_ends() -> None:

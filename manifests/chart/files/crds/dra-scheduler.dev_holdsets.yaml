@@ -42,7 +42,7 @@ spec:
                     required: [kind, id, node]
                     properties:
                       kind:
-                        description: cooldown, fresh-node, leader, move, queue-spec, quota, replacement or reservation.
+                        description: cooldown, fresh-node, leader, move, paused-size, queue-spec, quota, replacement or reservation.
                         type: string
                       id: {type: string}
                       node: {type: string}

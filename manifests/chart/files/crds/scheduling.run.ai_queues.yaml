@@ -27,6 +27,7 @@ spec:
         - {name: Fair-Share, type: string, jsonPath: .status.gpus.fairShare}
         - {name: Allocated, type: string, jsonPath: .status.gpus.allocated}
         - {name: Requested, type: string, jsonPath: .status.gpus.requested}
+        - {name: Stop-Policy, type: string, jsonPath: .spec.stopPolicy}
         - {name: Valid, type: string, jsonPath: '.status.conditions[?(@.type=="Valid")].status'}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         - {name: Children, type: string, jsonPath: .status.childQueues, priority: 1}

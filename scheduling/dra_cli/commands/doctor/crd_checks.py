@@ -8,11 +8,12 @@ from dra_cli.commands.install.run import documents_of
 from dra_cli.commands.install.target_cluster import DEFINITIONS
 from dra_cli.manifests.shipped_files import OWNER_NAMES, crd_files, other_owner
 from dra_cli.sources.examined_cluster import ExaminedCluster
-from dra_cli.terminal.output import some_of
+from dra_cli.terminal.output import SHOWN, some_of
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import in_unknown_versions, missing_kinds, optional
 from dra_operator.api_resources import BIND_REQUESTS
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.crds.podgroups import GroupObject
 from dra_scheduling.model.kinds import KIND_OF, ApiKind
 
@@ -65,7 +66,10 @@ def _differences(installed: Json, shipped: Json, apply: str, *, is_expected: boo
     lost = tuple(_lost(installed, shipped))
     if owner:
         whose = OWNER_NAMES[owner]
-        message = f"CRD {name} is {whose}'s" + (f", and lacks {some_of(lost)}" if lost else "")
+        # Users write the spec of a Queue, so each of these fields is a feature that they cannot have.
+        of_users = [one for one in lost if one.startswith("spec.") and shipped["spec"]["names"]["kind"] == "Queue"]
+        lacks = in_short(lost, max(len(of_users), SHOWN))
+        message = f"CRD {name} is {whose}'s" + (f", and lacks {lacks}" if lost else "")
         remedy = f"keep it: install with `--without {owner}`, or with crds.{owner}=false in the chart"
         if lost and name == f"{BIND_REQUESTS.plural}.{BIND_REQUESTS.group}":
             yield Diagnosis(Health.NOTE, f"{message}; annotations carry these", remedy, lost)

@@ -9,12 +9,22 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.device_measure import counts_for
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.queues import NO_LIMIT, DeviceQuota, Queue, QueueResource, QueueResources, QueueSpec
+from dra_scheduling.model.crds.queues import (
+    NO_LIMIT,
+    DeviceQuota,
+    FairSharing,
+    Queue,
+    QueueResource,
+    QueueResources,
+    QueueSpec,
+)
 from dra_scheduling.queues.amounts import GPU, DeviceResource
 from dra_scheduling.queues.queue_spec import SPEC_UNITS
 from kube_cel.quantity import NANO_PER_UNIT
 
 SHOWN = 6
+_CLASS = "deviceclass/"
+"""Volcano counts the devices of a DeviceClass under this prefix, and a capacity of theirs under `NAME.deviceclass/`."""
 USUAL_PRIORITY = QueueSpec().priority
 
 
@@ -33,6 +43,8 @@ class QueueDraft:
     annotations: dict[str, str] = field(default_factory=dict)
     flavors: tuple[FlavorQuota, ...] = ()
     models: list[DeviceQuota] = field(default_factory=list)
+    stop_policy: str = ""
+    fair_sharing: FairSharing | None = None
 
     def queue(self) -> Queue:
         """Return the Queue."""
@@ -42,6 +54,8 @@ class QueueDraft:
             priority=self.priority,
             resources=QueueResources(**terms),
             device_resources=tuple(self.models),
+            stop_policy=self.stop_policy,
+            fair_sharing=self.fair_sharing,
         )
         return Queue(ObjectMeta(name=self.name, annotations=self.annotations), spec)
 
@@ -68,9 +82,10 @@ class ImportLosses:
         """Return our resource for one of theirs; empty, with a loss, if there is none."""
         if name in SPEC_UNITS:
             return name
-        if counts_for(self._gpu, name):
+        entry = name.removeprefix(_CLASS)
+        if counts_for(self._gpu, name) or (entry != name and entry in self._gpu.device_classes):
             return GPU
-        advice = f"; if these are your GPUs, pass --gpu {name}" if "/" in name else ""
+        advice = f"; if these are your GPUs, pass --gpu {entry}" if "/" in name and _CLASS not in entry else ""
         self.add(subject, f"the amounts of {name} are left out{advice}")
         return ""
 

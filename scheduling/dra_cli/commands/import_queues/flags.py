@@ -10,7 +10,7 @@ from dra_cli.sources.scheduler_flags import add_setting_flags
 def _add_import(command: argparse.ArgumentParser) -> None:
     command.add_argument("what", choices=["queues"], help="what to convert")
     add_files(command)
-    add_setting_flags(command, {"gpu"})
+    add_setting_flags(command, {"gpu"}, action="append")
 
 
 IMPORT = Command(
@@ -22,7 +22,7 @@ IMPORT = Command(
         ("those of the cluster", "dra import queues > queues.yaml"),
         ("Kueue's quota for DRA devices has a name of its own", "dra import queues --gpu example.com/gpu"),
     ),
-    notes=READ_ONLY,
+    notes=f"Several --gpu add up.\n{READ_ONLY}",
     run="dra_cli.commands.import_queues.run:run_import",
     add_arguments=_add_import,
 )

@@ -9,6 +9,7 @@ from dra_cli.commands.import_queues.kueue_flavors import add_models
 from dra_cli.simulation.job_replay.kueue_terms import FlavorQuota, KueueTerms
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.model.base import ClusterScopedObject, ObjectMeta, Value
+from dra_scheduling.model.crds.queues import BY_NAMESPACE, HOLD_AND_DRAIN, NO_STOP, FairSharing
 from dra_scheduling.queues.amounts import GPU
 from kube_cel.quantity import NANO_PER_UNIT, Quantity
 
@@ -45,6 +46,10 @@ class _Preemption(Value, frozen=True):
     borrow_within_cohort: _Borrowing = _Borrowing()
 
 
+class _AdmissionScope(Value, frozen=True):
+    admission_mode: str = ""
+
+
 class _Spec(Value, frozen=True):
     # ClusterQueue and Cohort
     cohort_name: str = ""
@@ -54,11 +59,11 @@ class _Spec(Value, frozen=True):
     fair_sharing: _FairSharing = _FairSharing()
     preemption: _Preemption = _Preemption()
     queueing_strategy: str = ""
-    stop_policy: str = "None"
+    stop_policy: str = NO_STOP
     namespace_selector: object = None
     admission_checks: object = None
     admission_checks_strategy: object = None
-    admission_scope: object = None
+    admission_scope: _AdmissionScope | None = None
     # LocalQueue
     cluster_queue: str = ""
     # ResourceFlavor
@@ -66,6 +71,9 @@ class _Spec(Value, frozen=True):
     node_taints: object = None
     tolerations: object = None
     topology_name: str = ""
+
+
+_BY_USAGE = _AdmissionScope("UsageBasedAdmissionFairSharing")
 
 
 class KueueObject(ClusterScopedObject, frozen=True):
@@ -132,6 +140,8 @@ def _draft(
     """Return a queue with its own quota, and with what it may borrow in place of its limit."""
     subject, weight = f"{source.kind} {source.name}", source.spec.fair_sharing.weight.nano / NANO_PER_UNIT
     draft = QueueDraft(name=name, subject=subject, parent=parent, weight=weight)
+    draft.stop_policy = "" if source.spec.stop_policy == NO_STOP else source.spec.stop_policy
+    draft.fair_sharing = FairSharing(BY_NAMESPACE) if source.spec.admission_scope == _BY_USAGE else None
     by_flavor: defaultdict[tuple[str, str], list[_Quota]] = defaultdict(list)
     for flavor in (one for group in source.spec.resource_groups for one in group.flavors):
         if flavor.name not in flavors:
@@ -193,9 +203,10 @@ def _losses(source: KueueObject) -> Iterator[str]:
         ),
         "topologyName: jobs name a Topology themselves": spec.topology_name,
         "StrictFIFO: a job that does not fit blocks no other": spec.queueing_strategy == _STRICT,
-        "stopPolicy: the Queue takes jobs": spec.stop_policy != "None",
+        "stopPolicy: only a whole Queue can be paused": spec.cluster_queue and spec.stop_policy != NO_STOP,
+        "HoldAndDrain: pods are evicted, and their Jobs not suspended": is_queue and spec.stop_policy == HOLD_AND_DRAIN,
         "admission checks are not made": spec.admission_checks or spec.admission_checks_strategy,
-        "admissionScope: past usage counts only between Queues, and with a QueueUsage": spec.admission_scope,
+        "admissionScope: namespaces take turns, and not LocalQueues": spec.admission_scope == _BY_USAGE,
         "fairSharing.weight: only Queues have weights": spec.cluster_queue and spec.fair_sharing != _FairSharing(),
         f"withinClusterQueue {preemption.within_cluster_queue}: jobs preempt exactly those of a lower priority": (
             is_queue and preemption.within_cluster_queue != "LowerPriority"

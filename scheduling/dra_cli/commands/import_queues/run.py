@@ -10,14 +10,15 @@ from dra_cli.commands.command import DONE
 from dra_cli.commands.import_queues.drafts import ImportLosses, QueueDraft
 from dra_cli.commands.import_queues.kueue_queues import KueueObject, kueue_drafts
 from dra_cli.commands.import_queues.volcano_queues import VolcanoQueue, volcano_drafts
-from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.load import Manifest, load
 from dra_cli.manifests.names_and_uids import metadata_of
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBILITY_LABEL, PREEMPTIBLE
 from dra_scheduling.model.crds.queues import DeviceQuota, Queue, QueueResource
+from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.queues.queue_spec import terms_of
 from dra_scheduling.wire import InvalidObjectError, read_as, write, write_value
 
@@ -35,7 +36,7 @@ _VERSIONS = {KUEUE: ("v1beta2", "v1beta1"), VOLCANO: ("v1beta1",), OURS: ("v2",)
 
 def run_import(arguments: argparse.Namespace) -> int:
     """Print the Queues, and their losses on standard error. Raises `UnusableInputError`."""
-    losses = ImportLosses(simulated_settings(**given_settings(arguments)).gpu)
+    losses = ImportLosses(_gpu(arguments))
     drafts, existing = _drafts(arguments, losses)
     source = ", ".join(arguments.paths) or "cluster"
     if not drafts:
@@ -59,6 +60,13 @@ def run_import(arguments: argparse.Namespace) -> int:
         write_yaml(_manifest(queue), sys.stdout, is_compact=True)
     sys.stderr.writelines(f"differs: {line}\n" for line in losses.lines())
     return DONE
+
+
+def _gpu(arguments: argparse.Namespace) -> DeviceResource:
+    """Return the resource that has the classes and names of each `--gpu`."""
+    given = given_settings(arguments).get("gpu", DEFAULT_GPU_TEXT)
+    parts = map(gpu_named, given if isinstance(given, list) else [given])
+    return gpu_named(",".join(name for one in parts for name in (*one.device_classes, *one.resource_names)))
 
 
 def _drafts(arguments: argparse.Namespace, losses: ImportLosses) -> tuple[list[QueueDraft], set[str]]:

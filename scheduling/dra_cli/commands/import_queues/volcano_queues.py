@@ -5,8 +5,10 @@ from math import inf
 
 from dra_cli.commands.import_queues.drafts import USUAL_PRIORITY, ImportLosses, QueueDraft, with_ancestors
 from dra_scheduling.model.base import ClusterScopedObject, Value
+from dra_scheduling.model.crds.queues import HOLD
 from kube_cel.quantity import Quantity
 
+_CLOSED = ("Closed", "Closing")
 _ROOT = "root"
 """Volcano's own queue for the whole cluster."""
 
@@ -80,6 +82,7 @@ def _draft(queue: VolcanoQueue, losses: ImportLosses) -> QueueDraft:
         weight=spec.weight,
         quota=ours(spec.guarantee.resource | spec.deserved),
         limit=ours(spec.capability),
+        stop_policy=HOLD if queue.status.state in _CLOSED else "",
     )
 
 
@@ -91,7 +94,7 @@ def _losses(queue: VolcanoQueue) -> Iterator[str]:
         "dequeueStrategy fifo: a job that does not fit blocks no other": spec.dequeue_strategy == "fifo",
         "affinity: a Queue does not choose nodes": spec.affinity,
         "extendClusters: a Queue is of one cluster": spec.extend_clusters,
-        "it is closed, but the Queue takes jobs": queue.status.state in {"Closed", "Closing"},
+        "it is closed: new jobs are not refused, but wait by the stopPolicy Hold": queue.status.state in _CLOSED,
         "the annotation volcano.sh/hierarchy is not read": "volcano.sh/hierarchy" in queue.metadata.annotations,
     }
     return (loss for loss, applies in found.items() if applies)

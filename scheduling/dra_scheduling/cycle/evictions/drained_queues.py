@@ -30,6 +30,7 @@ class DrainState(Value, frozen=True):
     under_way: tuple[tuple[str, float], ...] = ()
     spared: tuple[tuple[str, str], ...] = ()
     next_check: float = 0.0
+    due: float | None = 0.0
 
 
 class QueueDrains(LoopPart):
@@ -42,14 +43,16 @@ class QueueDrains(LoopPart):
         self._under_way, self._spared = dict(state.under_way), dict(state.spared)
         """By pod UID, when its eviction was last decided, and why it is spared."""
         self._running: set[ObjectKey] = set()
-        self._due, self._next_check = inf, state.next_check
         cluster.pauses.settle()
         self._judged(set(cluster.pauses.pods), set())
+        self._due: float = state.due if self._running and state.due is not None else inf
+        self._next_check = state.next_check
         cluster.pauses.watchers.append(self._judged)
 
     def saved(self) -> Mapping[str, object]:
         """Return the clocks and verdicts."""
-        return {"drains": DrainState((*self._under_way.items(),), (*self._spared.items(),), self._next_check)}
+        under_way, spared = tuple(self._under_way.items()), tuple(self._spared.items())
+        return {"drains": DrainState(under_way, spared, self._next_check, self.next_time())}
 
     def next_time(self) -> float | None:
         """Return when the pods are judged next."""
@@ -77,8 +80,8 @@ class QueueDrains(LoopPart):
                 if request := self._request(unit, ahead, now):
                     going |= own
                     tried.update(dict.fromkeys(own, now))
-                    self._next_check = now + CHECK_SECONDS
                     yield request
+        self._next_check = now + CHECK_SECONDS
         self._due = min((tried[uid] + RETRY_SECONDS for uid in going), default=inf)
 
     def _unit_of(self, pod: Pod) -> object:

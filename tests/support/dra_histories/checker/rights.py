@@ -47,11 +47,9 @@ class Evictions:
             by = self._books.known.get(eviction.preemptor)
             if pod.gang.workload.is_kueues or (by and by.gang.workload.is_kueues and pod.gang.workload.priority >= 0):
                 yield "right", f"{eviction.pod} is evicted ({eviction.reason}), though that is for Kueue to decide"
-            if eviction.reason == ev.DRAINED:
-                yield from self._drained(pod)
-                continue
             is_stale = eviction.reason in {ev.STALE, ev.GANG_MOVED}
             found = self._stale(pod, eviction.reason) if is_stale else self._for_job(pod, eviction)
+            found = self._drained(pod) if eviction.reason == ev.DRAINED else found
             yield from ((invariant, f"{eviction.pod} is evicted ({eviction.reason}) {why}") for invariant, why in found)
         for gang in dict.fromkeys(pod.gang for pod in self._victims):
             left = self._left(gang)
@@ -69,7 +67,7 @@ class Evictions:
 
     def _drained(self, pod: Member) -> Iterator[tuple[str, str]]:
         if self._books.stop_policy(pod.gang) != ev.DRAIN:
-            yield "right", f"{pod.made.pod} is evicted, though its queue is not drained"
+            yield "right", "though its queue is not drained"
 
     def _stale(self, pod: Member, reason: str) -> Iterator[tuple[str, str]]:
         gang, now = pod.gang, self._books.now

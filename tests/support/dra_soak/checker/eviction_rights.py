@@ -104,7 +104,7 @@ def _runs(books: Books, made: ev.Created) -> bool:
 
 
 def _unpromised(made: ev.Created) -> Iterator[ev.Evicted]:
-    """Yield the evictions that need no BindRequest: of a drained queue or broken gang, and from a faulty or taken GPU."""
+    """Yield the evictions that need no BindRequest: of a drain or a broken gang, and from a faulty or taken GPU."""
     yield from (
         ev.Evicted(made.pod, reason) for reason in (ev.DRAINED, ev.STALE, ev.GANG_MOVED, ev.FAULTY, ev.COLLISION)
     )
