@@ -4,6 +4,7 @@ The attempt of a pod that has to wait ends its promise, its reservation and its 
 """
 
 from collections.abc import Iterable, Mapping
+from heapq import nsmallest
 
 from msgspec.structs import replace
 
@@ -21,6 +22,8 @@ from dra_scheduling.model.pods import Node, Pod
 
 ABSENT_SECONDS = 900.0
 """So long a workload without pods keeps its size. A Job backs off for up to ten minutes."""
+SIZES_PER_NODE = 500
+"""They share few HoldSets, since a node with a hold is never judged together with equal ones."""
 
 
 class QueuePauses(LoopPart):
@@ -85,9 +88,11 @@ class QueuePauses(LoopPart):
         if terms is None or terms.stop_policy != HOLD or size <= 0:
             self._book.end(*filter(None, (hold,)))
             return
-        own = min(map(self._cluster.placements.node_of, workload.placed), default="") if workload and not hold else ""
-        node = hold.node if hold else own
-        node = node if node in nodes else min(nodes, default=node)
+        node = hold.node if hold else ""
+        if node not in nodes:
+            if not nodes:
+                return
+            node = nsmallest(1 + self._book.count_of(PAUSED_SIZE) // SIZES_PER_NODE, nodes)[-1]
         until = None if workload else (hold and hold.until) or now + ABSENT_SECONDS
         reason = f"for the replacements of a workload while queue {terms.name} is paused"
         if (new := Hold(kind=PAUSED_SIZE, id=name, node=node, reason=reason, size=size, until=until)) != hold:

@@ -202,7 +202,7 @@ def _nodes_for(cluster: Cluster, gang: ShortGang, fresh: Collection[str]) -> set
     free = {
         name
         for name in fresh
-        if all(one.queue or JobKey(*one.beneficiary) == gang.job.key for one in cluster.holds.on(name))
+        if all(one.queue or one.size or JobKey(*one.beneficiary) == gang.job.key for one in cluster.holds.on(name))
     }
     domains = required_domains(cluster, gang.job) if free else None
     return free if domains is None else max(map(free.intersection, domains.values()), key=len, default=set())
