@@ -21,7 +21,7 @@ TEST = $(TOOLS) exec $(PY) -m dra_test --servers $(SERVERS) $(SAMPLE)
 unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo announce-build test test-all test-rest test-unit test-server verify verify-table coverage test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
+.PHONY: help sync lock demo announce-build test test-all test-rest test-unit test-server verify verify-table coverage test-workloads test-machines test-nvidia e2e node lint fmt docs example screenshot bench brute-force histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -81,6 +81,9 @@ test-workloads: control-plane ## run workloads under the real JobSet, LeaderWork
 
 test-machines: control-plane ## get new nodes from the real Karpenter and Cluster API (Linux; ONLY="karpenter and gang")
 	@$(TOOLS) $(PY) -m dra_machines $(if $(ONLY),-k "$(ONLY)") $(PYTEST_ARGS)
+
+test-nvidia: control-plane ## let NVIDIA's own DRA driver prepare the claims, without a GPU (Linux and gcc; ONLY=fractions)
+	@$(TOOLS) $(PY) -m dra_nvidia $(if $(ONLY),-k "$(ONLY)") $(PYTEST_ARGS)
 
 # Two clusters at a time: the ten minutes of churn run beside the rest.
 e2e: node ## run pods on real nodes: kubelet, containerd, runc and DRA drivers (root on Linux)

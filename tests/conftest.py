@@ -30,7 +30,7 @@ pytest_plugins = (
     "dra_pytest.hangs",
 )
 # They need programs of their own, and run only where their folder is named, as their targets of `make` do.
-collect_ignore = ["e2e", "workloads", "machines"]
+collect_ignore = ["e2e", "workloads", "machines", "nvidia"]
 
 # On a slow machine everything is slow.
 UNTIMED = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])

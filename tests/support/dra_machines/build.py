@@ -9,4 +9,6 @@ SUITE = Suite(
         "cluster-api": ("sigs.k8s.io/cluster-api", "/core"),
         "kubeadm-bootstrap": ("sigs.k8s.io/cluster-api", "/bootstrap/kubeadm"),
     },
+    # It renders the rights of the role cluster-api.
+    tools=("helm",),
 )

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.go_build import GoProgram, Say, build_missing, cache_root, download_sources, source_digest
+from dra_tools.programs import MissingProgramError, find
 from dra_workloads.isolation import UNSHARE, check_allowed
 
 
@@ -17,12 +18,28 @@ class Suite:
     """The folder tests/NAME. `sources` has for each program its module and the folder of its main package in there.
 
     A program that is `apart` is pinned in a folder of its own name, so its versions and the others' do not meet.
+    `tools` are installed beforehand, which cannot be done from within the namespace.
     """
 
-    def __init__(self, name: str, sources: Mapping[str, tuple[str, str]], apart: Collection[str] = ()) -> None:
-        self._name, self._sources = name, sources
+    def __init__(
+        self,
+        name: str,
+        sources: Mapping[str, tuple[str, str]],
+        apart: Collection[str] = (),
+        tools: Collection[str] = (),
+    ) -> None:
+        self._name, self._sources, self._tools = name, sources, tools
         self._folder = Path(__file__).parents[2] / name
         self._modules = {program: self._folder / (program if program in apart else "go") for program in sources}
+
+    def check(self) -> None:
+        """Raises `ControlPlaneError` with what this machine lacks."""
+        check_allowed()
+        try:
+            for tool in self._tools:
+                find(tool)
+        except MissingProgramError as error:
+            raise ControlPlaneError(str(error)) from error
 
     def programs(self) -> dict[str, GoProgram]:
         """The programs by name, built or not."""
@@ -42,7 +59,10 @@ class Suite:
     def build(self, names: Collection[str], say: Say) -> None:
         """Builds those of some programs that are missing. Raises `ControlPlaneError`."""
         build_missing([program for name, program in self.programs().items() if name in names], say)
-        # Nothing can be downloaded from within the namespace.
+        self.download(names)
+
+    def download(self, names: Collection[str]) -> None:
+        """Fetches the sources that the tests of some programs read, since the namespace has no network."""
         for name in names:
             self.source_folder(name)
 
@@ -50,7 +70,7 @@ class Suite:
         """Builds all programs, or those `needed` for pytest's arguments, and runs pytest."""
         arguments = [str(self._folder), "--timeout=1800", *arguments]
         try:
-            check_allowed()
+            self.check()
             self.build(needed(arguments) if needed else self._sources, self._say)
         except ControlPlaneError as error:
             self._say(str(error))

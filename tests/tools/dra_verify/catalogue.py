@@ -6,22 +6,15 @@ from functools import partial
 from dra_controlplane.build import DEFAULT_VERSION, chosen_module, known_versions
 from dra_controlplane.conda import install_package
 from dra_controlplane.errors import ControlPlaneError
+from dra_machines.build import SUITE as MACHINES
 from dra_node import machine
-from dra_tools.programs import MissingProgramError, find
+from dra_nvidia.build import SUITE as NVIDIA
 from dra_verify.suites import Suite
 from dra_workloads.isolation import check_allowed
 
 HISTORIES = 20_000
 HISTORIES_PER_PART = 2_500
 """Half an hour of CPU time, so that a run that is stopped loses no more."""
-
-
-def _check_machines() -> None:
-    check_allowed()
-    try:
-        find("helm")
-    except MissingProgramError as error:
-        raise ControlPlaneError(str(error)) from error
 
 
 def _check_kubernetes(version: str) -> None:
@@ -58,11 +51,12 @@ OF_ONE_SIZE = (
     Suite("full", ("make", "test-all", "FULL=1")),
     Suite("brute-force", ("make", "brute-force")),
     Suite("docs", ("make", "docs")),
+    Suite("nvidia", ("make", "test-nvidia"), NVIDIA.check),
 )
 SUITES = (
     *OF_ONE_SIZE,
     Suite("workloads", ("make", "test-workloads", f"ONLY={WORKLOAD_LIVES}"), check_allowed),
-    Suite("machines", ("make", "test-machines", f"ONLY={MACHINE_LIVES}"), _check_machines),
+    Suite("machines", ("make", "test-machines", f"ONLY={MACHINE_LIVES}"), MACHINES.check),
     Suite("e2e", ("make", "e2e", "DRA_CHURN_SECONDS=180"), machine.check),
     Suite("oracle", ("make", "oracle", "WORLDS=1000")),
     Suite("histories", ("make", "histories", "HISTORIES=500")),
@@ -75,7 +69,7 @@ SUITES = (
 LONG_SUITES = (
     *OF_ONE_SIZE,
     Suite("workloads-long", ("make", "test-workloads"), check_allowed),
-    Suite("machines-long", ("make", "test-machines"), _check_machines),
+    Suite("machines-long", ("make", "test-machines"), MACHINES.check),
     Suite("e2e-long", ("make", "e2e"), machine.check),
     Suite("oracle-long", ("make", "oracle")),
     *(

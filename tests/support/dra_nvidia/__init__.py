@@ -1,0 +1,1 @@
+"""NVIDIA's own DRA driver, on machines without a GPU."""
