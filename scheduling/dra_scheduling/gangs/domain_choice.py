@@ -15,7 +15,7 @@ from dra_scheduling.gangs.gang_proofs import room_shortage
 from dra_scheduling.gangs.member_view import MemberView
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import MemberKind, Shortfall
-from dra_scheduling.gangs.topology_domains import DomainPath, Levels, enclosing, nodes_in, paths_of
+from dra_scheduling.gangs.topology_domains import DomainPath, Levels, enclosing, nodes_in, paths_of, pinned_domains
 from dra_scheduling.state.gang_refusals import Obstacle, TriedDomain
 from dra_scheduling.topology.node_sets import NodeMask, Partition
 
@@ -36,9 +36,9 @@ def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeSc
     """Yield the domains for a group, the best first. Only those that cannot hold it are left out."""
     seen: set[NodeMask] = {0}
     anchors = paths_of(gang.cluster, levels.labels, group.anchors)
-    running = {path[: levels.required] for path in anchors}
+    pinned = pinned_domains(gang.cluster, levels, group.anchors)
     for path, nodes in _domains(gang, group, levels, outer.nodes, anchors):
-        if nodes not in seen and (not running or path[: levels.required] in running):
+        if nodes not in seen and (pinned is None or path[: levels.required] in pinned):
             seen.add(nodes)
             packed = group if len(path) < levels.preferred else outer.packed
             if path:
@@ -68,11 +68,14 @@ def _domains(
 
 
 def _no_domain(gang: PartialGang, group: Shortfall, levels: Levels) -> str:
-    """Return why there is no domain to try: none exists, or all are full or refuse the pods."""
+    """Return why there is no domain to try: its own is unknown, none exists, or all are full or refuse the pods."""
     level, owner = levels.labels[levels.required - 1], f"for subgroup {group.name}, " if group.name else ""
+    labels = f"the topology labels that it requires ({', '.join(levels.labels)})"
+    if pinned_domains(gang.cluster, levels, group.anchors) == set():
+        return f"{owner}its members run on nodes that lack {labels}, such as {min(group.anchors)}"
     if any(gang.cluster.topology.nodes.table(Partition(level, levels.labels)).members.values()):
         return f"{owner}no node in any {level} can take its pods"
-    return f"{owner}no node has the topology labels that it requires ({', '.join(levels.labels)})"
+    return f"{owner}no node has {labels}"
 
 
 def nearest_nodes(gang: PartialGang, view: MemberView, scope: NodeScope, pods: int) -> Iterator[NodeMask]:

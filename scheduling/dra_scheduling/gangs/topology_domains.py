@@ -58,6 +58,16 @@ def paths_of(cluster: Cluster, labels: tuple[str, ...], nodes: Iterable[str]) ->
     return sorted({path_of(cluster, labels, node) for node in nodes} - {()})
 
 
+def pinned_domains(cluster: Cluster, levels: Levels, nodes: Iterable[str]) -> set[DomainPath] | None:
+    """Return the required domains to which members on these nodes confine their group; None if it is free to choose.
+
+    The set is empty if all those nodes lack a label. NVIDIA's driver removes that of the clique while it restarts, and
+    any choice then could split the group.
+    """
+    present = [node for node in nodes if node in cluster.nodes] if levels.required else []
+    return {path[: levels.required] for path in paths_of(cluster, levels.labels, present)} if present else None
+
+
 def nodes_in(cluster: Cluster, labels: tuple[str, ...], path: DomainPath, among: NodeMask) -> NodeMask:
     """Return those of the nodes that are in the domain; the empty path has all."""
     for label, value in zip(labels, path, strict=False):
@@ -81,11 +91,10 @@ def required_domains(cluster: Cluster, job: Job) -> dict[str, list[str]] | None:
     levels = levels_of(cluster, job, job.root.constraint) if job.root.constraint.is_set else None
     if not isinstance(levels, Levels) or not levels.required:
         return None
-    running = (node for _, node in cluster.jobs.places(job))
-    pinned = {path[: levels.required] for path in paths_of(cluster, levels.labels, running)}
+    pinned = pinned_domains(cluster, levels, (node for _, node in cluster.jobs.places(job)))
     found: dict[str, list[str]] = {}
     for node in sorted(cluster.nodes):
         path = path_of(cluster, levels.labels, node)[: levels.required]
-        if path and (not pinned or path in pinned):
+        if path and (pinned is None or path in pinned):
             found.setdefault("/".join(path), []).append(node)
     return found

@@ -104,6 +104,16 @@ a level without a Topology is a node label: {fleet: "1:r1 2:r2", g: {min: 2, req
 the nodes say why a member fits nowhere:
   {fleet: 1 1, g: {min: 2}, pods: {p: {count: 2, cpu: 65}}, says: "0/2 nodes fit: on 2: Insufficient cpu"}
 no node has the labels: {fleet: "8", g: {min: 2, required: rack}, pods: 2x1, says: has the topology labels that it requires (t/rack)}
+a member waits while the domain of the others is unknown: &unlabelled
+  fleet: "1 1:r2"
+  g: {min: 2, required: rack}
+  pods: {old: {are: 1x1, runs: n0}, p: 1x1}
+  says: its members run on nodes that lack the topology labels that it requires (t/rack), such as n0
+a surplus member waits while the domain of the others is unknown: {<<: *unlabelled, g: {min: 1, required: rack}}
+a preference does not wait while the domain of the others is unknown:
+  {fleet: "1 1:r2", g: {min: 2, preferred: rack}, pods: {old: {are: 1x1, runs: n0}, p: 1x1}, to: [1]}
+one labelled member is enough while the domain of the others is unknown:
+  {fleet: "1 1:r1 2:r2", g: {min: 3, required: rack}, pods: {a: {runs: n0}, b: {runs: n2}, p: 1x1}, to: [2]}
 the Topology is missing: {fleet: "8", g: {required: rack, topology: x}, pods: 1x1, says: Topology x does not exist}
 the level is unknown: {fleet: "8", g: {preferred: row}, pods: 1x1, says: has no level row}
 the subgroup is unknown: {fleet: "8", g: {subgroups: {b: {min: 1}}}, pods: {a: 1x1 x, b: 1x1 b}, to: {b: [0]}, says: no subgroup "x"}
