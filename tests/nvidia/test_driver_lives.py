@@ -1,10 +1,13 @@
 """Lives beside NVIDIA's driver. A pod runs only if the real plugin has prepared its claims at the first call."""
 
+import json
+import re
 import signal
 from collections import Counter
 
 import pytest
 
+from dra_builders import nvidia
 from dra_cluster.mirror import PODS
 from dra_controlplane.installation import apply_fraction_policies
 from dra_nvidia.build import compile_nvml
@@ -21,6 +24,17 @@ CLIQUE = "nvidia.com/gpu.clique"
 def site(tmp_path):
     with running_site(compile_nvml(tmp_path), tmp_path) as running:
         yield running
+
+
+def test_the_benchmarks_have_the_slices_of_the_real_plugin(site):
+    def shape(slices):
+        specs = [{"devices": [], **one["spec"]} for one in slices]
+        for spec in specs:
+            spec["devices"].sort(key=lambda device: device["name"])
+        return json.loads(re.sub(r"GPU-[-0-9a-f]{36}", "UUID", json.dumps(specs)))
+
+    assert shape(site.add_node("n1", *[H100] * 8, driver=DYNAMIC_MIG).slices()) == shape(nvidia.partitioned("n1"))
+    assert shape(site.add_node("n2", *[H100] * 8, driver=shares("memory")).slices()) == shape(nvidia.shared("n2"))
 
 
 def test_the_manuals_first_day_with_static_mig(site):
@@ -192,3 +206,21 @@ def test_the_manuals_nvlink_gang_gets_its_channels_and_outlives_its_clique_label
         site.kubelet.exit(site.pods()[name], 0)
     site.until(lambda: len(site.api.items(PODS)) == 3, "the daemons to end")
     assert not any(node.prepared() for node in site.nodes.values())
+
+
+def test_a_gang_grows_only_in_its_clique_while_the_driver_restarts(site):
+    node = site.add_node("a1", H100, H100, clique=1)
+    site.start_operator()
+    site.apply_example("nvlink-job.yaml", "PodGroup")
+    site.submit("first", 1, 2, gang="training")
+    site.settle(running=2)
+    site.add_node("a2", H100, clique=1)
+    site.add_node("b1", H100, clique=2)
+
+    node.stop_driver()
+    site.stays(site.kubelet.running())
+    site.submit("late", 1, gang="training")
+    site.settle(running=2, refused=1)
+    node.start_driver()
+
+    assert site.settle(running=3)["late-0"] == "a2 gpu-0"

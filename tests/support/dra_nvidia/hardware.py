@@ -7,9 +7,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from dra_builders.nvidia import PROFILES
 from dra_nvidia.build import KERNEL_DRIVER
 
-PROFILE_IDS = {"1g.10gb": 19, "1g.10gb+me": 20, "1g.20gb": 15, "2g.20gb": 14, "3g.40gb": 9, "4g.40gb": 5, "7g.80gb": 0}
+PROFILE_IDS = {name: one.number for name, one in PROFILES.items()}
 MODELS = ("H100", "L4")
 CAPABILITIES = "proc/driver/nvidia/capabilities"
 DEVICE_LIST = "Character devices:\n195 nvidia\n234 nvidia-caps-imex-channels\n235 nvidia-caps\n\nBlock devices:\n"

@@ -65,7 +65,9 @@ class Site:
                 {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": name}, "spec": spec}
             )
 
-    def submit(self, name: str, wants: float | str, count: int = 1, *, queue: str = "", on: str | None = None) -> None:
+    def submit(
+        self, name: str, wants: float | str, count: int = 1, *, queue: str = "", gang: str = "", on: str | None = None
+    ) -> None:
         """Creates the pods NAME-0 and so on. Each wants whole GPUs, a fraction of one, or a MIG profile."""
         claims = []
         if isinstance(wants, str):
@@ -76,6 +78,7 @@ class Site:
             pod = manifests.pod(f"{name}-{number}", *claims, limits={GPU: wants} if type(wants) is int else {}, on=on)
             pod["metadata"]["labels"] = {QUEUE: queue} if queue else {}
             pod["metadata"]["annotations"] = {"gpu-fraction": str(wants)} if isinstance(wants, float) else {}
+            pod["metadata"]["annotations"] |= {"pod-group-name": gang} if gang else {}
             pod["spec"]["terminationGracePeriodSeconds"] = 30
             self.api.create(pod)
 
