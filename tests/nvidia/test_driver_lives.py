@@ -72,7 +72,10 @@ def test_eight_cards_hold_56_small_partitions(site):
     node = site.add_node("n1", *[H100] * 8, driver=DYNAMIC_MIG)
     site.start_operator()
 
-    site.submit("small", "1g.10gb", 57)
+    for wave in range(1, 8):
+        site.submit(f"wave-{wave}", "1g.10gb", 8)
+        site.settle(running=8 * wave)
+    site.submit("surplus", "1g.10gb")
 
     site.settle(running=56, refused=1)
     assert [len(node.hardware.partitions(card)) for card in range(8)] == [7] * 8
@@ -202,10 +205,10 @@ def test_the_manuals_nvlink_gang_gets_its_channels_and_outlives_its_clique_label
     site.stays(running)
     site.nodes["b1"].start_driver()
 
-    for name in running:
+    for name in running.keys() - {"notebook-0"}:
         site.kubelet.exit(site.pods()[name], 0)
     site.until(lambda: len(site.api.items(PODS)) == 3, "the daemons to end")
-    assert not any(node.prepared() for node in site.nodes.values())
+    assert [name for name, node in site.nodes.items() if node.prepared()] == ["a2"]
 
 
 def test_a_gang_grows_only_in_its_clique_while_the_driver_restarts(site):

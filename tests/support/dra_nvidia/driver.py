@@ -31,6 +31,10 @@ def install_driver(plane: ControlPlane) -> None:
     for one in (manifests.namespace(NAMESPACE), *_chart()):
         if one["kind"] in {*RIGHTS, "DeviceClass"}:
             api.apply(one)
+    # Our server has OwnerReferencesPermissionEnforcement. A second daemon then needs this to become a clique's owner.
+    role = api.get("rbac.authorization.k8s.io/v1/clusterroles", f"{DAEMON}-role")
+    rule = {"apiGroups": ["resource.nvidia.com"], "resources": ["computedomaincliques"], "verbs": ["delete"]}
+    api.put(role | {"rules": [*role["rules"], rule]})
 
 
 def start_controller(plane: ControlPlane) -> None:

@@ -46,6 +46,7 @@ class Hardware:
         self._write("proc/devices", DEVICE_LIST)
         self._write("proc/sys/kernel/random/boot_id", uuid.uuid4())
         self._add_capability("fabric-imex-mgmt", 1)
+        self._path("driver-root/proc").symlink_to("../proc")
         for name, script in SCRIPTS.items():
             self._write(f"driver-root/usr/bin/{name}", f"#!/bin/sh\n{script}\n").chmod(0o755)
         for name in ("libnvidia-ml.so.1", f"libnvidia-ml.so.{KERNEL_DRIVER}", f"libcuda.so.{KERNEL_DRIVER}"):

@@ -4,7 +4,9 @@ import json
 import os
 import signal
 import subprocess
+import threading
 from collections.abc import Mapping
+from contextlib import nullcontext
 from pathlib import Path
 
 import yaml
@@ -43,6 +45,8 @@ class Node:
         self.has_driver = False
         self._plane, self._api, self._root, self._address = plane, plane.client(), hardware.root, address
         self._settings = {**SETTINGS, "NODE_NAME": self.name, **settings}
+        # The GPU plugin serves one call at a time, and fails those that wait ten seconds for their turn.
+        self._turns = {DRIVER: threading.Lock()}
         self._api.create(manifests.node(self.name))
 
     def start_driver(self) -> None:
@@ -74,8 +78,10 @@ class Node:
         names, socket = [claim["metadata"][key] for key in ("namespace", "name", "uid")], self._socket(driver)
         # The whole path may be too long for a socket.
         command = [SUITE.programs()[CALL_PLUGIN].target, f"/proc/self/cwd/{socket.name}", verb, *names]
-        done = subprocess.run(command, cwd=socket.parent, capture_output=True, text=True, check=False)
+        with self._turns.get(driver, nullcontext()):
+            done = subprocess.run(command, cwd=socket.parent, capture_output=True, text=True, check=False)
         answer = {"error": done.stderr} if done.returncode else json.loads(done.stdout)
+        assert answer is not None, f"{driver} on {self.name} gave up on {names[1]}; its log says why"
         assert "error" not in answer, f"{driver} on {self.name} did not {verb} {names[1]}: {answer['error']}"
         return [one["device_name"] for one in answer.get("devices", ())]
 
