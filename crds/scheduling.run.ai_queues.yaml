@@ -228,6 +228,18 @@ spec:
                     fairShare: {type: string}
                     allocated: {type: string}
                     requested: {type: string}
+                users:
+                  description: With fairSharing, what the users of this queue alone lately held.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  properties:
+                    lastUpdateTime: {type: string, format: date-time}
+                    average:
+                      description: A decaying average by user and resource.
+                      type: object
+                      additionalProperties:
+                        type: object
+                        additionalProperties: {type: number, minimum: 0}
                 conditions:
                   description: Valid, Orphan and OverQuota.
                   type: array

@@ -4,7 +4,7 @@ Nothing is ever booked here. Commitments and claims report what they touch, and 
 the next read. A rollback touches the same ones, so it needs no inverse, and a trial that reads no charge derives none.
 """
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Hashable, Iterable
 
 from msgspec.structs import replace
 
@@ -27,6 +27,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.queues.device_hours import Account
+from dra_scheduling.queues.users import UserSums, user_in
 
 _STAYING, _USING = (Stage.PLACED, Stage.PROMISED), (Stage.PLACED, Stage.LEAVING, Stage.STUCK)
 
@@ -41,6 +42,7 @@ class ChargeBook:
         self.watcher: Callable[[Iterable[ObjectKey]], object] = lambda _pods: None
         """Is called with the pods whose entries, or whose claims with a charge, were derived again."""
         self.sums = QueueSums()
+        self.by_user = UserSums({})
         self.barriers = BarrierSums()
         self.in_use: dict[Account, int] = {}
         """The devices of placed and terminating pods. Promises and holds are charged, but use nothing yet."""
@@ -97,6 +99,9 @@ class ChargeBook:
         """Sum up along the tree as it is now. Under a new tree, every reader of the touched queues starts over."""
         self.sums.set_paths(self.reader.sources.tree.attached)
         self.touched_queues.clear()
+        if (sharing := self.reader.sources.tree.sharing) != self.by_user.sharing:
+            self.by_user = UserSums(sharing)
+            self.touched_pods.update(self.pods)
 
     def touch_estimates(self) -> None:
         """Note that published devices have changed, from which some demands are estimated."""
@@ -157,6 +162,16 @@ class ChargeBook:
                     del self.users[claim]
                 self.touched_claims.add(claim)
         self._replace(key, before.own if before else None, now.own if now else None, self._estimated_pods)
+        if self.by_user.sharing:
+            self._count_for_user(key, now, key)
+
+    def _count_for_user(self, key: Hashable, entry: PodEntry | ClaimEntry | None, owner: ObjectKey | None) -> None:
+        pod = self.reader.sources.placements.pods.get(owner) if owner else None
+        if entry is None or pod is None or entry.own.payer.stage not in _STAYING:
+            self.by_user.count(key, None, {})
+        else:
+            user = user_in(self.by_user.sharing, entry.own.payer.queue, pod)
+            self.by_user.count(key, user, entry.own.demand.expected)
 
     def _choose_first_user(self, claim: ObjectKey, pods: Collection[ObjectKey]) -> None:
         stage = min([one.payer.stage for one in self.users.get(claim, ())], default=None)
@@ -183,6 +198,8 @@ class ChargeBook:
         for one in now.inputs if now else ():
             move_member(self._by_input, key, None, one)
         self._replace(key, before.own if before else None, now.own if now else None, self._estimated_claims)
+        if self.by_user.sharing:
+            self._count_for_user(("claim", key), now, self.first_users.get(key) or next(iter(pods), None))
 
     def _count(self, namespace: str, entry: ChargeEntry, sign: int) -> None:
         """Count an entry behind its barrier, among the devices in use, and among the parts of devices."""

@@ -24,6 +24,7 @@ from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.charges.queue_limits import QueueLimits
 from dra_scheduling.charges.restricted_nodes import is_tainted_as_down
+from dra_scheduling.charges.user_shares import UserShares
 from dra_scheduling.cluster.awaited_pods import AwaitedPods
 from dra_scheduling.cluster.driver_admission import DriverAdmission
 from dra_scheduling.cluster.faulty_pods import FaultyPods
@@ -200,6 +201,7 @@ class Cluster:
         self.shares = FairShares(
             self.queues, self.charges, self.charges.usable, self.charges.smallest_parts, self.charges
         )
+        self.users = UserShares(self.charges)
         self.gpu_sharing = GpuSharing(self.pools, self.classes, self.inventory.instance_types, gpu)
         self.gang_nodes = GangNodes(self.jobs, self.changes, self.holds)
         self.reservations = ReservedNodes(self.holds, self.charges, self.shares, self.ledger)

@@ -209,7 +209,8 @@ class Planner:
             one: why for one in asked if not gang_of(self._cluster, one.pod) and (why := self._waits(one)) is not None
         }
         refused += [unplaced(one.pod, (why,)) for one, why in waits.items()]
-        left = sorted((one for one in asked if one not in waits), key=planning_order)
+        by_key = {one.pod.key: one for one in sorted(asked, key=planning_order) if one not in waits}
+        left = [by_key[pod.key] for pod in self._cluster.users.in_turns([one.pod for one in by_key.values()])]
         self._least = _least_of(left)
         verdicts: Verdicts = {}
         effort = self.hosts.context.effort

@@ -98,6 +98,7 @@ def queue_status(figures: QueueFigures, before: QueueStatus, now: str) -> QueueS
         requested=quantities(figures.requested),
         fair_share=quantities(figures.fair_share),
         conditions=conditions,
+        users=before.users,
         gpus=ShownGPUs(
             *(_rounded(one.get(GPU, 0)) for one in (figures.fair_share, figures.allocated, figures.requested))
         ),

@@ -77,6 +77,8 @@ class QueueTree:
         self.usage: QueueUsage | None = None
         self.revision = 0
         """Changes with the terms of any queue, but not with a status."""
+        self.past_revision = 0
+        """Changes with the past usage of any queue's users."""
         self.elsewhere: Callable[[str], str | None] = no_other_shard
         """Returns the message for a queue that another shard has."""
         self._terms: dict[str, QueueTerms] = {}
@@ -89,7 +91,8 @@ class QueueTree:
         """Add an object or take over its new state."""
         if isinstance(value, QueueUsage):
             return self._set_usage(value.metadata.name, value)
-        self.objects[value.name] = value
+        before = exchange(self.objects, value.name, value)
+        self.past_revision += value.status.users != (before.status.users if before else None)
         terms = terms_of(value)
         if self._terms.get(value.name) == terms:
             return ClusterEvent.NOTHING
@@ -220,6 +223,12 @@ class QueueTree:
             if (strictest := max(self._upwards(name), key=_strictness)).stop_policy != NO_STOP
         }
 
+    @cached_property
+    def sharing(self) -> Mapping[str, FairSharing]:
+        """The `fair_sharing` of each queue that has one."""
+        is_used = any(one.fair_sharing for one in self.repaired.terms.values())
+        return {name: found for name in self.objects if (found := self.fair_sharing(name))} if is_used else {}
+
     def fair_sharing(self, queue: str) -> FairSharing | None:
         """Return the nearest `fairSharing` upwards."""
         return next((one.fair_sharing for one in self._upwards(queue) if one.fair_sharing), None)
@@ -241,7 +250,7 @@ class QueueTree:
         return _Links(self.repaired.terms)
 
     def _changed(self) -> ClusterEvent:
-        for cached in ("_links", "repaired", "models", "paused"):
+        for cached in ("_links", "repaired", "models", "sharing", "paused"):
             vars(self).pop(cached, None)
         self.revision += 1
         return ClusterEvent.QUEUES

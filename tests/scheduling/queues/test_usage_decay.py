@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from dra_cases.queue_tables import nano, queue, table_of, tree_of
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.queues import QueueUsage, QueueUsageSpec
-from dra_scheduling.queues.usage_decay import UsageMeter
+from dra_scheduling.model.crds.queues import QueueUsage, QueueUsageSpec, UserUsage
+from dra_scheduling.queues.usage_decay import MOST_USERS, UsageMeter
 from dra_scheduling.wire import write
 
 HOUR = 3600
@@ -48,3 +48,18 @@ def test_of_too_many_queues_the_biggest_users_are_kept() -> None:
 
     assert len(json.dumps(write(record))) < 500_000
     assert f"{9999:063}" in record.status.queues
+
+
+def test_a_full_record_of_users_takes_a_newcomer_and_empties_when_nothing_runs() -> None:
+    before = UserUsage("1970-01-01T00:00:00Z", {f"u{one}": {"gpu": 0.1} for one in range(MOST_USERS)})
+    meter, total = UsageMeter(0), {"gpu": 8 * 10**9}
+    meter.sample(total, {"new": {"gpu": 10**9}}, 0)
+    meter.sample(total, {"new": {"gpu": 10**9}}, 60)
+    after = meter.averaged_into(before, None)
+    assert (len(after.average), "new" in after.average) == (MOST_USERS, True)
+
+    idle = UsageMeter(60)
+    idle.sample(total, {}, 600)
+    assert idle.averaged_into(after, None) is after
+    idle.sample(total, {}, 30 * 86_400)
+    assert idle.averaged_into(after, None) is None

@@ -88,6 +88,7 @@ class Wish(NamedTuple):
     serves_label: str = ""
     further_completions: int = 0
     """A Job has so many more than its parallelism."""
+    user: str = ""
 
 
 class Step(NamedTuple):

@@ -19,6 +19,9 @@ from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import GPU, figure
+from dra_scheduling.queues.users import User
+from kube_cel.quantity import NANO_PER_UNIT
 
 SHOWN_OF_OTHERS = 5
 
@@ -32,6 +35,8 @@ class PositionRow(Value, frozen=True, kw_only=True):
     expected_start: str | None
     reserved_nodes: tuple[str, ...]
     start: str
+    behind: str = ""
+    """Why another user of the queue goes first."""
 
     @property
     def place(self) -> str:
@@ -45,7 +50,7 @@ class PositionRow(Value, frozen=True, kw_only=True):
         return f"has reserved {in_short(self.reserved_nodes, SHOWN_NODES)}" if self.reserved_nodes else ""
 
     def __str__(self) -> str:
-        return "; ".join(filter(None, (f"Position {self.place}", self.start, self.reserved)))
+        return "; ".join(filter(None, (f"Position {self.place}", self.start, self.reserved, self.behind)))
 
 
 @old_arguments(line="positions")
@@ -60,7 +65,8 @@ def position_row(cluster: Cluster, pod: Pod, now: str, positions: QueuePositions
     is_first = job.is_gang or positions.jobs[job.key].pods[0].key == pod.key
     start = place.expected_start if is_first else "" if own is None else time_of(own)
     length = sum(ordering_queue(cluster, one.job) == queue for one in positions.jobs.values())
-    return _row(place, start, _expected(start, now) or _why_unknown(cluster, pod, positions), queue, length)
+    row = _row(place, start, _expected(start, now) or _why_unknown(cluster, pod, positions), queue, length)
+    return replace(row, behind=_why_behind(cluster, pod, positions))
 
 
 def with_latest_start(row: PositionRow | None, start: str, now: str) -> PositionRow | None:
@@ -114,6 +120,24 @@ def _row(place: QueuePosition, start: str, text: str, queue: str, length: int | 
 def _expected(start: str, now: str) -> str:
     text = start_text(start, now)
     return text and ("expected to start now" if text == "now" else f"expected to start by {text}")
+
+
+def _why_behind(cluster: Cluster, pod: Pod, positions: QueuePositions) -> str:
+    """Return the usage of the pod's user, and of the first other one that is ahead at the same priority."""
+    shares, own = cluster.users, positions.jobs[cluster.jobs.job_of(pod).key]
+    if (user := shares.user_of(pod)) is None:
+        return ""
+    ahead = (one for one in positions.jobs.values() if one.position < own.position)
+    rivals = (one for one in ahead if (one.job.queue, one.job.priority) == (own.job.queue, own.job.priority))
+    other = next((its for one in rivals if (its := shares.user_of(one.pods[0])) != user), None)
+    shares.refresh()
+
+    def usage(one: User) -> str:
+        name = shares.dominant(one)[1] or GPU
+        held, average = shares.held(one).get(name, 0), round(shares.average(one).get(name, 0) * NANO_PER_UNIT)
+        return f"{one[1]} has {figure(name, held)} {name} (recent average {figure(name, average)})"
+
+    return f"users take turns, least usage first: {usage(user)}, {usage(other)}" if other else ""
 
 
 def _why_unknown(cluster: Cluster, pod: Pod, positions: QueuePositions) -> str:

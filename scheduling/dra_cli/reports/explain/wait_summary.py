@@ -355,7 +355,7 @@ def _who(trial: JobTrial) -> str:
 def _start(line: PositionRow | None) -> str:
     if line is None:
         return UNKNOWN_START
-    return "; ".join(filter(None, (line.start or UNKNOWN_START, f"position {line.place}", line.reserved)))
+    return "; ".join(filter(None, (line.start or UNKNOWN_START, f"position {line.place}", line.reserved, line.behind)))
 
 
 def _never(cluster: Cluster, found: Explanation, effort: int) -> str:

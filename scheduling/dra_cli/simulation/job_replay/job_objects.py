@@ -27,6 +27,7 @@ from dra_scheduling.wire import KubernetesObject
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Family, Quantity
 
 NAMESPACE = "replay"
+USER_LABEL = "user"
 CLAIM = "gpus"
 NO_BACKOFF_LIMIT = 2**31 - 1
 
@@ -72,12 +73,14 @@ class JobObjects:
                     template = self._template(key, device_class, size.gpus)
                     self._templates[key] = _narrowed(template, self._shapes.gpus_of(row).expression)
                     yield self._templates[key]
+        user = row.user or row.name.rpartition("/")[0]
         maker, pods = ClaimMaker({}, self._templates, {}), []
         for number, size in enumerate(sizes):
             meta = ObjectMeta(
                 name=f"{name}-{run}-{number}",
                 namespace=NAMESPACE,
                 creation_timestamp=now,
+                labels={USER_LABEL: user} if user and self._api.cluster.queues.sharing else {},
                 annotations={POD_GROUP_ANNOTATION: name},
                 owner_references=owners,
             )

@@ -31,6 +31,7 @@ class JobField(StrEnum):
     POD_SETS = "pod_sets"
     TRES = "AllocTRES"
     QUEUE = "queue"
+    USER = "user"
     PRIORITY = "priority"
     PREEMPTIBILITY = "preemptibility"
     CLASS = "device_class"
@@ -99,6 +100,7 @@ _NAMES: Mapping[JobField, tuple[str, Mapping[str, float]]] = {
     JobField.PREEMPTIBILITY: ("preemptibility", {}),
     JobField.CLASS: ("deviceclass deviceclassname", {}),
     JobField.GPU_TYPE: ("gputype, gpumodel, gpuspec", {}),
+    JobField.USER: ("user, username, namespace", {}),
     JobField.FLAVORS: ("flavors, flavor resourceflavor", {}),
     JobField.SELECTOR: ("nodeselector", {}),
     JobField.STATE: ("state, status, podphase", {}),

@@ -176,6 +176,7 @@ class _RowReader:
             else self._text(JobField.GPU_TYPE).lower(),
             place=f"line {row.line}",
             preemptibility=self._optional(JobField.PREEMPTIBILITY, _preemptibility) or "",
+            user=self._text(JobField.USER),
             flavors=self._optional(JobField.FLAVORS, lambda _, text: flavors_in(text), _BLANK) or (),
             node_selector=self._optional(JobField.SELECTOR, _selector) or "",
         )

@@ -69,6 +69,8 @@ class JobRow(msgspec.Struct, frozen=True, kw_only=True):
     """Those that Kueue has admitted it to."""
     node_selector: str = ""
     """A valid selector of `kubectl get -l`. It only chooses among flavors."""
+    user: str = ""
+    """Who takes turns in a queue with `fairSharing`."""
 
 
 class JobTable(msgspec.Struct, frozen=True, kw_only=True):

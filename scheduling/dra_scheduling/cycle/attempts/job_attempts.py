@@ -168,6 +168,7 @@ class JobAttempts:
 
     def allocate_ready(self, now: float, limit: int, steps: int) -> Decisions:
         """Return what becomes of up to `limit` ready pods and their gangs. `search_policy` says when a call ends."""
+        self._pods.follow_sharing(now)
         due = self._pods.queue.next_time()
         if due is None or due > now:
             return NO_DECISIONS

@@ -11,17 +11,21 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.keyed_heap import KeyedHeap
+from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import JobPositions, JobSortKey
+from dra_scheduling.cycle.pending.user_turns import gathers_room, turn_of, with_pod
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.backfill import JobRank, ShareRank
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.holds import ReservationTerms, whole_amounts
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.queues.users import User
 from dra_scheduling.state.assignments import PreemptionDelay
 from dra_scheduling.victims.search.later_attempt import LaterPlace
 
@@ -43,6 +47,9 @@ class RefusedPod(Value, frozen=True, kw_only=True):
     tried_at: float | None = None
     reclaims_at: float | None = None
     """The end of its delay, while it spares costly victims."""
+    user: User | None = None
+    keeps_turn: bool = False
+    """Whether it goes before all users, because its job has begun to gather room."""
 
 
 class OverduePods:
@@ -53,17 +60,25 @@ class OverduePods:
         self.pods: dict[str, RefusedPod] = {}
         self._timers: KeyedHeap[str, float] = KeyedHeap()
         self._heaps: dict[str, KeyedHeap[str, JobSortKey]] = {}
+        self._young: dict[str, dict[str, None]] = {}
+        """By queue with users, the pods that have not waited long enough."""
+        self._oldest: dict[str, KeyedHeap[str, float]] = {}
+        """By queue with users, since when its overdue pods wait."""
         for one in state:
             self._set(one)
 
     def refused(self, pod: Pod, now: float, *, is_due: bool = False) -> bool:
         """Note a refusal; return whether the pod has left the order, to be sorted in again."""
-        known = self.pods.get(uid := pod.metadata.uid)
+        known, user = self.pods.get(uid := pod.metadata.uid), self._cluster.users.user_of(pod)
         if known is None:
             # An earlier scheduler has refused it, and the time that it has waited is not to be lost.
             since = min(seconds_of(pod.metadata.creation_timestamp) or now, now) if is_due or was_refused(pod) else now
-            self._set(RefusedPod(pod=pod.key, uid=uid, since=since, due=now if is_due else since + self._seconds))
+            due = now if is_due else since + self._seconds
+            self._set(RefusedPod(pod=pod.key, uid=uid, since=since, due=due, user=user))
             return False
+        if known.user != user:
+            self._set(replace(known, user=user, turn=None))
+            return True
         if known.turn is None:
             return False
         job = self._cluster.jobs.job_of(pod)
@@ -85,6 +100,11 @@ class OverduePods:
         """Keep the result of a trial. Without a time it is to be tried again."""
         self.pods[uid] = replace(self.pods[uid], place=place, tried_at=now)
 
+    def note_reservation(self, uid: str, terms: ReservationTerms) -> None:
+        """Let the pod stay ahead of other users if its job has to gather room."""
+        if (one := self.pods[uid]).user and not one.keeps_turn and gathers_room(whole_amounts(terms.demand)):
+            self._set(replace(one, keeps_turn=True))
+
     def drop(self, uid: str) -> bool:
         """Forget a pod; return whether it was overdue."""
         known = self.pods.pop(uid, None)
@@ -95,7 +115,7 @@ class OverduePods:
         """Take pods that cannot reserve out of the order for a while, so that they hold up no others."""
         for one in filter(None, map(self.pods.get, uids)):
             due = now + doubling_pause(one.pauses + 1, FIRST_PAUSE, LONGEST_PAUSE)
-            self._set(replace(one, turn=None, due=due, pauses=one.pauses + 1))
+            self._set(replace(one, turn=None, due=due, pauses=one.pauses + 1, keeps_turn=False))
 
     def next_time(self) -> float | None:
         """Return when the next pod is overdue."""
@@ -103,11 +123,20 @@ class OverduePods:
 
     def advance(self, now: float) -> bool:
         """Sort in the pods that are due; return whether the first of a class has changed."""
+        is_changed = self._sort_in(now)
+        # Other users need not wait as long as the oldest, or its backlog would get all room meanwhile.
+        for queue in self._young.keys() & self._oldest.keys():
+            if self._oldest[queue].peek()[0] + self._seconds <= now:
+                for uid in list(self._young[queue]):
+                    self._set(replace(self.pods[uid], due=now))
+        return self._sort_in(now) or is_changed
+
+    def _sort_in(self, now: float) -> bool:
         positions, is_changed = None, False
         while (due := self.next_time()) is not None and due <= now:
             one = self.pods[self._timers.pop()]
             if (pod := self.pending(one)) is None:
-                del self.pods[one.uid]
+                self.drop(one.uid)
                 continue
             positions = positions or JobPositions(self._cluster)
             one = replace(one, line=reservation_class(self._cluster, pod), turn=positions.sort_key(pod, one.since))
@@ -138,12 +167,23 @@ class OverduePods:
         self.pods[one.uid] = one
         if one.turn is None:
             self._timers.push(one.uid, one.due)
+            if one.user and not one.pauses:
+                self._young.setdefault(one.user[0], {})[one.uid] = None
         else:
-            self._heaps.setdefault(one.line, KeyedHeap()).push(one.uid, one.turn)
+            if one.user:
+                self._oldest.setdefault(one.user[0], KeyedHeap()).push(one.uid, one.since)
+            user = None if one.keeps_turn else one.user
+            self._heaps[one.line] = with_pod(self._heaps.get(one.line), self._cluster.users, one.uid, one.turn, user)
 
     def _take_out(self, one: RefusedPod | None) -> None:
         if one is not None:
             (self._timers if one.turn is None else self._heaps[one.line]).discard(one.uid)
+            if one.user:
+                remove_member(self._young, queue := one.user[0], one.uid)
+                if one.turn is not None:
+                    self._oldest[queue].discard(one.uid)
+                    if not self._oldest[queue]:
+                        del self._oldest[queue]
 
 
 class _Head(NamedTuple):
@@ -162,7 +202,7 @@ class _Head(NamedTuple):
 
 
 class ReviewOrder:
-    """The first pods of the classes. Shares order the queues, and only priority and age the jobs of one queue."""
+    """The first pods of the classes. Shares order the queues, and priority, user and age the jobs of one queue."""
 
     def __init__(self, cluster: Cluster, firsts: Iterable[RefusedPod]) -> None:
         self._cluster = cluster
@@ -174,7 +214,8 @@ class ReviewOrder:
         """Add a pod. During the iteration it must be of the queue whose pod was yielded last."""
         pod = self._cluster.placements.pods[one.pod]
         queue = self._cluster.jobs.job_of(pod).queue if self._cluster.queues else ""
-        heapq.heappush(self._queues.setdefault(queue, []), (one.turn[1:] if one.turn else (), one.uid, one, pod))
+        turn = turn_of(self._cluster.users, one.turn, None if one.keeps_turn else one.user) if one.turn else ()
+        heapq.heappush(self._queues.setdefault(queue, []), (turn[1:], one.uid, one, pod))
 
     def __iter__(self) -> Iterator[tuple[RefusedPod, Pod]]:
         """Yield each pod once. A guest has no share, so it is compared with the queues' next pod."""
@@ -196,9 +237,9 @@ class ReviewOrder:
                     insort(with_devices, head)
 
     def _head(self, queue: str) -> _Head:
-        turn, uid, one, pod = self._queues[queue][0]
+        _, uid, one, pod = self._queues[queue][0]
         rank = self._cluster.reservations.job_rank_of(self._cluster.jobs.job_of(pod), pod)
-        return _Head(rank.share, turn, uid, queue, rank, one.since)
+        return _Head(rank.share, one.turn[1:] if one.turn else (), uid, queue, rank, one.since)
 
 
 def was_refused(pod: Pod) -> bool:

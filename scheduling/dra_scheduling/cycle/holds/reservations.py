@@ -302,6 +302,8 @@ class Reservations(LoopPart):
             for pod in pods:
                 self._overdue.drop(pod.metadata.uid)
                 self._overdue.refused(pod, now, is_due=True)
+            if pods:
+                self._overdue.note_reservation(pods[0].metadata.uid, self._reserved.terms[key])
             rooms = (room for one in self._book.held_for(key) if (room := one.reservation or one.quota))
             passers = tuple(dict.fromkeys(uid for room in rooms for uid in room.passers))
             self._jobs[key], self._due = ReservationRecord(job=key, pod="", progress=now, passers=passers), 0.0
@@ -510,6 +512,7 @@ class Reservations(LoopPart):
             passers=last.passers if last else (),
         )
         terms = store_claims(self._cluster, preemptor, record, claims, now)
+        self._overdue.note_reservation(first.uid, terms)
         lacks_only_launch = is_short and claims.nodes.time == -inf and former != terms
         if lacks_only_launch and self._outdate_plans:
             # A plan's refusal is kept however much room comes free.

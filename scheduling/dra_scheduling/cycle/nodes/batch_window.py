@@ -5,6 +5,7 @@ that long, `max_seconds` after the first at the latest, or at once when it is fu
 """
 
 import heapq
+from collections.abc import Callable, Sequence
 
 import msgspec
 
@@ -12,6 +13,7 @@ from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.fit.plugins.node_unschedulable import starts_with_node
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.settings.table import DEFAULT_SCHEDULING
 from dra_scheduling.state.assignments import Outcome, Refused
 from dra_scheduling.victims.preemptor import refused_among
@@ -123,9 +125,10 @@ class PlanBatch:
         """What refused each pod, gathered or postponed."""
         return {**self._postponed, **self._gathered}
 
-    def take(self, now: float) -> tuple[str, ...]:
+    def take(self, now: float, in_turns: Callable[[Sequence[Pod]], Sequence[Pod]] = list) -> tuple[str, ...]:
         """Return the pods of the next plan, the most important first. What is left is due at once."""
-        ordered = sorted(self._gathered, key=lambda uid: self._gathered[uid].pod.rank)[: self._settings.most_pods]
+        pods = in_turns(sorted((one.pod for one in self._gathered.values()), key=lambda pod: pod.rank))
+        ordered = [pod.metadata.uid for pod in pods[: self._settings.most_pods]]
         for uid in ordered:
             del self._gathered[uid]
         self._first = now - self._settings.max_seconds

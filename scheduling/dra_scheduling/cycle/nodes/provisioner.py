@@ -291,7 +291,9 @@ class Provisioner:
         Pods that wait for others to leave a node are among them again: no object records that they are to have it.
         """
         refusals = self._batch.refusals
-        together = dict.fromkeys((*self._batch.take(now), *self._waiting_for_node, *self.planned.on_nodes()))
+        together = dict.fromkeys(
+            (*self._batch.take(now, self._cluster.users.in_turns), *self._waiting_for_node, *self.planned.on_nodes())
+        )
         first = {uid: refusals.get(uid) for uid in tuple(together)[: self._settings.most_pods]}
         taken = with_whole_gangs(self._cluster, self._batch, first, self.tracker.arriving, now)
         for uid in taken:

@@ -50,9 +50,11 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     serves = ("serves", job.names_priority) if is_replica else ()
     replica = jobs.services.replica_of(pods[0]) if jobs.rollouts.of(pods[0]) else None
     rolled = (replica.service, replica.cohort, jobs.rollouts.role_of(pods[0])) if replica else ()
+    # Only the first of a set is woken, and it must not stand for a user whose turn comes sooner.
+    user = cluster.users.user_of(pods[0]) or ()
     return EquivalenceKey(
         pods=digest_of((sorted(filter(None, members)), job.root, *shared, *rolled)),
-        terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own, *serves)),
+        terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own, *user, *serves)),
         run_time=repr(sorted({tuple(run_time_of(jobs, pod)) for pod in pods})),
         is_own=own is not None,
     )

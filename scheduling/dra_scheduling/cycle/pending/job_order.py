@@ -8,16 +8,17 @@ from collections.abc import Container, Generator, Iterable, Iterator
 from heapq import merge
 from itertools import islice
 
-from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.pending.scheduling_queue import JobHeap, SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSortKey, SortKey, sort_key_of, sorted_pods
+from dra_scheduling.cycle.pending.user_turns import Turn, UserHeap, turn_of, with_pod
 from dra_scheduling.jobs.job import GUEST_QUEUE, JobKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import ServingOrder
+from dra_scheduling.queues.users import User
 
 EARLY_REFUSALS = 20
 """After so many pods were tried ahead of their time and refused, one `take` tries no more of them."""
@@ -37,7 +38,8 @@ class JobOrder:
         self._queue = queue
         self._ready, self._delayed = queue.ready_by_queue, queue.delayed_by_queue
         self._positions = JobPositions(cluster)
-        self._refused_early: set[str] = set()
+        self._refused_early: dict[str, set[User | None]] = {}
+        """By queue, the users with such a refusal; None for all of the queue."""
         self._steady: set[int] = set()
         """The tickets of lone pods whose place was checked in this call: decisions about others do not move them."""
         self._touched = queue.touched_queues
@@ -62,7 +64,7 @@ class JobOrder:
             # Nobody reads it while one queue at a time has pods, and labels can name any number of queues.
             self._touched.clear()
             self._serving = None
-        self._positions, self._refused_early = JobPositions(self._cluster, self._queue.arrival_or_zero), set()
+        self._positions, self._refused_early = JobPositions(self._cluster, self._queue.arrival_or_zero), {}
         self._steady.clear()
         self._sort_in(now)
         for sort_key, uid in self._heads_in_order(decided):
@@ -72,7 +74,8 @@ class JobOrder:
             self._positions.decided(entry.pod)
             self._sort_in(now)
             if is_early and self._cluster.is_pending(entry.pod):
-                self._refused_early.add(sort_key.queue)
+                users = self._refused_early.setdefault(sort_key.queue, set())
+                users.add(self._cluster.users.user_of(entry.pod) if len(users) < EARLY_REFUSALS else None)
             else:
                 self.pods_left -= 1
             if self.pods_left <= 0 or not self._queue.ready:
@@ -85,7 +88,7 @@ class JobOrder:
     def first_jobs(self, queue: str, pods: int, decided: Container[str]) -> list[Pod]:
         """Return a pod of each job among so many of the queue's next pods."""
         heaps, found = (one[queue] for one in (self._ready, self._delayed) if queue in one), dict[JobKey, Pod]()
-        for _, uid in islice(merge(*(one.in_order() for one in heaps)), pods):
+        for _, uid in islice(merge(*(one.in_order() for one in heaps), key=self._turn), pods):
             if uid not in decided:
                 found.setdefault(self._cluster.jobs.job_of(pod := self._queue[uid].pod).key, pod)
         return list(found.values())
@@ -120,7 +123,13 @@ class JobOrder:
         entry.job_turn = sort_key
         self._touched.add(sort_key.queue)
         heaps = self._ready if entry.state is EntryState.READY else self._delayed
-        heaps.setdefault(sort_key.queue, KeyedHeap()).push(entry.uid, sort_key)
+        shares, queue = self._cluster.users, sort_key.queue
+        user = shares.user_of(entry.pod) if queue else None
+        heaps[queue] = with_pod(heaps.get(queue), shares, entry.uid, sort_key, user)
+
+    def _turn(self, head: _Head) -> tuple[Turn, str]:
+        shares, (key, uid) = self._cluster.users, head
+        return turn_of(shares, key, shares.user_of(self._queue[uid].pod)), uid
 
     def _heads_in_order(self, decided: Container[str]) -> Iterator[_Head]:
         """Yield the next pod each time. A guest has no share, so it is compared with the queues' next pod."""
@@ -171,15 +180,20 @@ class JobOrder:
 
     def _next_of(self, queue: str, decided: Container[str]) -> _Head | None:
         ready = self._head(self._ready, queue, decided)
-        if queue not in self._delayed or queue in self._refused_early or len(self._refused_early) >= EARLY_REFUSALS:
+        refused = self._refused_early.get(queue, ())
+        if queue not in self._delayed or None in refused or len(self._refused_early) >= EARLY_REFUSALS:
             return ready
-        delayed = self._head(self._delayed, queue, decided)
-        return delayed if delayed and (not ready or delayed < ready) else ready
+        delayed = self._head(self._delayed, queue, decided, refused)
+        return delayed if delayed and (not ready or self._turn(delayed) < self._turn(ready)) else ready
 
-    def _head(self, heaps: dict[str, JobHeap], queue: str, decided: Container[str]) -> _Head | None:
+    def _head(
+        self, heaps: dict[str, JobHeap], queue: str, decided: Container[str], without: Container[User | None] = ()
+    ) -> _Head | None:
         """Return the first undecided pod of a queue. Pods whose sort key has changed are sorted in again."""
         while heap := heaps.get(queue):
-            sort_key, uid = head = heap.peek()
+            if (head := heap.first_except(without) if isinstance(heap, UserHeap) else heap.peek()) is None:
+                return None
+            sort_key, uid = head
             entry = self._queue[uid]
             if uid in decided:
                 heap.discard(uid)

@@ -1,6 +1,7 @@
 """Keeps the queue true to the cluster: pods that are pending, whose binds failed, whose decisions are written."""
 
 from collections.abc import Callable, Iterable, Mapping
+from zlib import crc32
 
 from msgspec import field
 from msgspec.structs import replace
@@ -21,13 +22,17 @@ from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.crds.queues import FairSharing
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.users import NAMESPACE_PREFIX
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.state.refused_evictions import RefusedEviction
 
 FIRST_EVICTION_PAUSE = 60.0
 LONGEST_EVICTION_PAUSE = 3_600.0
+LABEL_TENANTS = 64
+"""The values of a label are spread over so many tenants of a queue, since a flood could give each pod its own."""
 
 
 class PendingState(Value, frozen=True, kw_only=True):
@@ -37,6 +42,7 @@ class PendingState(Value, frozen=True, kw_only=True):
     in_flight: tuple[str, ...] = ()
     failed_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)
     refused_evictions: dict[str, RefusedEviction] = field(default_factory=dict)
+    sharing: dict[str, FairSharing] = field(default_factory=dict)
     next_decision: int = 1
     last_decisions: dict[str, int] = field(default_factory=dict)
 
@@ -61,6 +67,7 @@ class PendingPods(LoopPart, OldPendingPods):
         cluster.jobs.watchers.append(self._regrouped.extend)
         self._rolled_out: dict[ServiceKey, None] = {}
         cluster.jobs.rollouts.watchers.append(self._rolled)
+        self._sharing: Mapping[str, FairSharing] = known.sharing
         cluster.jobs.relatives.on_needed = self.queue.retry
 
     @property
@@ -71,6 +78,7 @@ class PendingPods(LoopPart, OldPendingPods):
             in_flight=tuple(sorted(self.in_flight)),
             failed_nodes=dict(self.failed_nodes),
             refused_evictions=dict(self._cluster.refused_evictions.state),
+            sharing=dict(self._sharing),
             next_decision=self._next_decision,
             last_decisions=dict(self._last_decisions),
         )
@@ -118,6 +126,15 @@ class PendingPods(LoopPart, OldPendingPods):
         while self._rolled_out:
             jobs, (service, _) = self._cluster.jobs, self._rolled_out.popitem()
             self.queue.retry_alike(jobs.rollouts.pods(sorted(jobs.services.unbound.get(service, ()))), change.now)
+
+    def follow_sharing(self, now: float) -> None:
+        """Sort in again the pods of the queues whose `fairSharing` has changed."""
+        cluster = self._cluster
+        before, self._sharing = self._sharing, cluster.queues.sharing
+        if before is not self._sharing and (changed := {queue for queue, _ in before.items() ^ self._sharing.items()}):
+            uids = [pod.metadata.uid for pod in cluster.pending() if cluster.jobs.job_of(pod).queue in changed]
+            for pod in self.queue.pop_these(uids):
+                self.queue.push_or_update(pod, now, *self._tenant_of(pod))
 
     def observe_event(self, event: Event, now: float) -> None:
         """Follow the writes of decisions about pods."""
@@ -201,6 +218,10 @@ class PendingPods(LoopPart, OldPendingPods):
         is_stranded = job.key in cluster.reached_minimums and cluster.repairs.is_under_repair(job)
         if is_stranded or is_system_pod(pod) or cluster.placements.promise_of(pod.metadata.uid) is not None:
             return "", job.priority
+        if user := cluster.users.user_of(pod):
+            queue, name = user
+            part = name if name.startswith(NAMESPACE_PREFIX) else crc32(name.encode()) % LABEL_TENANTS
+            return f"/{queue}/{part}", job.priority
         has_queue = cluster.queues and not job.manager and job.queue != DEFAULT_QUEUE
         return f"/{job.queue}" if has_queue else pod.metadata.namespace, job.priority
 

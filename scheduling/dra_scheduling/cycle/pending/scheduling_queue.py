@@ -148,7 +148,8 @@ class SchedulingQueue(OldSchedulingQueue):
             self.rate_limiter.count(entry.tenant, 1)
         else:
             before, entry.pod = entry.pod, pod
-            if entry.state in _DUE and before.rank != pod.rank:
+            has_new_user = tenant != entry.tenant and before.metadata.labels != pod.metadata.labels
+            if entry.state in _DUE and (before.rank != pod.rank or has_new_user):
                 self._enter(entry, EntryState.TAKEN)
             elif entry.state is not EntryState.TAKEN and _read_by_decisions(before) == _read_by_decisions(pod):
                 return

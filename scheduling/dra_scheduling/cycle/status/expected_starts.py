@@ -4,8 +4,8 @@ Pods end as `jobs/run_times` says, and never if it does not know. After each end
 and those that have waited long reserve. Nobody is evicted beyond what is promised, and no node comes or goes. The work
 is counted in steps; jobs that have not started when these are used up get no time.
 
-Fair shares stay as they are, no room is lent to possible victims, and room reserved in a queue's limit is not taken
-into account for other jobs.
+Fair shares and past usage stay as they are, no room is lent to possible victims, and room reserved in a queue's limit
+is not taken into account for other jobs.
 """
 
 from bisect import insort
@@ -29,6 +29,7 @@ from dra_scheduling.cycle.holds.lent_holds import places_for
 from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
 from dra_scheduling.cycle.holds.reservations import may_add_reservation
 from dra_scheduling.cycle.pending.sort_keys import Fullness, JobPositions, JobSortKey
+from dra_scheduling.cycle.pending.user_turns import UserHeap, gathers_room
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, ordering_queue
 from dra_scheduling.fit.backfill import JobRank, gives_way_to_devices, job_rank, passes_reservation
 from dra_scheduling.fit.pod_class import PodClass
@@ -66,6 +67,7 @@ class ForecastAttempt:
     since: float
     may_fit: Callable[[], bool] | None = None
     is_over: bool = False
+    sort_key: JobSortKey | None = None
 
 
 class Forecast(NamedTuple):
@@ -199,7 +201,7 @@ class _Forecaster:
     def _candidates(self, attempts: Sequence[ForecastAttempt]) -> Iterator[ForecastAttempt]:
         """Yield the attempts of a queue that may fit now. Those that are passed over may still reserve."""
         self._steps -= len(attempts) // ATTEMPTS_A_STEP
-        for attempt in attempts:
+        for attempt in self._in_turns(attempts) if attempts[0].job.queue in self._cluster.queues.sharing else attempts:
             # The controller gives the job up then.
             if attempt.run_time.deadline <= self._time:
                 self._leave(attempt)
@@ -209,6 +211,22 @@ class _Forecaster:
                 yield attempt
             elif own is None:
                 self._reserve(attempt)
+
+    def _in_turns(self, attempts: Sequence[ForecastAttempt]) -> Iterator[ForecastAttempt]:
+        """Yield the attempts of a queue with users by their shares, which each start changes."""
+        heap, count, since = UserHeap(self._cluster.users), len(attempts), min(one.since for one in attempts)
+        self._steps -= count
+        for index, one in enumerate(attempts):
+            # As in the loop, all may reserve once the oldest does.
+            one.since = since
+            if (own := self._reserved.get(one.line)) and own.attempt is one and not gathers_room(one.demand):
+                del self._reserved[one.line]
+            one.sort_key = one.sort_key or JobPositions(self._cluster).sort_key(one.pods[0], 0.0)
+            is_holder = (own := self._reserved.get(one.line)) and own.attempt is one
+            heap.add(str(index), one.sort_key, None if is_holder else self._cluster.users.user_of(one.pods[0]))
+        while heap:
+            yield attempts[int(heap.pop())]
+        yield from attempts[count:]
 
     def _served_next(self, firsts: Mapping[str, ForecastAttempt]) -> str:
         if self._shares is None or len(firsts) == 1:
@@ -361,7 +379,8 @@ class ForecastAttempts:
                 break
             if (attempt := self.attempt(job, pods)) is not None:
                 place = positions.sort_key(pods[0], 0.0)
-                found.append((place if is_first else place._replace(fullness=Fullness.ABOVE_MINIMUM), attempt))
+                attempt.sort_key = place if is_first else place._replace(fullness=Fullness.ABOVE_MINIMUM)
+                found.append((attempt.sort_key, attempt))
         ordered = sorted(found, key=lambda one: one[0][1:])
         return grouped((ordering_queue(self._cluster, attempt.job), attempt) for _, attempt in ordered)
 

@@ -4,8 +4,10 @@ from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSortKey
+from dra_scheduling.cycle.pending.user_turns import gathers_room
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.crds.holds import whole_amounts
 from dra_scheduling.model.pods import Pod
 
 
@@ -27,7 +29,11 @@ def jobs_in_queue_order(cluster: Cluster) -> dict[JobKey, WaitingJob]:
     positions, lengths = JobPositions(cluster), dict[str, int]()
     pending = (pod for pod in cluster.placements.unbound.values() if cluster.is_pending(pod) and not is_stand_in(pod))
     found: dict[JobKey, WaitingJob] = {}
-    for pod in sorted(pending, key=lambda pod: _within_its_queue(positions.sort_key(pod, 0.0))):
+    keyed = sorted(((positions.sort_key(pod, 0.0), pod) for pod in pending), key=lambda one: _within_its_queue(one[0]))
+    reserving = cluster.reservations.terms.items()
+    holders = {JobKey(*key) for key, terms in reserving if gathers_room(whole_amounts(terms.demand))}
+    queued = cluster.users.in_turns([pod for key, pod in keyed if key.queue != NO_QUEUE], holders)
+    for pod in (*(pod for key, pod in keyed if key.queue == NO_QUEUE), *queued):
         job = cluster.jobs.job_of(pod)
         if job.key not in found:
             queue = ordering_queue(cluster, job)

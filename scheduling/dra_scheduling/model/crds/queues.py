@@ -78,6 +78,13 @@ class ShownGPUs(Value, frozen=True):
     requested: str = ""
 
 
+class UserUsage(Value, frozen=True):
+    """What the users of a queue lately held: a decaying average by user and resource, in cores, bytes or devices."""
+
+    last_update_time: str = ""
+    average: dict[str, dict[str, float]] = {}
+
+
 class QueueStatus(Value, frozen=True):
     """The figures of a queue together with its descendants, by resource."""
 
@@ -88,6 +95,7 @@ class QueueStatus(Value, frozen=True):
     fair_share: dict[str, Quantity] = {}
     conditions: tuple[Condition, ...] = ()
     gpus: ShownGPUs | None = None
+    users: UserUsage | None = None
 
 
 class Queue(ClusterScopedObject, frozen=True):

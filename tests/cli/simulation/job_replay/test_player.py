@@ -129,6 +129,14 @@ def test_with_a_queue_usage_the_queue_that_had_less_goes_first(replay):
     assert [times(replay(jobs, one, *flags))["b1"][0] for one in (cluster, [*cluster, usage])] == [36600, 36000]
 
 
+def test_with_fair_sharing_the_user_who_had_less_goes_first(replay):
+    jobs = table("a1,0,3600,8,a,ann", "a2,1,600,8,a,ann", "b1,2,600,8,a,bob", more="queue,user")
+    plain = team("a", 8)
+    fair = plain | {"spec": plain["spec"] | {"fairSharing": {"by": "Namespace"}}}
+
+    assert [times(replay(jobs, nodes(1, one)))["b1"][0] for one in (plain, fair)] == [4200, 3600]
+
+
 def test_jobs_that_can_never_start_are_reported_and_change_no_figure(replay):
     cluster, possible = nodes(2, team("a", 8), team("b", 4, limit=4)), ("ok,0,3600,4,a", "late,86400,3600,4,a")
 

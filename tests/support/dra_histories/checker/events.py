@@ -127,6 +127,8 @@ class Submitted(NamedTuple):
     names_priority: bool = True
     is_semi: bool = False
     """It is labelled `semi-preemptible`."""
+    user: str = ""
+    """The label `user` of its pod. All workloads that have one are equal lone pods of one queue."""
 
 
 SMALL_SECONDS = 600

@@ -13,6 +13,7 @@ from dra_histories.checker.places import Places
 from dra_histories.checker.rights import Evictions, awaits_victims_until
 from dra_histories.checker.room import bind_faults, idle_faults
 from dra_histories.checker.shares import unfair_reclaims
+from dra_histories.checker.user_turns import UserTurns
 from dra_histories.checker.waits import Waits
 
 INVARIANTS = {
@@ -21,6 +22,7 @@ INVARIANTS = {
     "rest": "a cluster without arrivals comes to rest",
     "quota": "a workload within its quota is evicted only for a higher priority of its queue, or a system pod",
     "fair": "a job above its quota reclaims nothing from a queue within its fair share",
+    "turn": "of equal jobs in a queue with fair sharing, that of the user who has least starts first",
     "moved": "a workload is moved only if it survives that",
     "place": "a gang within its quota keeps its place when a pod fails",
     "start": "a gang that has room starts",
@@ -69,6 +71,7 @@ class _Reader:
         self._places = Places(self._books)
         self._waits, self._retries = Waits(self._books, waited), LastRetries(self._books)
         self._pauses = Pauses(self._books)
+        self._turns = UserTurns(self._books)
         self._launches = Launches(self._books)
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}
@@ -89,6 +92,7 @@ class _Reader:
             yield from self._places.evicting(events)
             yield from self._repeated(events)
             self._disturbed_at = time
+        yield from self._turns.see(events)
         for event in events:
             yield from self._pauses.see(event)
             yield from self._places.see(event)

@@ -66,6 +66,7 @@ class Workload:
                 is_rivals=wish.source == RIVAL,
                 model=wish.model,
                 cpus=wish.cpus,
+                user=wish.user,
                 serves=self.serves,
                 names_priority=bool(wish.priority),
                 is_semi=wish.is_semi and wish.source not in {KUEUE, GUEST},
@@ -91,6 +92,7 @@ class Workload:
         wish = self.wish
         labels = {"kai.scheduler/queue": wish.queue, "kai.scheduler/preemptibility": SEMI * wish.is_semi}
         labels["dra-scheduler.dev/serves"] = wish.serves_label
+        labels["user"] = wish.user
         return {name: value for name, value in labels.items() if value}
 
     @property

@@ -37,6 +37,8 @@ class QueueSample(msgspec.Struct, frozen=True):
     time: float
     total: Amounts
     queues: Mapping[str, QueueFigures]
+    users: Mapping[str, Mapping[str, Amounts]] = {}
+    """By queue with `fairSharing`, what each user holds."""
 
 
 class QueueSampler:
@@ -67,7 +69,8 @@ class QueueSampler:
             self._count += count
             if count == READS_AT_ONCE:
                 return now
-            self._deliver(QueueSample(now, self._cluster.charges.total(), dict(self._queues)))
+            users = self._cluster.users.sample()
+            self._deliver(QueueSample(now, self._cluster.charges.total(), dict(self._queues), users))
         except Exception as error:  # noqa: BLE001  scheduling goes on without a report
             self._table = None
             _log.error("the figures of the queues could not be read", exc_info=error)

@@ -20,7 +20,7 @@ from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueStatus, QueueUsage
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.queues.queue_status import OVER_QUOTA, VALID, QueueFigures, queue_status
-from dra_scheduling.queues.usage_decay import UsageMeter
+from dra_scheduling.queues.usage_decay import UsageMeter, sample_users
 from dra_scheduling.wire import write
 
 WRITE_PAUSE = 0.05
@@ -52,6 +52,7 @@ class QueueWriter(Writer):
         self._written: dict[str, tuple[str, QueueFigures]] = {}
         """By name, the UID and the figures. The stored status is no guide: KAI's CRD prunes `fairShare` from it."""
         self._meter: UsageMeter | None = None
+        self._user_meters: dict[str, UsageMeter] = {}
 
     async def run(self) -> None:
         """Write until cancelled."""
@@ -62,15 +63,16 @@ class QueueWriter(Writer):
         if self._is_leading():
             before, self._sample = self._sample.queues, sample
             self._usage.add(self._record)
+            self._user_meters = sample_users(self._user_meters, sample.total, sample.users, sample.time)
             for name in {**before, **sample.queues}:
-                if before.get(name) is not sample.queues.get(name):
+                if before.get(name) is not sample.queues.get(name) or name in sample.users:
                     self._outdated.add(name)
 
     def _is_leading(self) -> bool:
         """Whether this replica may write. If not it forgets everything: another one writes and meters meanwhile."""
         if self._may_write():
             return True
-        self._sample, self._written, self._meter = NO_SAMPLE, {}, None
+        self._sample, self._written, self._meter, self._user_meters = NO_SAMPLE, {}, None, {}
         return False
 
     async def _write_status(self, name: str) -> None:
@@ -80,11 +82,15 @@ class QueueWriter(Writer):
         written = self._written.pop(name, None)
         if queue is None or figures is None or not self._is_leading():
             return
-        if written != (queue.metadata.uid, figures):
-            status = queue_status(figures, queue.status, time_of(self._sample.time))
+        meter, record = self._user_meters.get(name), self._cache.get(QueueUsage, ObjectKey("", self._record))
+        users = meter.averaged_into(queue.status.users, record) if meter else None
+        if written != (queue.metadata.uid, figures) or users is not queue.status.users:
+            status = replace(queue_status(figures, queue.status, time_of(self._sample.time)), users=users)
             if status != queue.status:
                 await self._put(replace(queue, status=status))
                 self._announce(queue, status)
+            if meter and users is not queue.status.users:
+                meter.written()
         self._written[name] = (queue.metadata.uid, figures)
 
     def _announce(self, queue: Queue, status: QueueStatus) -> None:

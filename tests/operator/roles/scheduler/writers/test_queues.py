@@ -3,6 +3,7 @@
 import asyncio
 
 import pytest
+from msgspec.structs import replace
 
 from dra_apiserver.client import Fault, MemoryApi
 from dra_cases.call_counts import calls_of
@@ -20,13 +21,14 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.slices import DeviceClass
-from dra_scheduling.wire import KubernetesObject, write
+from dra_scheduling.wire import KubernetesObject, read, write
 
 
 class PruningApi(MemoryApi):
     """Accepts every status, and keeps nothing of it."""
 
     async def request(self, method: str, path: str, body: Json) -> Json:
+        self.sent = body
         stored = self.objects.get(path.removesuffix("/status"), body)
         return await super().request(method, path, {**stored, "status": {}})
 
@@ -150,3 +152,27 @@ async def test_the_metrics_of_a_queue_end_with_it() -> None:
     await replica.written()
 
     assert REGISTRY.get_sample_value("dra_scheduler_queue_quota", labels) is None
+
+
+async def test_the_usage_of_users_is_stored_in_their_queue_and_decays_under_the_next_leader() -> None:
+    def replica_with(user: str) -> Replica:
+        pods = {"p": {"queue": "a", "namespace": user, "runs": "n", "cpu": 4}}
+        quotas = {"a": {"quota": 0, "spec": {"fairSharing": {"by": "Namespace"}}}}
+        return Replica(*objects({"nodes": {"n": {}}, "quotas": quotas, "pods": pods}))
+
+    def cores(replica: Replica) -> dict[str, float]:
+        return {name: one["cpu"] for name, one in replica.api.sent["status"]["users"]["average"].items()}
+
+    first, second = replica_with("ann"), replica_with("bob")
+    assert [await first.written(after) for after in (0, 30, 86_370)] == [["a"], [], ["a"]]
+    assert cores(first) == pytest.approx({"namespace/ann": 2})
+
+    second.see(read(first.api.sent))
+    await second.written(86_400)
+    await second.written(86_400)
+    assert cores(second) == pytest.approx({"namespace/ann": 1, "namespace/bob": 2})
+    assert await second.written() == []
+
+    second.see(replace(second.cluster.queues.objects["a"], spec=queue("a").spec))
+    await second.written()
+    assert "users" not in second.api.sent["status"]
