@@ -105,7 +105,8 @@ def test_a_job_set_is_one_job_from_its_first_stage_with_gpus_and_as_large_as_its
         400: [gone(job(name)) for name in ("a", "c", "b", "fetch")],
     }
 
-    assert played(table, steps) == [("a/set", 120, 180, 4)]
+    # The last stage waits for 10 seconds.
+    assert played(table, steps) == [("a/set", 130, 170, 4)]
 
 
 def test_each_run_of_a_job_set_is_a_job(table):
@@ -271,3 +272,100 @@ def test_another_file_is_left_as_it_is(table):
 def test_two_recorders_do_not_share_a_table(table):
     with recording(table), pytest.raises(UnusableInputError, match="another dra record"), recording(table):
         pass
+
+
+def member(name, start, **status):
+    value = manifests.pod(name, **ONE_GPU) | {"status": {"startTime": time_of(T + start), **status}}
+    return change(value, **owned_by("train"))
+
+
+@pytest.mark.parametrize(
+    "stop", [gone(member("old", 10)), member("old", 10, phase="Failed"), job("train", suspend=True)], ids=range(3)
+)
+@pytest.mark.parametrize("restarts", [False, True])
+def test_the_time_between_two_runs_is_a_wait(table, stop, restarts):
+    def finish(recorder):
+        recorder.take([gone(member("old", 10)), job("train"), member("new", 335)], T + 336)
+        recorder.take([job("train", end=341)], T + 342)
+
+    with recording(table, job("train"), member("old", 10), now=10) as recorder:
+        recorder.take([stop], T + 15)
+        recorder.confirm(T + 330)
+        assert runs(table) == {"a/train": (10, 5)}
+        assert "1 job had not ended: the run time so far is used" in read_job_table(str(table)).notes
+        if not restarts:
+            finish(recorder)
+    if restarts:
+        with recording(table, job("train"), now=331) as recorder:
+            finish(recorder)
+
+    assert runs(table) == {"a/train": (330, 11)}
+
+
+@pytest.mark.parametrize("end", [gone(job("train")), job("train", end=300)], ids=["deleted", "ended"])
+def test_an_evicted_job_that_never_returns_ran_until_its_eviction(table, end):
+    steps = {10: [job("train"), member("old", 10)], 15: [gone(member("old", 10))], 300: [end]}
+
+    assert played(table, steps) == [("a/train", 10, 5, 2)]
+
+
+def test_the_runs_of_a_podgroup_add_up(table):
+    old, new = (pod(f"at-{at}", at, **in_group(VOLCANO_API, "ring")) for at in (10, 100))
+    steps = {10: [change(other_group(VOLCANO_API, "ring")), old], 15: [gone(old)], 100: [new], 106: [gone(new)]}
+
+    assert played(table, steps) == [("a/ring", 95, 11, 1)]
+
+
+def test_the_runs_of_a_workload_add_up(table):
+    def at(time, *true):
+        sets = {"main": {"count": 1, "template": {"spec": ONE_GPU}}}
+        return change(kueue_workload("w", sets, true=true, since=time_of(T + time)))
+
+    steps = {10: [at(10, "Admitted", "PodsReady")], 15: [at(15, "Evicted")], 100: [at(100, "Admitted", "PodsReady")]}
+
+    assert played(table, steps | {106: [gone(at(0))]}) == [("a/w", 95, 11, 1)]
+
+
+def below(kind, name, version="apps/v1"):
+    return {"ownerReferences": [{"apiVersion": version, "kind": kind, "name": name, "uid": name, "controller": True}]}
+
+
+def of_cluster(version, kind, name, **rest):
+    return change({"apiVersion": version, "kind": kind, "metadata": {"name": name}, **rest}, namespace="")
+
+
+def terms(table):
+    return [(one.queue, one.priority, one.preemptibility) for one in read_job_table(str(table)).rows]
+
+
+INFERENCE = of_cluster("scheduling.k8s.io/v1", "PriorityClass", "inference", value=125)
+
+
+@pytest.mark.parametrize(
+    ("labels", "scheduler", "wanted"),
+    [
+        ({"kai.scheduler/queue": "serving"}, "dra-scheduler", ("serving", 125, "")),
+        ({}, "dra-scheduler", ("", 125, "")),
+        ({}, "default-scheduler", ("", 0, "preemptible")),
+    ],
+)
+@pytest.mark.parametrize("order", [1, -1])
+def test_a_replica_has_the_terms_of_its_deployment_until_it_is_gone(table, labels, scheduler, wanted, order):
+    replica = manifests.pod("chat-0", schedulerName=scheduler, **ONE_GPU) | {"status": {"startTime": time_of(T)}}
+    chain = [
+        change(manifests.workload("Deployment", "chat", 1), labels=labels),
+        change(manifests.workload("ReplicaSet", "chat-x", 1), **below("Deployment", "chat")),
+        change(replica, **below("ReplicaSet", "chat-x")),
+    ]
+    queue = of_cluster("scheduling.run.ai/v2", "Queue", "default-queue", spec={})
+
+    played(table, {0: [INFERENCE, queue, *chain[::order]], 9: [*map(gone, chain[:2]), chain[2], gone(chain[2])]})
+
+    assert terms(table) == [wanted]
+
+
+def test_a_gang_has_the_terms_of_the_podgroup_that_is_derived_from_its_owner(table):
+    spec = {"queue": "vision", "priorityClassName": "inference", "preemptibility": "preemptible"}
+    group = change(other_group("scheduling.run.ai/v2alpha2", "pg-ring-ring", **spec))
+    with recording(table, INFERENCE, group, pod("ring-0", 0, **below("PyTorchJob", "ring", "kubeflow.org/v1"))):
+        assert terms(table) == [("vision", 125, "preemptible")]

@@ -12,7 +12,6 @@ from dra_cli.simulation.job_tables.rows import amounts_of, broken_limit
 from dra_cli.sources.live_cluster import Change
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.kueue import LocalQueue
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.wire import InvalidObjectError
 
@@ -51,7 +50,7 @@ class JobRecorder:
             else:
                 gone[job.uid] = job
         self._began = self._began or now
-        rows = [replace(one, state=ObservedState.VANISHED, end=self._seen_at) for one in gone.values()]
+        rows = [replace(one, state=ObservedState.VANISHED, end=one.end or self._seen_at) for one in gone.values()]
         self._append([*rows, *(row for name, job in jobs.items() for row in self._news(name, job, now))], now)
         self._seen_at = now
         return sum(not one.has_ended for one in self._written.values())
@@ -103,8 +102,8 @@ class JobRecorder:
             if not before.has_ended:
                 self._written[name] = self._closed(before, now)
                 yield self._written[name]
-            # Its last pods must not come back as a job of their own.
-            if job or not self._parts.of(name, Pod):
+            # Its last pods must not come back as a job of their own, and a PodGroup may get new ones.
+            if job or name not in self._parts.by_job:
                 del self._written[name]
             before = None
         if job is None or (job.has_ended and (before.has_ended if before else 0 < job.end < self._began)):
@@ -112,7 +111,7 @@ class JobRecorder:
         if before is None:
             job = replace(job, uid=job.uid or str(name))
         else:
-            job = self._continued(before, job, now) if self._parts.is_gang(name) else _merged(before, job)
+            job = self._continued(before, job, now) if self._parts.is_gang(name) else self._merged(before, job, now)
         if self._is_usable(name, job, now) and (before is None or cells_of(job, now) != cells_of(before, now)):
             self._written[name] = job
             yield job
@@ -124,12 +123,26 @@ class JobRecorder:
         if job.has_ended and job.end < self._seen_at - GAP_SECONDS:
             # The Jobs that ran were deleted, and only earlier stages are left.
             return self._closed(before, now)
-        return _merged(before, job)
+        return self._merged(before, job, now)
+
+    def _merged(self, before: ObservedJob, job: ObservedJob, now: float) -> ObservedJob:
+        """Return the job with the run time of all its runs."""
+        has_run = bool(before.start) and before.state is not ObservedState.ADMITTED
+        job = _with_past(before, job, has_run=has_run)
+        if not has_run:
+            return job
+        job = replace(job, start=before.start, duration=0.0)
+        if not job.has_ended and (job.is_idle or job.state is ObservedState.QUEUED):
+            return replace(job, state=ObservedState.INTERRUPTED, end=self._closed(before, now).end)
+        if job.has_ended and job.last_start < before.end:
+            return replace(job, end=min(before.end, job.end))
+        pause = max(job.last_start - before.end, 0.0) if before.end else 0.0
+        return replace(job, start=job.start + pause, state=job.state if job.has_ended else ObservedState.RUNNING)
 
     def _closed(self, job: ObservedJob, now: float) -> ObservedJob:
         if now - self._seen_at > GAP_SECONDS:
-            return replace(job, state=ObservedState.VANISHED, end=self._seen_at)
-        return replace(job, state=ObservedState.DELETED, end=now)
+            return replace(job, state=ObservedState.VANISHED, end=job.end or self._seen_at)
+        return replace(job, state=ObservedState.DELETED, end=job.end or now)
 
     def _is_usable(self, name: JobName, job: ObservedJob, now: float) -> bool:
         for remark in (job.remark, *(job.losses if job.pod_sets else ())):
@@ -141,13 +154,12 @@ class JobRecorder:
         return bool(job.pod_sets) and broken is None
 
 
-def _merged(before: ObservedJob, job: ObservedJob) -> ObservedJob:
+def _with_past(before: ObservedJob, job: ObservedJob, *, has_run: bool) -> ObservedJob:
     """Return the job with what its objects no longer show, as its first pods or its claim template are gone."""
-    job = replace(job, uid=before.uid, submit=min(before.submit, job.submit), queue=job.queue or before.queue)
+    job = replace(job, uid=before.uid, submit=min(before.submit, job.submit))
+    if job.may_lack_owners or (before.queue and not job.queue):
+        job = replace(job, queue=before.queue, priority=before.priority, preemptibility=before.preemptibility)
     job = replace(job, flavors=job.flavors or before.flavors, node_selector=job.node_selector or before.node_selector)
-    has_run = before.state is ObservedState.RUNNING and job.state is not ObservedState.QUEUED
-    if has_run:
-        job = replace(job, start=before.start, duration=0.0, state=job.state if job.has_ended else before.state)
     # Nor does a shared claim pass to this job when the pods of its first user are gone.
     has_grown = amounts_of(job.pod_sets).nodes > amounts_of(before.pod_sets).nodes
     if not job.pod_sets or (has_run and not has_grown):

@@ -274,7 +274,8 @@ class _RowReader:
         return self._is_unset(JobField.END) and self._is_empty(JobField.DURATION)
 
     def _is_running(self) -> bool:
-        is_said = self._text(JobField.STATE).lower() == "running" and self._is_empty(JobField.END)
+        state = self._text(JobField.STATE).lower()
+        is_said = state == "interrupted" or (state == "running" and self._is_empty(JobField.END))
         return is_said or self._is_open() or (self._sheet.is_sacct and self._is_unset(JobField.END))
 
     def _why_left_out(self) -> str:

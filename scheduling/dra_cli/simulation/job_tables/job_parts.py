@@ -2,14 +2,15 @@
 
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import islice
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple, TypeVar, get_args
 
 from dra_scheduling.basics.mappings import exchange, move_member, remove_member
 from dra_scheduling.jobs.families.built_in import JOB, pods_at_start
 from dra_scheduling.jobs.families.family import GroupedBy, Lifetime
 from dra_scheduling.jobs.families.jobset import JOBSET
 from dra_scheduling.jobs.job import COSCHEDULING_GROUP, KUBERNETES_GROUP, POD_GROUP, VOLCANO_GROUP, JobKey
-from dra_scheduling.jobs.members.membership import named_group
+from dra_scheduling.jobs.members.membership import is_relay, named_group, queue_relay
+from dra_scheduling.jobs.owners.owner_index import OwnerIndex
 from dra_scheduling.jobs.owners.owner_kinds import group_and_kind, lifetime_by_kind, owner_kind
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
@@ -17,11 +18,12 @@ from dra_scheduling.model.crds import kueue
 from dra_scheduling.model.crds.kueue import KueueWorkload, LocalQueue
 from dra_scheduling.model.crds.other_podgroups import CoschedulingPodGroup, VolcanoPodGroup
 from dra_scheduling.model.crds.podgroups import PodGroup, PriorityClass
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceClass
-from dra_scheduling.model.workloads import BatchJob, PodTemplate
+from dra_scheduling.model.workloads import BatchJob, OwnerObject, PodTemplate
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
 from dra_scheduling.wire import KubernetesObject, read, read_as
 
@@ -38,6 +40,8 @@ MAIN_KINDS: tuple[Kind, ...] = (Pod, BatchJob, KueueWorkload)
 JOB_KINDS: tuple[Kind, ...] = (
     *MAIN_KINDS,
     *GROUP_KINDS.values(),
+    *(kind for kind in get_args(OwnerObject) if kind not in MAIN_KINDS),
+    Queue,
     LocalQueue,
     ResourceClaim,
     ResourceClaimTemplate,
@@ -95,6 +99,8 @@ class JobParts:
     def __init__(self) -> None:
         self._objects: dict[type, dict[ObjectKey, KubernetesObject]] = {kind: {} for kind in JOB_KINDS}
         self.by_job: dict[JobName, dict[tuple[Kind, ObjectKey], KubernetesObject]] = {}
+        self.owners = OwnerIndex()
+        self.priority_classes: dict[str, PriorityClass] = {}
         self._by_claim: dict[ObjectKey, dict[ObjectKey, Pod]] = {}
         self._parents: dict[JobName, JobName] = {}
         """By Job, its JobSet or else the PodGroup that its pods name. It outlasts the pods."""
@@ -119,7 +125,26 @@ class JobParts:
             for name in new:
                 self.by_job.setdefault(name, {})[kind, key] = value
         related = [one for name in dict.fromkeys((*old, *new)) for one in self._relink(name, value)]
+        below = self._follow_terms(kind, key, value)
+        # A job keeps the terms of an owner that is deleted before it.
+        related += (name for pod in below if value for name in _names(pod, self._objects[Pod].get(pod)))
         return [*old, *new, *related]
+
+    def _follow_terms(self, kind: Kind, key: ObjectKey, value: KubernetesObject | None) -> list[ObjectKey]:
+        """Keep `owners` and `priority_classes` up to date, and return the pods whose lineage has changed."""
+        if issubclass(kind, OwnerObject):
+            return self.owners.set_owner(kind, key, value.metadata if value else None)
+        if kind is PodGroup:
+            group = value if isinstance(value, PodGroup) else None
+            relay = group.metadata if group and is_relay(group.metadata) else queue_relay(group)
+            return self.owners.set_relay(key, relay)
+        if isinstance(value, Pod):
+            self.owners.apply_pod(value)
+        elif kind is Pod:
+            self.owners.remove_pod(key)
+        elif kind is PriorityClass:
+            exchange(self.priority_classes, key.name, value if isinstance(value, PriorityClass) else None)
+        return []
 
     def names(self) -> list[JobName]:
         """Return all that may be a job."""
@@ -188,6 +213,11 @@ class JobParts:
         group = _group_key(pod)
         found = self.find(GROUP_KINDS[group.kind], namespace, group.name)
         return found if isinstance(found, AnyPodGroup) else None
+
+    def cluster_queue(self, namespace: str, name: str) -> str:
+        """Return the ClusterQueue of a LocalQueue, empty if there is none."""
+        local = self.find(LocalQueue, namespace, name)
+        return local.spec.cluster_queue if local else ""
 
     def classes(self) -> Iterator[DeviceClass]:
         """Yield the DeviceClasses."""

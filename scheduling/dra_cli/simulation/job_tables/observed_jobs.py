@@ -1,7 +1,7 @@
 """What a cluster's objects say of one job: its arrival, start, end and shape. Dumps and `dra record` both ask here.
 
-A Workload without pods starts at PodsReady, else at Admitted. A job that is evicted or suspended and does not start
-again counts as one that never ran. The time limit is a Workload's `maximumExecutionTimeSeconds`, else
+A Workload without pods starts at PodsReady, else at Admitted. Earlier runs are moved up to the last one, so that both
+the wait and the run time are the true sums. The time limit is a Workload's `maximumExecutionTimeSeconds`, else
 `activeDeadlineSeconds` or the expected run time.
 """
 
@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from dra_cli.manifests.load import EXPECTED_TIME
 from dra_cli.simulation.job_tables.job_parts import JobName, JobParts, WholeJob, is_marked_by_kueue, owner_uid
+from dra_cli.simulation.job_tables.job_terms import observed_terms
 from dra_cli.simulation.job_tables.rows import HIGHEST_PRIORITY, JobPodSet, JobRow, amounts_of
 from dra_cli.simulation.job_tables.workload_flavors import flavors_and_selector, lost_rules, selector_of
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -23,14 +24,12 @@ from dra_scheduling.charges.device_measure import alternatives_of, counts_for
 from dra_scheduling.jobs.families.built_in import pods_at_start
 from dra_scheduling.jobs.families.family import whole_number
 from dra_scheduling.jobs.families.jobset import RESTART_ATTEMPT
-from dra_scheduling.jobs.owners.job_labels import OwnerTerms
-from dra_scheduling.jobs.run_time_annotations import time_terms
+from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.jobs.sources.kueue_workloads import pod_set_counts
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
-from dra_scheduling.model.crds.kueue import POD_SET_LABEL, QUEUE_NAME_LABEL, KueueWorkload, LocalQueue
-from dra_scheduling.model.crds.other_podgroups import VolcanoPodGroup
-from dra_scheduling.model.crds.podgroups import PREEMPTIBLE, PodGroup, PriorityClass
+from dra_scheduling.model.crds.kueue import POD_SET_LABEL, QUEUE_NAME_LABEL, KueueWorkload
+from dra_scheduling.model.crds.podgroups import PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import POD_READY, Pod, claim_names
 from dra_scheduling.queues.amounts import DeviceResource
@@ -43,11 +42,13 @@ class ObservedState(StrEnum):
     """How far a job has come."""
 
     QUEUED = "queued"
-    """Suspended, or not admitted by Kueue; also after it has run."""
+    """Suspended, or not admitted by Kueue."""
     PENDING = "pending"
     ADMITTED = "admitted"
     """Taken to run, although not all of its pods have been seen."""
     RUNNING = "running"
+    INTERRUPTED = "interrupted"
+    """Seen running until its `end`, and may run again."""
     FINISHED = "finished"
     DELETED = "deleted"
     VANISHED = "vanished"
@@ -76,6 +77,12 @@ class ObservedJob(msgspec.Struct, frozen=True, kw_only=True):
     remark: str = ""
     """Why there are no pod sets, or what they lack."""
     lost_rules: tuple[str, ...] = ()
+    may_lack_owners: bool = False
+    """Whether the objects that set its queue and priority may be gone."""
+    is_idle: bool = False
+    """Whether it has work left, and no pod on a node."""
+    last_start: float = 0.0
+    """When its latest run began."""
 
     @property
     def losses(self) -> list[str]:
@@ -166,7 +173,9 @@ class _JobReader:
             submit=self._created(meta),
             start=start,
             end=times.get("Finished", 0.0),
-            queue=admission.cluster_queue if admission else self._cluster_queue(spec.queue_name),
+            is_idle=state is not ObservedState.RUNNING and not any(_runs(one) or has_completed(one) for one in pods),
+            last_start=max(_last_start(pods) or times.get("PodsReady", 0.0), times.get("Admitted", 0.0)),
+            queue=admission.cluster_queue if admission else self._parts.cluster_queue(self._namespace, spec.queue_name),
             priority=min(spec.priority or 0, HIGHEST_PRIORITY),
             preemptibility=PREEMPTIBLE,
             time_limit=spec.maximum_execution_time_seconds or 0,
@@ -207,7 +216,8 @@ class _JobReader:
         meta, end, samples = job.metadata, self._end_of(job), _samples(job, pods)
         is_queued = job.spec.suspend and not end
         resumed = self._seconds("$.status.startTime", job.status.start_time)
-        start = 0.0 if is_queued else min(filter(None, map(_bound_at, pods)), default=0.0)
+        start = 0.0 if is_queued else _start_without_pauses(pods)
+        is_done = max(job.status.succeeded, sum(map(has_completed, pods))) >= (job.spec.completions or 1)
         state = ObservedState.QUEUED if is_queued else ObservedState.RUNNING if start else ObservedState.PENDING
         found = ObservedJob(
             uid=meta.uid,
@@ -217,11 +227,13 @@ class _JobReader:
             start=start,
             end=end,
             duration=max(end - resumed, 0.0) if resumed and not pods else 0.0,
+            is_idle=not (is_done or any(map(_runs, pods))),
+            last_start=_last_start(pods),
         )
         if not samples:
             return replace(found, remark="with neither pods nor a pod template")
         count = max(pods_at_start(job), 1)
-        found = self._with_terms(found, samples[0], meta, job.spec.active_deadline_seconds)
+        found = self._with_terms(found, samples[0], job)
         return self._shaped(self._with_selector(found, samples), [(count, samples[0])])
 
     def of_pods(self, pods: Sequence[Pod]) -> ObservedJob | None:
@@ -243,8 +255,10 @@ class _JobReader:
             submit=min(self._created(one.metadata) for one in (first, group) if one),
             start=start,
             end=0.0 if live else max(start, *map(_stopped_at, pods)),
+            is_idle=not any(map(_runs, pods)),
+            last_start=_last_start(pods),
         )
-        job = self._with_selector(self._with_terms(job, first, first.metadata, None), members)
+        job = self._with_selector(self._with_terms(job, first), members)
         job = self._shaped(job, [(1, one) for one in members])
         # The services of a cluster would outnumber its jobs, and most of them arrived long ago.
         return job if not job.pod_sets or self._has_gpus else None
@@ -254,26 +268,8 @@ class _JobReader:
         specs = [one.spec for one in pods if POD_SET_LABEL not in one.metadata.labels]
         return replace(job, node_selector=selector_of(specs, self._gpu), lost_rules=lost_rules(specs))
 
-    def _with_terms(self, job: ObservedJob, pod: Pod, owner: ObjectMeta, deadline: int | None) -> ObservedJob:
-        terms = OwnerTerms.of(owner).over(OwnerTerms.of(pod.metadata))
-        estimate = time_terms(pod.metadata.annotations).over(time_terms(owner.annotations)).estimate
-        named = self._parts.find(PriorityClass, "", terms.priority_class or pod.spec.priority_class_name)
-        group = self._parts.group_of(self._namespace, pod)
-        ours = (group.spec.queue if isinstance(group, PodGroup) else "") or terms.queue_name
-        theirs = group.spec.queue if isinstance(group, VolcanoPodGroup) else ""
-        theirs = theirs or self._cluster_queue(owner.labels.get(QUEUE_NAME_LABEL, ""))
-        return replace(
-            job,
-            queue=theirs or ours,
-            priority=min(named.value if named else pod.spec.priority, HIGHEST_PRIORITY),
-            # Only in our Queues does a high priority keep a job within its quota.
-            preemptibility=terms.preemptibility or (PREEMPTIBLE if theirs or not ours else ""),
-            time_limit=min(filter(None, (estimate, pod.spec.active_deadline_seconds, deadline)), default=0),
-        )
-
-    def _cluster_queue(self, name: str) -> str:
-        local = self._parts.find(LocalQueue, self._namespace, name)
-        return local.spec.cluster_queue if local else ""
+    def _with_terms(self, job: ObservedJob, pod: Pod, owner: WholeJob | None = None) -> ObservedJob:
+        return replace(job, **observed_terms(self._parts, self._namespace, pod, owner)._asdict())
 
     def _shaped(self, job: ObservedJob, sets: Iterable[tuple[int, Pod]]) -> ObservedJob:
         sizes: Counter[tuple[int, float, int]] = Counter()
@@ -357,7 +353,6 @@ def _progress(
     if waits and not (is_whole or ready or (bound and "Finished" in times)):
         return ObservedState.PENDING, 0.0
     start = min(filter(None, (bound[-1] if bound else None, ready)), default=admitted)
-    # With the runs before an eviction moved up to the last one, both the wait and the run time are the true sums.
     earlier = status.accumulated_past_execution_time_seconds or status.accumulated_past_exexcution_time_seconds
     return ObservedState.RUNNING if is_whole or ready else ObservedState.ADMITTED, start - earlier
 
@@ -384,6 +379,8 @@ def _together(parts: Sequence[ObservedJob]) -> ObservedJob:
         start=start,
         end=end,
         duration=lead.duration + end - lead.end if has_ended and lead.duration else 0.0,
+        is_idle=all(one.is_idle or one.has_ended for one in parts),
+        last_start=max(one.last_start for one in parts),
         pod_sets=max(shapes, key=lambda sets: (amounts_of(sets).gpus, amounts_of(sets).nodes)),
         lost_rules=tuple(dict.fromkeys(rule for one in parts for rule in one.lost_rules)),
     )
@@ -408,6 +405,24 @@ def _attempt(job: WholeJob) -> int:
 def _bound_at(pod: Pod) -> float:
     bound = seconds_of(pod.bound_at) if pod.spec.node_name else 0.0
     return bound or _seconds(f"Pod {pod.key}", "$.status.startTime", pod.status.start_time)
+
+
+def _runs(pod: Pod) -> bool:
+    return bool(pod.spec.node_name or pod.status.start_time) and not pod.is_finished
+
+
+def _last_start(pods: Sequence[Pod]) -> float:
+    return min(map(_bound_at, filter(_runs, pods)), default=0.0) or max(map(_bound_at, pods), default=0.0)
+
+
+def _start_without_pauses(pods: Sequence[Pod]) -> float:
+    """Return the first binding, plus the time between the pods in which none of them ran."""
+    start = until = 0.0
+    for pod in sorted(filter(_bound_at, pods), key=_bound_at):
+        bound, stopped = _bound_at(pod), _stopped_at(pod)
+        start += max(bound - until, 0.0)
+        until = max(until, stopped if pod.is_finished and stopped > bound else inf)
+    return start
 
 
 def _turn(pod: Pod) -> tuple[float, str, str]:

@@ -210,3 +210,23 @@ def test_the_pods_of_a_podgroup_are_one_job_and_a_pod_without_gpus_is_none(write
         ("default/ring", "speech", 2, 3_600),
         ("default/notebook", "", 1, 0),
     ]
+
+
+def test_a_pod_in_a_dump_has_the_queue_of_its_owner(write):
+    owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "chat", "uid": "chat", "controller": True}
+    objects = listed(
+        stored(manifests.workload("StatefulSet", "chat", 1), labels={"kai.scheduler/queue": "serving"}),
+        bound("chat-0", "08:10", ownerReferences=[owner]),
+    )
+    dumped = dra("dump", "-f", write("objects.json", json.dumps(objects))).out
+
+    assert [one.queue for one in read_job_table(write("dump.yaml", dumped)).rows] == ["serving"]
+
+
+def test_the_time_between_a_failed_pod_and_its_replacement_is_a_wait(write):
+    stopped = [{"type": "Ready", "status": "False", "lastTransitionTime": at("08:10")}]
+    pods = pod("old", "train", startTime=at("08:00"), conditions=stopped), pod("new", "train", startTime=at("09:10"))
+
+    (row,) = read_job_table(write("jobs.json", json.dumps(listed(*OTHERS, job("train"), *pods)))).rows
+
+    assert (row.start, row.duration) == (ROW.start, 3_600)
