@@ -215,6 +215,4 @@ def test_an_output_that_cannot_be_written_is_told_apart_from_a_pending_pod() -> 
     with Path("/dev/full").open("w") as full:
         ended = subprocess.run(program, stdout=full, stderr=subprocess.PIPE, check=False, timeout=60)
     assert ended.returncode == 2
-    assert (
-        ended.stderr == b"standard output: file: -: expected an output that can be written: No space left on device\n"
-    )
+    assert ended.stderr == b"standard output: expected an output that can be written: No space left on device\n"

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from dra_cases.command import Ended, dra
+from dra_cases.command import Ended, dra, is_whole_problem
 
 BESIDE_THE_PROJECT = Path(__file__).parents[3] / "shared" / "corpus" / "manifests"
 CORPUS = Path(os.environ.get("DRA_CORPUS", BESIDE_THE_PROJECT))
@@ -22,7 +22,7 @@ def on_file(command: str, path: Path) -> Ended:
 
 
 def lines_are_complete(lines: list[str]) -> bool:
-    return all(len(line.split(": ", 3)) == 4 and line.startswith(str(CORPUS)) for line in lines)
+    return all(is_whole_problem(line) and line.startswith(str(CORPUS)) for line in lines)
 
 
 @pytest.mark.parametrize("command", ["simulate", "check"])

@@ -9,7 +9,7 @@ import yaml
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
-from dra_cases.command import Ended, as_list, dra
+from dra_cases.command import Ended, as_list, dra, is_whole_problem
 from dra_cases.mutilation import Json, mutilated
 from dra_cases.sampling import sample_size
 from dra_cli.emulation.complete import complete
@@ -43,7 +43,7 @@ few_examples = settings(max_examples=sample_size(settings().max_examples, every=
 
 def run(objects: list[Json], *words: str) -> Ended:
     ended = dra(*words, text=as_list(objects))
-    assert all(len(line.split(": ", 3)) == 4 for line in ended.problems if not line.startswith("ignored")), ended.err
+    assert all(is_whole_problem(line) for line in ended.problems if not line.startswith("ignored")), ended.err
     return ended
 
 

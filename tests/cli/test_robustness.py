@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dra_cases import cases
-from dra_cases.command import dra
+from dra_cases.command import dra, is_whole_problem
 from dra_cases.sampling import sample_size
 
 ODDITIES: list[Any] = [
@@ -61,6 +61,6 @@ def test_whatever_is_wrong_is_said_in_whole_lines(objects: list[Any]) -> None:
     simulated, checked = dra("simulate", "-", "--all-pods", text=text), dra("check", "-", text=text)
     assert (simulated.code, checked.code) in {(0, 0), (0, 1), (2, 2)}
     if simulated.code == 2:
-        assert all(len(line.split(": ", 3)) == 4 for line in simulated.problems)
+        assert all(is_whole_problem(line) for line in simulated.problems)
     else:
         assert all("\n" not in entry["message"] for entry in json.loads(simulated.out)["pending"])

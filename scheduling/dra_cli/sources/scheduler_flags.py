@@ -80,7 +80,7 @@ def _help(setting: Setting) -> str:
         default = with_jobs
     elif with_jobs != default:
         default += f", with --jobs {with_jobs}"
-    return f"{'Advanced. ' * setting.is_advanced}{setting.help} ({setting.variable}, default: {default})"
+    return f"{'Advanced. ' * setting.is_advanced}{setting.help} (default: {default})"
 
 
 def _value(setting: Setting, text: str) -> object:

@@ -19,8 +19,10 @@ class InputProblem(NamedTuple):
     message: str
 
     def __str__(self) -> str:
+        is_whole_file = self.path == "-" and self.object in {"file", "input", "recording"}
+        place = (self.file,) if is_whole_file else self[:3]
         # Scripts count lines, and the messages of parsers have several.
-        return escaped(": ".join(filter(None, (*self[:3], " ".join(self.message.split())))).strip())
+        return escaped(": ".join(filter(None, (*place, " ".join(self.message.split())))).strip())
 
 
 def each_once(problems: Iterable[InputProblem]) -> tuple[InputProblem, ...]:

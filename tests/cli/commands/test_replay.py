@@ -79,9 +79,9 @@ def test_a_last_line_that_was_cut_off_is_left_out(lines: list[bytes]) -> None:
 @pytest.mark.parametrize(
     ("content", "problem"),
     [
-        (b"", "run.jsonl: recording: -: expected at least a header"),
-        (b"something else\n", "run.jsonl: recording: -: expected a JSON object"),
-        (b'{"kind": "Pod"}\n', "run.jsonl: recording: -: expected a recording with format dra-scheduler/recording/v1"),
+        (b"", "run.jsonl: expected at least a header"),
+        (b"something else\n", "run.jsonl: expected a JSON object"),
+        (b'{"kind": "Pod"}\n', "run.jsonl: expected a recording with format dra-scheduler/recording/v1"),
     ],
 )
 def test_what_is_no_recording_ends_with_two_and_one_line(content: bytes, problem: str) -> None:
@@ -96,7 +96,7 @@ def test_a_file_that_is_not_there_ends_with_two(name: str) -> None:
     ended = dra("replay", name)
 
     assert (ended.code, ended.err.count("\n")) == (2, 1)
-    assert ended.err.startswith(f"{name}: file: -: expected a file that can be read")
+    assert ended.err.startswith(f"{name}: expected a file that can be read")
 
 
 def test_a_compressed_file_that_is_none_ends_with_two() -> None:

@@ -102,11 +102,11 @@ def test_huge_inputs_are_refused_under_a_memory_cap(tmp_path: Path) -> None:
         check=False,
     )
     assert ended.stderr.splitlines() == [
-        "packed.gz: file: -: expected at most 128 MiB once unpacked",
+        "packed.gz: expected at most 128 MiB once unpacked",
         (
             "pods.json: JobSet default/set: $.spec: expected at most 100000 pods of all workloads, "
             "got 10015000000, 10000000000 of them here"
         ),
-        "sparse.yaml: file: -: expected at most 1024 MiB",
+        "sparse.yaml: expected at most 1024 MiB",
     ]
     assert ended.returncode == 2

@@ -69,7 +69,7 @@ def test_a_file_given_by_name_has_to_hold_objects(write: Write) -> None:
 def test_a_path_that_holds_nothing_does_not_look_as_if_all_were_well(write: Write, path: str) -> None:
     write("empty.yaml", "# nothing\n")
     write("folder/readme.txt", "not: read")
-    assert problems(path) == [f"{path}: input: -: expected at least one object, as YAML or JSON"]
+    assert problems(path) == [f"{path}: expected at least one object, as YAML or JSON"]
 
 
 def test_each_broken_file_is_one_line_and_stops_no_other(write: Write) -> None:
@@ -80,7 +80,7 @@ def test_each_broken_file_is_one_line_and_stops_no_other(write: Write) -> None:
     write("items.yaml", "kind: List\napiVersion: v1\nitems: 7")
     loaded = load(["absent.yaml", "broken.yaml", "latin.yaml", "items.yaml", "good.yaml"])
     assert [str(problem) for problem in loaded.problems] == [
-        "absent.yaml: file: -: expected a file that can be read: No such file or directory",
+        "absent.yaml: expected a file that can be read: No such file or directory",
         "broken.yaml: document 2: line 4, column 1: expected a value",
         "items.yaml: document 1, List: $.items: expected a list, got int",
     ]

@@ -201,3 +201,10 @@ def test_a_replay_compares_the_settings_of_nodes(write):
 
     assert kept["jobs"]["b"]["start"] == 7200 < usual["jobs"]["b"]["start"]
     assert batched["jobs"]["a"]["start"] == usual["jobs"]["a"]["start"] + 8
+
+
+def test_the_help_names_no_variable_that_a_simulation_ignores(capsys):
+    with pytest.raises(SystemExit):
+        PARSER.parse_args(["simulate", "--help"])
+
+    assert "DRA_" not in capsys.readouterr().out

@@ -48,3 +48,8 @@ def findings(*texts: str) -> list[str]:
     found = json.loads(ended.out)
     assert ended.code == (2 if ended.err else any(item["severity"] == "error" for item in found))
     return [f"{item['severity']} {item['object']} {item['path']}: {item['message']}" for item in found]
+
+
+def is_whole_problem(line: str) -> bool:
+    """Whether a line has file, object, path and message, or is about an empty file, which has no object."""
+    return len(line.split(": ", 3)) == 4 or line.endswith(": expected at least one object, as YAML or JSON")
