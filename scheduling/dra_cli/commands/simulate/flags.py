@@ -69,12 +69,13 @@ def _add_settings(command: argparse.ArgumentParser) -> None:
 
 
 def _settle_simulate(arguments: argparse.Namespace) -> None:
-    if arguments.jobs is not None and not (arguments.paths or arguments.words):
-        if Path(arguments.jobs).suffix not in {".yaml", ".yml", ".json"}:
-            raise ValueError("expected the nodes to run the jobs on, as PATH or -f PATH: `dra dump` prints them")
+    if arguments.jobs is None or arguments.paths or arguments.words:
+        settle_paths(arguments)
+    elif Path(arguments.jobs).suffix in {".yaml", ".yml", ".json"}:
         # A dump has both.
-        arguments.words = [arguments.jobs]
-    settle_paths(arguments)
+        arguments.paths = [arguments.jobs]
+    elif not arguments.nodes:
+        raise ValueError("expected the nodes to run the jobs on, as --nodes 4:8xH100, or as the PATH of a `dra dump`")
     settle_replay(arguments, _add_settings)
 
 

@@ -16,6 +16,7 @@ from dra_cli.emulation.admission import HOSTNAME
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.manifests.names_and_uids import metadata_of, with_uid
 from dra_cli.reports.device_census import device_model, model_label
+from dra_cli.simulation.job_replay.described_nodes import described_node
 from dra_cli.simulation.job_replay.gpu_models import is_model
 from dra_cli.simulation.job_replay.options import AmountChange
 from dra_cli.simulation.without_nodes import refuse_unknown_nodes
@@ -99,7 +100,8 @@ def with_nodes(objects: Objects, change: AmountChange) -> list[KubernetesObject]
     They are of the kind that the change names, or else of the commonest kind with devices.
     """
     kinds = _kinds(objects)
-    like = _like(objects, kinds, change.name)
+    kind, _, amounts = change.name.partition(",")
+    like = _like(objects, kinds, kind)
     pool = like if change.name else [*(name for name in kinds if name not in like), *like]
     there = [name for name in pool if name in kinds]
     more = int(change.applied_to(len(there))) - len(there)
@@ -108,7 +110,8 @@ def with_nodes(objects: Objects, change: AmountChange) -> list[KubernetesObject]
     if more <= 0:
         return without_nodes(objects, there[len(there) + more :])
     by_node = grouped_by((one for one in objects if not isinstance(one, NodeClaim)), _node_of)
-    patterns = [list[KubernetesObject](by_node[name]) for name in like] or [_of_type(objects, change.name)]
+    patterns = [list[KubernetesObject](by_node[name]) for name in like if not amounts]
+    patterns = patterns or [_of_type(objects, change.name)]
     taken = {one.name for one in objects if isinstance(one, Node)}
     names = islice((name for number in count(1) if (name := f"added-{number:04d}") not in taken), more)
     return [*objects, *(one for name, own in zip(names, cycle(patterns), strict=False) for one in _copies(own, name))]
@@ -231,7 +234,7 @@ def _like(objects: Objects, kinds: Mapping[str, tuple[object, ...]], name: str) 
         models = _models(objects)
         return [one for one in kinds if any(is_model(name, model) for model in models[one])]
     if not kinds:
-        raise _refusal("--nodes", "expected a Node in the files, or an instance type, as in +8:p5.48xlarge")
+        raise _refusal("--nodes", "expected a Node in the files, or the kind of nodes, as in 4:8xH100 or 4:p5.48xlarge")
     commonest = Counter(kinds.values()).most_common(1)[0][0]
     usable = {one.name for one in objects if isinstance(one, Node) and _is_healthy(one)}
     like = [one for one, kind in kinds.items() if kind == commonest]
@@ -244,12 +247,13 @@ def _is_healthy(node: Node) -> bool:
 
 def _of_type(objects: Objects, name: str) -> list[KubernetesObject]:
     types = {one.instance_type: one for one in objects if isinstance(one, InstanceType)}
+    if name not in types and (node := described_node(name)):
+        return [node]
     expanded = expand(types[name]) if name in types else None
     if not isinstance(expanded, Expanded):
         known = in_short([*sorted(set(types).union(*_models(objects).values())), *_kinds(objects)], SHOWN)
-        raise _refusal(
-            "--nodes", f"expected a node with devices, its model or a valid instance type ({known}), got {name!r}"
-        )
+        expected = f"a node with devices, its model or a valid instance type ({known or 'the files have none'})"
+        raise _refusal("--nodes", f"expected {expected}, got {name!r}; a new kind of node is written as 8xH100")
     offering = min(expanded.offerings, key=lambda one: one.capacity_type != "on-demand")
     labels = {**expanded.labels, ZONE_LABEL: offering.zone, CAPACITY_TYPE_LABEL: offering.capacity_type}
     status = NodeStatus(expanded.offered, expanded.capacity, declared_features=expanded.declared_features)

@@ -118,6 +118,8 @@ _OVERRIDDEN: Mapping[JobField, tuple[JobField, ...]] = {
 GIVEN_RANK = -1
 GivenColumns = Sequence[tuple[str, str]]
 """Each `--column`: one of our names, and the table's name for it. With an empty one, the field is not read."""
+_WORD = re.compile(r"[A-Z]?[a-z]+|[A-Z]+")
+_SPELT_OUT = frozenset({"seconds", "minutes", "hours", "days"})
 _NO_LETTERS = re.compile(r"[\W_]+")
 
 
@@ -157,11 +159,18 @@ def meanings_in(titles: Sequence[str], given: GivenColumns) -> list[tuple[Column
         own = meaning_of(title)
         asked = [meaning for meaning, theirs in named.values() if is_named(title, theirs)]
         for one in asked:
-            unit = one.unit or (own.unit if own and own.field is one.field else 0)
+            unit = one.unit or (own.unit if own and own.field is one.field else _unit_in(title, one.field))
             found.append((ColumnMeaning(one.field, GIVEN_RANK, unit), position))
         if own and not asked and own.field not in settled:
             found.append((own, position))
     return found
+
+
+def _unit_in(title: str, field: JobField) -> float:
+    """Return the unit that ends a name, or is spelt out in it: the `min` of `min_length` is none."""
+    units, words = _NAMES[field][1], [one.lower() for one in _WORD.findall(title)]
+    ends = ("".join(words[at:]) for at in range(len(words)))
+    return next((units[one] for one in (*ends, *(word for word in words if word in _SPELT_OUT)) if one in units), 0)
 
 
 def is_named(title: str, name: str) -> bool:

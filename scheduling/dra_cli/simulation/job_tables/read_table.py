@@ -19,6 +19,7 @@ from dra_cli.simulation.job_tables.number_cells import DECIMALS
 from dra_cli.simulation.job_tables.public_traces import PHILLY_LOG, philly_jobs
 from dra_cli.simulation.job_tables.rows import DAY, JobRow, JobTable
 from dra_cli.simulation.job_tables.sheet import SACCT, JobSheet
+from dra_cli.simulation.job_tables.workbooks import workbook_sheet
 from dra_cli.terminal.output import counted, span_text
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
@@ -43,8 +44,9 @@ def read_job_table(  # noqa: PLR0913  one for each flag
     *,
     backlog: float | None = None,
     shares: SharesPerGpu = (),
+    gpu_jobs_only: bool = False,
 ) -> JobTable:
-    """Return the jobs of a CSV, of the output of `sacct --parsable2` or of a dump; `-` is standard input.
+    """Return the jobs of a CSV, a workbook, the output of `sacct --parsable2` or a dump; `-` is standard input.
 
     `date_order` (`dmy`, `mdy`), `decimal` (`point`, `comma`) and `columns` settle what the table itself leaves open.
     `gpu` says which devices of a dump are GPUs. `backlog` is the run time of the jobs that still wait, which are
@@ -54,7 +56,7 @@ def read_job_table(  # noqa: PLR0913  one for each flag
         table = _table_of(file, date_order, DECIMALS.get(decimal, ""), gpu, columns, shares=shares)
     except BrokenTextError as error:
         raise UnusableInputError(InputProblem(file, error.place.strip("-"), "", error.message)) from error
-    table = _with_backlog(table, backlog)
+    table = _with_backlog(_with_gpus(table) if gpu_jobs_only else table, backlog)
     if not table.rows:
         raise UnusableInputError(InputProblem(file, "", "", "; ".join(("expected a job that has run", *table.notes))))
     rows = sorted(table.rows, key=attrgetter("submit"))
@@ -65,6 +67,14 @@ def read_job_table(  # noqa: PLR0913  one for each flag
         message = f"expected all arrivals within {MOST_DAYS:,} days, got {got}"
         raise UnusableInputError(InputProblem(file, odd.place, "", message))
     return replace(table, rows=tuple(rows), notes=(*table.notes, *_notes(rows)))
+
+
+def _with_gpus(table: JobTable) -> JobTable:
+    if not (count := sum(not one.gpus for one in (*table.rows, *table.backlog))):
+        return table
+    rows, backlog = (tuple(one for one in some if one.gpus) for some in (table.rows, table.backlog))
+    note = f"left out: {counted(count, 'job')} without GPUs"
+    return replace(table, rows=rows, backlog=backlog, notes=(*table.notes, note))
 
 
 def _with_backlog(table: JobTable, seconds: float | None) -> JobTable:
@@ -84,6 +94,9 @@ def _with_backlog(table: JobTable, seconds: float | None) -> JobTable:
 def _notes(rows: Sequence[JobRow]) -> Iterator[str]:
     if not any(row.gpus for row in rows):
         yield "no job asks for a GPU"
+    elif count := sum(1 for row in rows if not row.gpus and (row.cpu or row.memory)):
+        advice = "if such jobs ran on other nodes, pass --gpu-jobs-only"
+        yield f"{counted(count, 'job')} without GPUs may fill the CPUs and memory of GPU nodes: {advice}"
     rest = rows[max(len(rows) // _EARLY_PART, 1) :]
     if rest[1:] and (early := rest[0].submit - rows[0].submit) > max(rest[-1].submit - rest[0].submit, DAY):
         yield f"{rows[0].place} arrives {early / DAY:,.1f} days before most jobs: the time between lowers the use"
@@ -96,7 +109,7 @@ def _table_of(
         _refuse_columns(columns)
         return finished_jobs(file, load([file]), gpu)
     if file.lower().endswith(WORKBOOKS):
-        raise BrokenTextError("", "expected text, got a workbook: save its sheet as CSV")
+        return sheet_jobs(file, workbook_sheet(file, columns), date_order, decimal, shares)
     warnings: list[str] = []
     # Excel saves a CSV in the code page of Windows unless it is asked for UTF-8.
     text = text_of(file, lambda place, message: warnings.append(f"{place}: {message}"), "Windows-1252")

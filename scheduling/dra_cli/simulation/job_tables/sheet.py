@@ -41,6 +41,7 @@ _LINE = re.compile(r"[^\r\n]*(?:\r\n?|\n)|[^\r\n]+")
 _DECORATION = re.compile(r"```\w*|~~~|[-:=]+")
 _STEP = re.compile(r"[0-9][0-9_+]*\.")
 _SACCT_ROW = re.compile(r"[0-9][0-9_+]*\|.*[0-9]T[0-9]{2}:")
+_SACCT_HEADER = re.compile(r'(?=.*(?:JobID|TRES))\w+([^\w\s"]{1,8})\w+(?:\1\w+)+\1?')
 _DAYS = frozenset({"date", "submitdate", "submissiondate", "arrivaldate"})
 """Columns with the day of an arrival whose own column has only the time of day."""
 _TIME_OF_DAY = re.compile(r"[0-9]{1,2}:[0-9]{2}[^/-]{0,12}")
@@ -48,6 +49,10 @@ _WAIT = re.compile(r"-?[0-9][0-9.,]*(?:e[+-]?[0-9]+)?|(?:[0-9]+(?:-| days?,? ))?
 NOTHING = frozenset({"", "-", "n/a", "na", "nan", "nat", "null", "none", "unknown"})
 _SAMPLE_ROWS = 100
 _TOTALS = frozenset({"total", "totals", "sum", "grandtotal", "summe", "gesamt"})
+
+
+class NoHeaderError(BrokenTextError):
+    """No line names the needed columns."""
 
 
 class SheetColumn(NamedTuple):
@@ -73,7 +78,7 @@ class JobSheet:
     """A table whose cells are still text. Raises `BrokenTextError` for one that cannot be split into jobs."""
 
     def __init__(self, text: str, given: GivenColumns = ()) -> None:
-        lines, self._given = _lines_of(text), given
+        lines, self._given = _with_bars(_lines_of(text)), given
         first, self.separator, titles = _header_of(lines, given)
         _require_given(titles, given, first + 1)
         self.notes: list[str] = []
@@ -131,9 +136,10 @@ class JobSheet:
     def _rows_of(self, records: Iterator[tuple[int, list[str]]]) -> list[SheetRow]:
         rows: dict[object, SheetRow] = {}
         last: list[str] = []
-        read = 0
+        read = steps = 0
         for line, cells in records:
             if cells == self._titles or self._is_step(cells):
+                steps += cells != self._titles
                 continue
             fault, last, read = self._fault(cells), cells, read + 1
             row = SheetRow(line, {} if fault else self._by_field(cells), fault)
@@ -142,6 +148,11 @@ class JobSheet:
             rows[key] = row
             if len(rows) > MOST_JOBS:
                 raise BrokenTextError(f"line {line}", f"expected at most {MOST_JOBS:,} jobs: split the table")
+        if steps and not rows:
+            got = f"got only {counted(steps, 'step')} of jobs, whose JobID has a dot"
+            raise BrokenTextError(
+                "", f"expected a job, {got}: run sacct with --allocations, and name no step in --jobs"
+            )
         if read > len(rows):
             self.notes.append(f"left out: {counted(read - len(rows), 'row')} of jobs that have a later row")
         if letters_of(next(filter(None, last), "")) in _TOTALS:
@@ -190,6 +201,14 @@ def _lines_of(text: str) -> list[str]:
     return lines
 
 
+def _with_bars(lines: list[str]) -> list[str]:
+    """Return the output of `sacct --delimiter` as quoted cells between bars, and any other table as it is."""
+    header = next(filter(None, (_SACCT_HEADER.fullmatch(one.strip()) for one in lines[:HEADER_LINES])), None)
+    if header is None or header[1] in set(SEPARATORS):
+        return lines
+    return ['"{}"\n'.format(one.strip().replace('"', '""').replace(header[1], '"|"')) for one in lines]
+
+
 def _header_of(lines: Sequence[str], given: GivenColumns) -> tuple[int, str, list[str]]:
     """Return the index of the first line that names all needed columns, its separator and its names."""
     best: tuple[int, set[JobField], list[str]] = (0, set(), [])
@@ -213,19 +232,19 @@ def _header_of(lines: Sequence[str], given: GivenColumns) -> tuple[int, str, lis
         flags = " ".join(f"--column {min(_NEEDED[what][0])}=NAME" for what in missing)
         advice = trace_advice(titles) or f"if the table has other names for them, pass {flags}"
         message = f"expected a column for {' and '.join(missing)}, got {_listed(titles)}: {advice}"
-        raise BrokenTextError(f"line {index + 1}", message)
+        raise NoHeaderError(f"line {index + 1}", message)
     if any(line.startswith("-----") and " --" in line for _, line in written):
         raise BrokenTextError("", f"expected separators, got columns of a fixed width: use `{SACCT}`")
     expected = "expected a header such as submit,duration,gpus, the output of `sacct --parsable2`, or a dump"
     advice = "for other names of columns, pass --column submit=NAME --column duration=NAME --column gpus=NAME"
-    raise BrokenTextError("", f"{expected}: {advice}" if written else f"{expected}, got an empty file")
+    raise NoHeaderError("", f"{expected}: {advice}" if written else f"{expected}, got an empty file")
 
 
 def _require_given(titles: Sequence[str], given: GivenColumns, line: int) -> None:
     for ours, theirs in given:
         if theirs and not any(is_named(title, theirs) for title in titles):
             message = f"expected the column of --column {ours}={theirs}, got {_listed(titles)}"
-            raise BrokenTextError(f"line {line}", message)
+            raise NoHeaderError(f"line {line}", message)
 
 
 def _listed(titles: Sequence[str]) -> str:

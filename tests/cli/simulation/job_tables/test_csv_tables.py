@@ -323,9 +323,9 @@ def test_a_start_that_cannot_be_read_costs_only_the_observed_wait(read):
     assert "the wait is not known" in table.notes[0]
 
 
-def test_a_workbook_is_to_be_saved_as_csv():
+def test_a_workbook_of_another_format_is_to_be_saved_as_csv():
     with pytest.raises(UnusableInputError, match="save its sheet as CSV"):
-        read_job_table("Week.XLSX")
+        read_job_table("Week.ODS")
 
 
 def test_a_damaged_table_is_read_or_refused_and_never_crashes(read):
@@ -344,3 +344,20 @@ def test_a_damaged_table_is_read_or_refused_and_never_crashes(read):
             outcomes.add(0)
 
     assert outcomes == {0, 1}
+
+
+@pytest.mark.parametrize(
+    ("ours", "title", "seconds"),
+    [
+        ("duration", "Hours", 14_400),
+        ("duration", "Wall (min)", 240),
+        ("duration", "WallHrs", 14_400),
+        ("duration", "Hours used", 14_400),
+        ("duration", "min_length", 4),
+        ("duration_m", "Hours", 240),
+    ],
+)
+def test_a_mapped_column_has_the_unit_in_its_name(write, ours, title, seconds):
+    (row,) = read_job_table(write("jobs.csv", f"submit,{title},gpus\n0,4,1\n"), columns=[(ours, title)]).rows
+
+    assert row.duration == seconds

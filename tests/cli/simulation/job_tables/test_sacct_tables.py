@@ -56,6 +56,10 @@ def test_what_is_not_replayed_as_it_ran_is_noted(write):
         "1 job had not ended: the run time so far is used",
         "without the column Eligible, a wait for a dependency, a hold or a begin time counts as one for GPUs",
         "Slurm's Priority is not used: all jobs have the same priority",
+        (
+            "1 job without GPUs may fill the CPUs and memory of GPU nodes: "
+            "if such jobs ran on other nodes, pass --gpu-jobs-only"
+        ),
     )
 
 
@@ -183,3 +187,18 @@ def test_only_in_the_output_of_sacct_is_eligible_read_beside_an_arrival(tmp_path
 def test_a_column_of_waits_may_have_gaps_and_clock_times(tmp_path, wait):
     table = table_of(tmp_path, "vc,gpus,submit_s,start_s,duration_s,queue", "a,1,0,10,60,10", f"b,1,0,10,60,{wait}")
     assert [row.queue for row in table.rows] == ["a", "b"]
+
+
+@pytest.mark.parametrize("delimiter", ["||", ";;", "^|^", "@", "|;"])
+@pytest.mark.parametrize("end", ["\n", "|\r\n"])
+def test_any_delimiter_of_signs_is_read(write, delimiter, end):
+    text = OUTPUT.replace("\n", end).replace("|", delimiter).replace("gone too", "a|b")
+
+    assert jobs_of(read_job_table(write("week.txt", text))) == JOBS
+
+
+def test_steps_alone_are_refused_as_such(write):
+    header, _, *steps = OUTPUT.splitlines()[:4]
+
+    with pytest.raises(UnusableInputError, match=r"got only 2 steps.*--allocations"):
+        read_job_table(write("week.txt", "\n".join((header, *steps))))

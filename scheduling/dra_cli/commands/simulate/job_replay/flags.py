@@ -44,7 +44,7 @@ def add_replay_flags(command: argparse.ArgumentParser) -> None:
     group.add_argument(
         "--jobs",
         metavar="FILE",
-        help="play the jobs of a CSV file, of sacct --parsable2, or of a dump",
+        help="play the jobs of a CSV or .xlsx file, of sacct --parsable2, or of a dump",
     )
     add_repeated(
         group,
@@ -62,6 +62,7 @@ def add_replay_flags(command: argparse.ArgumentParser) -> None:
     add_repeated(group, "--column", metavar="OURS=THEIRS", type=_column, help=f"{meaning} (may be repeated)")
     meaning = "how many of Slurm's shares make a GPU, such as shard=8, shard:l40=4 or mps=100 (may be repeated)"
     add_repeated(group, "--gres-per-gpu", metavar="GRES=N", type=_gres, help=meaning)
+    group.add_argument("--gpu-jobs-only", action="store_true", help="leave out the jobs without GPUs")
     meaning = "for a table with starts, leave out what was observed and the kube-like replay"
     group.add_argument("--no-baseline", action="store_true", help=meaning)
     add_run_flags(group)
@@ -77,6 +78,7 @@ def add_run_flags(group: argparse._ActionsContainer) -> None:
         add_repeated(group, flag, metavar=word, type=read, help=meaning)
 
     meaning = "have N nodes with GPUs, or N more or fewer; LIKE: a node, instance type or GPU model"
+    meaning += ", or a description such as 8xH100 or 8xH100,cpu=96,memory=1Ti"
     repeated("--nodes", "[+-]N[:LIKE]", _nodes, meaning)
     repeated("--quota", "QUEUE=[+-]GPUS", _of_queue, "change the quota of a queue, or of QUEUE/MODEL")
     repeated("--limit", "QUEUE=[+-]GPUS", _of_queue, "change the limit of a queue; none takes it away")

@@ -37,7 +37,8 @@ class ReplayInputs(NamedTuple):
 
 def inputs_of(arguments: argparse.Namespace, dumped_at: str, runs: Mapping[str, Mapping[str, str]]) -> ReplayInputs:
     """Return the inputs of this call. `dumped_at` is empty unless the files hold a dump."""
-    files = ", ".join(map(file_name, arguments.paths)) + (f", dumped at {dumped_at}" if dumped_at else "")
+    files = ", ".join(map(file_name, arguments.paths)) or "--nodes"
+    files += f", dumped at {dumped_at}" if dumped_at else ""
     # A program that parses the arguments itself has typed nothing.
     typed = vars(arguments).get("typed", [arguments.command])
     return ReplayInputs(_command(arguments.program, typed), files, runs)

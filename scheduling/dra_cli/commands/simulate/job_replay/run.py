@@ -53,6 +53,7 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
         columns=arguments.column,
         backlog=arguments.backlog,
         shares=arguments.gres_per_gpu,
+        gpu_jobs_only=arguments.gpu_jobs_only,
     )
     has_baseline = not arguments.no_baseline and any(row.start is not None for row in table.rows)
     planned = [*arguments.runs, *[(KUBE_LIKE, arguments.kube_like)] * has_baseline]

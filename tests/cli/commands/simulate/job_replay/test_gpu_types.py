@@ -113,3 +113,31 @@ def test_the_advice_for_an_unknown_type_and_for_added_nodes_works(jobs):
 )
 def test_a_type_matches_by_whole_words(gpu_type, model, other):
     assert (is_model(gpu_type, model), is_model(gpu_type, other)) == (True, False)
+
+
+def test_nodes_that_a_flag_describes_need_no_files(jobs):
+    flags = "--nodes=1:2xH100", "--nodes=2:4xL4", "--compare=nodes=+1:H100", "--compare=nodes=2:2xH100,cpu=8"
+
+    found = json.loads(dra("simulate", "--jobs", jobs(*["h100"] * 3, "l4"), *flags).out)["runs"]
+
+    assert [[job["start"] for job in run["jobs"]] for run in found] == [[0, 60, 120, 0], *[[0, 0, 60, 0]] * 2]
+
+
+@pytest.mark.parametrize(("nodes", "said"), [("4", "4:8xH100"), ("4:H100", "8xH100"), ("4:8xL4,memory=9", "512Gi")])
+def test_an_incomplete_description_of_nodes_gets_an_example(jobs, nodes, said):
+    ended = dra("simulate", "--jobs", jobs(""), "--nodes", nodes)
+
+    assert (ended.code, said in ended.err) == (2, True)
+
+
+@pytest.mark.parametrize(
+    ("flags", "start", "note"),
+    [((), 600, "1 job without GPUs may fill"), (("--gpu-jobs-only",), 0, "left out: 1 job without GPUs")],
+)
+def test_jobs_without_gpus_are_noted_or_left_out(write, flags, start, note):
+    file = write("jobs.csv", table("cfd,0,600,0,96", "train,1,60,4,8", more="cpu"))
+
+    ended = dra("simulate", "--jobs", file, "--nodes=1:8xH100,cpu=96,memory=1Ti", *flags)
+
+    assert json.loads(ended.out)["runs"][0]["jobs"][-1]["start"] == start
+    assert note in ended.err
