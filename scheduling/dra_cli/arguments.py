@@ -17,6 +17,7 @@ from dra_cli.commands.gangs.flags import GANGS
 from dra_cli.commands.import_queues.flags import IMPORT
 from dra_cli.commands.install.flags import INSTALL
 from dra_cli.commands.instancetype.flags import INSTANCETYPE
+from dra_cli.commands.maintenance.flags import MAINTENANCE
 from dra_cli.commands.nodeclaims.flags import NODECLAIMS
 from dra_cli.commands.queues.flags import QUEUES
 from dra_cli.commands.record.flags import RECORD
@@ -28,7 +29,20 @@ from dra_cli.commands.version import VERSION, version_text
 from dra_cli.ui.flags import UI
 
 _ON_FILES = (SIMULATE, CHECK, REPLAY)
-_ON_A_CLUSTER = (EXPLAIN, DEVICES, CLAIMS, QUEUES, GANGS, NODECLAIMS, UI, INSTANCETYPE, DUMP, RECORD, IMPORT)
+_ON_A_CLUSTER = (
+    EXPLAIN,
+    DEVICES,
+    CLAIMS,
+    QUEUES,
+    GANGS,
+    NODECLAIMS,
+    MAINTENANCE,
+    UI,
+    INSTANCETYPE,
+    DUMP,
+    RECORD,
+    IMPORT,
+)
 _FOR_SETUP = (INSTALL, UNINSTALL, DOCTOR)
 ALL_COMMANDS = (*_ON_FILES, *_ON_A_CLUSTER, *_FOR_SETUP, COMPLETION, VERSION)
 LATER_FLAGS = (
@@ -46,6 +60,7 @@ LATER_FLAGS = (
     {"--kueue-fractions", "--autoscaler", "--opt-in", "--all-devices", "--device-resource", "--own-nodes"}
     | {"--own-taint"},
     {"--reclaim-delay-seconds"},
+    {"--maintenance-lead-seconds"},
 )
 """Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
 _RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}

@@ -1,4 +1,4 @@
-"""Events on ResourceSlices and DeviceClasses: that a pool hands out nothing, or that a class can match nothing.
+"""Events about a pool that hands out nothing, a class that can match nothing, and a maintenance that is ignored.
 
 Nobody who publishes slices or classes looks at the pods that fail because of them.
 """
@@ -9,16 +9,19 @@ from collections.abc import Callable, Iterator
 from dra_operator.api.events import Recorder, warning
 from dra_scheduling.devices import INVALID, PoolProblem
 from dra_scheduling.model.ids import PoolKey
+from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.state.maintenance_window import window_problems
 from dra_scheduling.wire import KubernetesObject
 from kube_cel import CompileError, compile_selector
 
 INVALID_SELECTOR = "InvalidSelector"
+INVALID_MAINTENANCE = "InvalidMaintenance"
 MAX_REMEMBERED = 10_000
 
 
 class DeviceProblems:
-    """The reporter of broken pools and classes. Each problem is reported once, as an Event of the object.
+    """The reporter of broken pools, classes and windows. Each problem is reported once, as an Event of the object.
 
     `problem_of` returns why a pool hands out nothing. An incomplete one is left alone: its driver is at work on it.
     """
@@ -37,6 +40,11 @@ class DeviceProblems:
                 self._report(value, INVALID, f"pool {key} hands out no devices: {problem.text}")
         elif isinstance(value, DeviceClass) and (problems := tuple(_selector_problems(value))):
             self._report(value, INVALID_SELECTOR, "; ".join(problems))
+        elif isinstance(value, Node):
+            if message := "; ".join(f"{key}: {text}" for key, text in window_problems(value)):
+                self._report(value, INVALID_MAINTENANCE, message)
+            else:
+                self.removed(value)
 
     def removed(self, value: KubernetesObject) -> None:
         """Forget an object that is gone."""

@@ -74,6 +74,8 @@ _TITLES = {
     "ReadyBackoff": "Paused after a failed start",
     "UntoleratedTaint": "The nodes are tainted",
     "NodeUnschedulable": "The nodes are cordoned",
+    "MaintenanceAhead": "It may not end before a maintenance",
+    "NodeInMaintenance": "The nodes are in maintenance",
     "NoPods": "It has no pods",
 }
 """Any other reason is cut into its words."""

@@ -22,6 +22,7 @@ from dra_cli.sources.scheduler_flags import given_settings
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.mappings import grouped_by, largest_of
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.cycle.scheduler import Scheduler
@@ -133,6 +134,7 @@ def cluster_of(
 ) -> Cluster:
     """Return the manifests as the scheduler sees them; with `EVERYBODYS`, all pods become ours."""
     cluster = settings_of(manifests, features, profile).new_cluster()
+    cluster.set_time(seconds_of(manifests.now))
     for value in _objects(manifests, whose):
         cluster.apply(value)
     return cluster

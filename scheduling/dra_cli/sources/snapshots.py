@@ -22,6 +22,7 @@ from dra_cli.sources.shard_filter import ShardFilter, mention_empty_shard, menti
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.errors import ApiError
 from dra_scheduling.basics.server_versions import ServerVersion
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
@@ -61,7 +62,7 @@ class Snapshot:
         self.arguments = arguments
         self.source = source
         self.namespace = namespace
-        self.now: str = arguments.now or time_now()
+        self._now: str = arguments.now or time_now()
         self.problems: tuple[InputProblem, ...] = ()
         self.workloads: Sequence[Workload] = ()
         self.unseen: frozenset[type[KubernetesObject]] = frozenset()
@@ -80,6 +81,17 @@ class Snapshot:
         """With `--shard`, the objects are those that its scheduler sees."""
         self.reads_nodes = True
         self.server_version: ServerVersion | None = None
+
+    @property
+    def now(self) -> str:
+        """The time that reports are for."""
+        return self._now
+
+    @now.setter
+    def now(self, now: str) -> None:
+        self._now = now
+        if "cluster" in vars(self):
+            self.cluster.set_time(seconds_of(now))
 
     def set_server_version(self, version: ServerVersion | None) -> None:
         """Take the default gates of this version into arguments and settings. Call it before `cluster` is read."""
@@ -123,6 +135,7 @@ class Snapshot:
     def cluster(self) -> Cluster:
         """The objects as scheduling sees them, by the settings among the arguments. Changes are applied to it."""
         cluster = self.settings.new_cluster()
+        cluster.set_time(seconds_of(self.now))
         if self.shard is not None:
             cluster.queues.elsewhere = self.shard.scope.queue_elsewhere
         for value in self._objects.values():

@@ -17,6 +17,7 @@ from dra_scheduling.charges.device_measure import (
     classes_of,
     drawn_from_cards,
 )
+from dra_scheduling.charges.maintenance import PlannedMaintenance
 from dra_scheduling.charges.restricted_nodes import OPEN, NodeBarrier, add_under, barrier_of, is_down
 from dra_scheduling.devices import PoolIndex, PoolOnNode
 from dra_scheduling.devices.bits import members
@@ -54,7 +55,12 @@ class Capacity:
     """The capacity under the present DeviceClasses. `refresh` looks only at the nodes that were touched."""
 
     def __init__(
-        self, measure: DeviceMeasure, nodes: Mapping[str, NodeState], pools: PoolIndex, classes: ClassIndex
+        self,
+        measure: DeviceMeasure,
+        nodes: Mapping[str, NodeState],
+        pools: PoolIndex,
+        classes: ClassIndex,
+        maintenance: PlannedMaintenance | None = None,
     ) -> None:
         self.pools = pools
         self.total: dict[str, int] = {}
@@ -63,7 +69,7 @@ class Capacity:
         self.shareable: set[ResourceView] = set()
         """Those of `all_views` that have shareable devices."""
         self.shareable_changes = 0
-        self._measure, self._nodes = measure, nodes
+        self._measure, self._nodes, self._maintenance = measure, nodes, maintenance
         self._all_criteria = {resource: tuple(criteria_of(resource, classes)) for resource in measure.resources}
         self._touched = set(nodes)
         self._by_node: dict[str, _NodeCapacity] = {}
@@ -121,7 +127,7 @@ class Capacity:
         views = tuple((one, view) for one in served for view in pools)
         if is_down(state.node):
             return _NodeCapacity(uncounted=views)
-        return _NodeCapacity(own, views, barrier_of(state.node))
+        return _NodeCapacity(own, views, barrier_of(state.node, self._maintenance))
 
     def _count(self, node: _NodeCapacity, step: int) -> None:
         self._add(node.barrier, node.own, step)

@@ -129,7 +129,7 @@ class CardIndex:
         if state is not None and has_capacity(node := state.node):
             pools = self._sources.pools.on_node(state.place)
             now = (
-                _Offer(node.metadata.labels, barrier_of(node), state.allocatable, pools)
+                _Offer(node.metadata.labels, barrier_of(node, self._sources.maintenance), state.allocatable, pools)
                 if pools or state.offers_devices
                 else None
             )

@@ -87,7 +87,7 @@ class UserReader:
         self, pod: Pod | None, payer: Payer, parts: Sequence[ChargeRange], requests: Iterable[DeviceRequest]
     ) -> CardUser:
         needs = self._needs(ChargeRange.of_all(parts))
-        wish = self._wish_of(pod, requests) if pod and needs else _ANY_CARD
+        wish = self._wish_of(pod, payer, requests) if pod and needs else _ANY_CARD
         if payer.queue == OTHER_SCHEDULERS:
             wish = wish._replace(node_selector=(), affinity=None, tolerations=ANYWHERE)
         return CardUser(payer.queue, payer.is_preemptible or bool(pod and is_system_pod(pod)), wish, needs)
@@ -106,12 +106,12 @@ class UserReader:
                 found.append(DeviceNeed(name, amount, demand.least.get(GPU, 0) if is_whole else 1, is_optional=True))
         return tuple(found)
 
-    def _wish_of(self, pod: Pod, requests: Iterable[DeviceRequest]) -> Wish:
+    def _wish_of(self, pod: Pod, payer: Payer, requests: Iterable[DeviceRequest]) -> Wish:
         ways = (way for request in requests for _, way in alternatives_of(request))
         return Wish(
             tuple(pod.spec.node_selector.items()),
             pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution,
-            effective_tolerations(pod, self._sources.pools.features),
+            payer.tolerations or effective_tolerations(pod, self._sources.pools.features),
             tuple(pod_requests(pod).items()),
             tuple((way.device_class_name, expressions_of(way.selectors)) for way in ways),
         )

@@ -32,6 +32,7 @@ from dra_scheduling.queues.bottlenecks import Bottleneck
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.queues.models import ModelGap
 from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.state.maintenance_window import window_of
 
 
 class ClusterCharges:
@@ -323,8 +324,13 @@ class ClusterCharges:
             self.touch_nodes(Reach(frozenset((name,))))
             state = self.sources.nodes.get(name)
             measure = self._book.reader.measure
-            if (state and _read_of(state.node, measure)) != (now and _read_of(now, measure)):
+            is_outdated = self.sources.maintenance and name in self.sources.maintenance.outdated
+            if is_outdated or (state and _read_of(state.node, measure)) != (now and _read_of(now, measure)):
                 self._touch_pods(self.sources.placements.pods_on(name))
+
+    def touch_pending(self) -> None:
+        """Note that pending pods may pass other barriers than before."""
+        self._touch_pods(self.sources.placements.unbound.values())
 
     def observed(self, kind: type, value: object = None) -> ClusterEvent:
         """Follow an object that was applied, or without a value removed; return whom that could help."""
@@ -458,14 +464,14 @@ class ClusterCharges:
     def _new_reader(self, measure: DeviceMeasure) -> EntryReader:
         sources = self.sources
         self._class_revision = sources.classes.revision
-        self._capacity = Capacity(measure, sources.nodes, sources.pools, sources.classes)
+        self._capacity = Capacity(measure, sources.nodes, sources.pools, sources.classes, sources.maintenance)
         estimator = Estimator(measure, sources.classes, self._capacity, sources.instance_types)
         return EntryReader(sources, measure, estimator)
 
 
 def _read_of(node: Node, measure: DeviceMeasure) -> object:
     """Return what the entries of a node's pods depend on."""
-    return barrier_of(node), is_down(node), measure.models_on(node.metadata.labels)
+    return barrier_of(node), window_of(node), is_down(node), measure.models_on(node.metadata.labels)
 
 
 def _taken_at(book: ChargeBook, placed: Sequence[Assignment]) -> Amounts:

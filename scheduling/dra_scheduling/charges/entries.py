@@ -16,6 +16,7 @@ from dra_scheduling.basics.requirements import pinned_node
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.charges.demand import ChargeRange, Estimator
 from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure, drawn_from_cards
+from dra_scheduling.charges.maintenance import PlannedMaintenance
 from dra_scheduling.charges.model_match import ModelScope, scope_of
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Payer, Stage
 from dra_scheduling.charges.restricted_nodes import ANYWHERE, OPEN, barrier_of, has_capacity, is_down
@@ -66,6 +67,7 @@ class ChargeSources(OldTuple, frozen=True, gc=True):
     tree: QueueTree
     holds: HoldBook | None = None
     instance_types: Mapping[str, InstanceType] = MappingProxyType({})
+    maintenance: PlannedMaintenance | None = None
 
 
 class ClaimUser(OldTuple, frozen=True):
@@ -134,8 +136,10 @@ class EntryReader(OldTuple, frozen=True, gc=True):
             stage = Stage.STUCK
         queue = job.queue if is_ours and not manager else OTHER_SCHEDULERS
         state = None if commitment is None else self.sources.nodes.get(commitment.node)
-        barrier = OPEN if state is None else barrier_of(state.node)
+        barrier = OPEN if state is None else barrier_of(state.node, self.sources.maintenance)
         tolerations = effective_tolerations(pod, self.sources.pools.features) if commitment is None else ()
+        if commitment is None and self.sources.maintenance:
+            tolerations += self.sources.maintenance.tolerations_of(pod)
         payer = Payer(queue, stage, is_preemptible(key, job), barrier, tolerations, manager)
         if models := self.measure.models:
             scope = scope_of(pod, models.values()) if commitment is None else self.models_on(commitment.node)

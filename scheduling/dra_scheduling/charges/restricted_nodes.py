@@ -1,7 +1,7 @@
 """Nodes that only some pods can use, and how much of them the queues share.
 
-Free room behind a cordon or a taint counts only as far as pending pods that can pass ask for it. What queues hold
-there always counts, so that cordoning or losing a busy node changes no share.
+Free room behind a cordon, a taint or a maintenance counts only as far as pending pods that can pass ask for it. What
+queues hold there always counts, so that cordoning or losing a busy node changes no share.
 
 So GPU nodes with the usual taint count, and control plane nodes do not. Node selectors, affinity and the size of a pod
 count in `usable_requests`.
@@ -12,12 +12,14 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import Key, add_count, exchange, plus
+from dra_scheduling.charges.maintenance import PlannedMaintenance
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint, Toleration
 from dra_scheduling.model.pods import CORDON_TAINT, NOT_READY_TAINT, UNREACHABLE_TAINT, Node
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+from dra_scheduling.state.maintenance_window import MAINTENANCE_AT
 
 Tolerations = tuple[Toleration, ...]
-ANYWHERE: Tolerations = (Toleration(operator="Exists"),)
+ANYWHERE: Tolerations = (Toleration(operator="Exists"), Toleration(key=MAINTENANCE_AT, operator="Exists"))
 CORDON = (CORDON_TAINT, "", "NoSchedule")
 DOWN_TAINTS = (NOT_READY_TAINT, UNREACHABLE_TAINT)
 
@@ -47,15 +49,18 @@ def has_capacity(node: Node) -> bool:
     return not node.is_being_set_up and not is_down(node)
 
 
-def barrier_of(node: Node) -> NodeBarrier:
+def barrier_of(node: Node, maintenance: PlannedMaintenance | None = None) -> NodeBarrier:
     """Return what a pod has to pass to be placed on the node."""
     if not has_capacity(node):
         return DOWN
-    if not node.spec.taints and not node.spec.unschedulable:
+    window = maintenance.barrier_on(node.name) if maintenance else ""
+    if not (node.spec.taints or node.spec.unschedulable or window):
         return OPEN
     taints = {(one.key, one.value, one.effect) for one in node.spec.taints if one.effect in REFUSING_EFFECTS}
     if node.spec.unschedulable:
         taints.add(CORDON)
+    if window:
+        taints.add((MAINTENANCE_AT, window, "NoSchedule"))
     return NodeBarrier(tuple(sorted(taints))) if taints else OPEN
 
 
@@ -98,6 +103,8 @@ def add_under(sums: dict[Key, dict[str, int]], key: Key, amounts: Amounts, sign:
 
 @lru_cache(maxsize=4096)
 def passes(tolerations: Tolerations, barrier: NodeBarrier) -> bool:
-    """Whether a pod tolerates all taints of the barrier."""
+    """Whether a pod tolerates all taints of the barrier. To tolerate everything does not pass a maintenance."""
     taints = (Taint(key=key, value=value, effect=effect) for key, value, effect in barrier.taints)
-    return all(any(one.tolerates(taint) for one in tolerations) for taint in taints)
+    return all(
+        any(one.tolerates(taint) for one in tolerations if one.key or taint.key != MAINTENANCE_AT) for taint in taints
+    )

@@ -22,6 +22,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
+from dra_scheduling.charges.maintenance import PlannedMaintenance
 from dra_scheduling.charges.queue_limits import QueueLimits
 from dra_scheduling.charges.restricted_nodes import is_tainted_as_down
 from dra_scheduling.charges.user_shares import UserShares
@@ -174,6 +175,7 @@ class Cluster:
             lambda pod: pod.spec.scheduler_name in self.scheduler_names,
             features,
         )
+        self.maintenance = PlannedMaintenance(self.jobs)
         self.faults = FaultyPods(self.pools, self.ledger, self.claims, self.placements, self.jobs)
         self._images = NodeImages(self.changes)
         self.inventory = Inventory(features, node_class_groups, delegates=delegates)
@@ -192,6 +194,7 @@ class Cluster:
                 self.queues,
                 self.holds,
                 self.inventory.instance_types,
+                self.maintenance,
             ),
             self.journal,
             gpu,
@@ -218,7 +221,7 @@ class Cluster:
         self.inbound = InboundPods(names, yield_seconds, self.pools, self.classes) if yield_seconds else None
         """The unbound pods of other schedulers, where we yield to them."""
         view = view._replace(rejections=self.rejections, contested=self.contested, services=self.jobs.services)
-        self._rulebook = Rulebook(rules, view, profile)
+        self._rulebook = Rulebook(rules, view._replace(maintenance=self.maintenance), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.node_signatures = self._new_node_signatures()
         self.runs = Runs(self.node_signatures)
@@ -251,6 +254,14 @@ class Cluster:
             self.charges.book()
         return self._handlers(kind).remove(key) | self.charges.observed(kind)
 
+    def set_time(self, now: float, apply: Callable[[Node], object] | None = None) -> None:
+        """Let maintenance come closer, begin and end. The nodes that this changes are applied again, or passed on."""
+        if nodes := self.maintenance.advance(now, self.placements.unbound.values()):
+            self.charges.touch_pending()
+        for node in nodes:
+            (apply or self.apply)(node)
+        self.maintenance.outdated.clear()
+
     def add_by_trial(self, value: Pod | ResourceClaim) -> None:
         """Let a new pending pod or unallocated claim exist until the open statement is rolled back."""
         # Not `remove`: it reads the charges, and would find a rollback half done.
@@ -263,9 +274,7 @@ class Cluster:
             Pod: _Handlers(self._apply_pod, self._remove_pod),
             ResourceClaim: _set_by(self._set_claim),
             BindRequest: _Handlers(self.placements.apply_bind_request, self.placements.remove_bind_request),
-            Node: _Handlers(
-                lambda node: self._apply_node(self._served.seen(without_our_cordon(node))), self._remove_node
-            ),
+            Node: _set_by(self._set_node),
             Namespace: _set_by(self._set_namespace),
             ResourceSlice: _set_by(self._set_slice),
             DeviceTaintRule: _set_by(self._set_rule),
@@ -389,6 +398,11 @@ class Cluster:
         """Return the pods to place, in scheduling order."""
         return in_scheduling_order(filter(self.is_pending, self.placements.unbound.values()))
 
+    def _set_node(self, key: ObjectKey, node: Node | None) -> ClusterEvent:
+        if self.maintenance.set_node(key.name, node):
+            self.charges.touch_pending()
+        return self._remove_node(key) if node is None else self._apply_node(self._served.seen(without_our_cordon(node)))
+
     def _apply_node(self, node: Node) -> ClusterEvent:
         self._images.apply(node)
         self.charges.touch_node(node.name, node)
@@ -400,8 +414,8 @@ class Cluster:
         if state is None:
             state = self.nodes[node.name] = NodeState(node, self.placements.charges_on(node.name))
             self._held_room.node_added(node.name)
-        elif not state.is_changed_by(node):
-            # No rule reads its conditions and annotations, but whoever looks after nodes does.
+        elif not state.is_changed_by(node) and node.name not in self.maintenance.outdated:
+            # No rule reads its conditions and other annotations, but whoever looks after nodes does.
             state.node = node
             return stuck
         else:

@@ -57,6 +57,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     staleness_seconds: float = DEFAULT_SCHEDULING.staleness_seconds
     replacement_seconds: float = DEFAULT_SCHEDULING.replacement_seconds
     reservation_seconds: float = DEFAULT_SCHEDULING.reservation_seconds
+    maintenance_lead_seconds: float = DEFAULT_SCHEDULING.maintenance_lead_seconds
     ready_seconds: float = DEFAULT_SCHEDULING.ready_seconds
     autoscaler: AutoscalerMode = DEFAULT_SCHEDULING.autoscaler
     plan: PlanSettings | None = None
@@ -95,6 +96,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
         """Set what the cluster's rules refuse and count on, such as new nodes, in the loop and in reports alike."""
         cluster.jobs.kueue.refuses_fractions = self.kueue_fractions is KueueFractions.REFUSE
         cluster.reservations.may_evict = self.eviction.mode is EvictionMode.ON
+        cluster.maintenance.lead_seconds = self.maintenance_lead_seconds
         launches = self.plan is not None and not self.plan.is_trial
         cluster.driver_admission.to_come = LaunchableRoom(cluster) if launches else None
 
@@ -133,6 +135,7 @@ def scheduler_settings(
         grouping=grouping if options.grouping else Grouping.OFF,
         replacement_seconds=options.replacement_seconds,
         reservation_seconds=options.reservation_seconds,
+        maintenance_lead_seconds=options.maintenance_lead_seconds,
         kueue_fractions=options.kueue_fractions,
         staleness_seconds=options.staleness_seconds,
         ready_seconds=options.ready_seconds,

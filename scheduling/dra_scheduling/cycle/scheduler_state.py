@@ -62,6 +62,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     collisions: CollisionState = CollisionState()
     rejections: tuple[KubeletRejection, ...] = ()
     rejections_time: float | None = None
+    maintenance_time: float | None = None
     cooldown: tuple[tuple[DeviceID, float], ...] = ()
     charges: tuple[tuple[DeviceID, Charge], ...] = ()
     kept_queues: dict[str, str] = field(default_factory=dict)

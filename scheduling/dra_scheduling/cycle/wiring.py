@@ -42,6 +42,7 @@ from dra_scheduling.cycle.nodes.disrupt import Disruptor
 from dra_scheduling.cycle.nodes.provisioner import NewNodes, Provisioner
 from dra_scheduling.cycle.part import LoopParts
 from dra_scheduling.cycle.pending.cache_expiry import CacheExpiry
+from dra_scheduling.cycle.pending.maintenance_clock import MaintenanceClock
 from dra_scheduling.cycle.pending.new_eviction_rights import ShareChanges, VictimChanges
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.pending.rejection_expiry import RejectionExpiry
@@ -86,6 +87,8 @@ class Wiring:
         self.cooldown: CooldownTimers = warm.cooldown if warm else CooldownTimers(settings.cooldown_seconds)
         self.cluster = cluster = warm.cluster if warm else settings.new_cluster(self.cooldown, rules)
         cluster.jobs.kept_queues.remembered.update(known.kept_queues)
+        if known.maintenance_time is not None:
+            cluster.set_time(known.maintenance_time)
         for value in (*objects, *known.leaders.objects):
             cluster.apply(value)
         if state is not None:
@@ -231,6 +234,7 @@ class Wiring:
             QueueEdits(cluster),
             self.pauses,
             self.drains,
+            MaintenanceClock(cluster, pods.queue, observe),
             # After all parts that end holds, so that it wakes the pods for all of them.
             self.holds,
             None if settings.patience_seconds is None else self.searches,

@@ -19,13 +19,12 @@ from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job, is_cpu_pod
 from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
-from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.jobs.system_pods import is_agent, is_system_pod
 from dra_scheduling.model.crds.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts, has_devices
 from dra_scheduling.queues.fair_shares import FairShares, ShareTable
 from dra_scheduling.state.hold_book import HoldBook
-from dra_scheduling.state.node_state import DAEMON_SET
 
 _Key = tuple[str, str, str]
 BRIEF_SECONDS = 600.0
@@ -113,9 +112,7 @@ def passes_reservation(  # noqa: PLR0913 - the loop and the forecast each find t
     """
     if is_needed or (lent_until is not None and end <= lent_until):
         return True
-    owner = pod.metadata.controller
-    is_agent = (owner is not None and owner.kind == DAEMON_SET) or is_system_pod(pod)
-    return is_agent or _outranks(pod, job, holder, is_ahead, wins_tie) or is_borrower()
+    return is_agent(pod) or _outranks(pod, job, holder, is_ahead, wins_tie) or is_borrower()
 
 
 def _outranks(

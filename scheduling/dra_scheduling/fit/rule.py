@@ -15,6 +15,7 @@ from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.basics.scoring import StorageFit
+from dra_scheduling.charges.maintenance import PlannedMaintenance
 from dra_scheduling.charges.queue_limits import Headroom
 from dra_scheduling.fit.backfill import ReservedNodes
 from dra_scheduling.fit.contested_room import ContestedRoom
@@ -85,6 +86,7 @@ class RuleView(NamedTuple):
     rejections: KubeletRejections | None = None
     contested: ContestedRoom | None = None
     services: ServiceIndex | None = None
+    maintenance: PlannedMaintenance | None = None
 
 
 class OnlyRequests:

@@ -33,7 +33,7 @@ from dra_scheduling.fit.plugins.node_declared_features import NodeDeclaredFeatur
 from dra_scheduling.fit.plugins.node_name import NodeName
 from dra_scheduling.fit.plugins.node_ports import NodePorts
 from dra_scheduling.fit.plugins.node_resources_fit import NodeResourcesFit
-from dra_scheduling.fit.plugins.node_unschedulable import NodeInitialized, NodeUnschedulable
+from dra_scheduling.fit.plugins.node_unschedulable import NodeInitialized, NodeMaintenance, NodeUnschedulable
 from dra_scheduling.fit.plugins.node_volume_limits import NodeVolumeLimits
 from dra_scheduling.fit.plugins.other_schedulers import OtherSchedulers
 from dra_scheduling.fit.plugins.pod_topology_spread import PodTopologySpread
@@ -68,6 +68,7 @@ NODE_RULES: tuple[Rule[Any], ...] = (
 """The rules that read nothing of a host but the node itself."""
 RULES: tuple[Rule[Any], ...] = (
     *NODE_RULES,
+    NodeMaintenance(),
     QueueModels(),
     HeldForGang(),
     UnreadyNodes(),

@@ -18,6 +18,7 @@ from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.model.crds.podgroups import DEFAULT_STALENESS_SECONDS
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.settings.setting import described, duration, settings_in, whole_number
+from dra_scheduling.state.maintenance_window import DEFAULT_LEAD_SECONDS
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, TAINT_KEY, BudgetPolicy, EvictionMode, Prefer
 
 DEFAULT_RESERVATION_SECONDS = 900.0
@@ -213,6 +214,12 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
             off=-1,
         ),
     ] = DEFAULT_RESERVATION_SECONDS
+    maintenance_lead_seconds: Annotated[
+        float,
+        duration(
+            "From this long before its maintenance, a node takes only pods that are known to end in time.", 0, 7_776_000
+        ),
+    ] = DEFAULT_LEAD_SECONDS
     nodeclaims: Annotated[
         NodeClaimsMode,
         described(

@@ -16,6 +16,7 @@ from dra_scheduling.model.expiry import on_expiry
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Node, NodeAllocatableResourceClaimStatus, Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
+from dra_scheduling.state.maintenance_window import window_of
 
 DAEMON_SET = "DaemonSet"
 
@@ -124,6 +125,7 @@ class NodeState:
         "offers_devices",
         "place",
         "surplus",
+        "window",
     )
 
     def __init__(self, node: Node, charges: dict[str, PodCharge]) -> None:
@@ -138,6 +140,7 @@ class NodeState:
         self.place = NodePlace(node.name, node.metadata.labels, node.status.declared_features)
         self.is_guarded = bool(node.spec.unschedulable or node.spec.taints or node.is_being_set_up)
         """Whether the node keeps some pods off, or would rather not have them."""
+        self.window = window_of(node)
         amounts = in_base_units(node.status.allocatable.items())
         # A resource with the amount 0 is the same as one that is absent.
         self._offer = offer = _offer_of(tuple([(name, amount) for name, amount in amounts.items() if amount > 0]))
@@ -156,6 +159,7 @@ class NodeState:
             known.metadata.uid != node.metadata.uid
             or known.metadata.labels != node.metadata.labels
             or known.spec != node.spec
+            or self.window != window_of(node)
             or known.status.allocatable != node.status.allocatable
             or known.status.declared_features != node.status.declared_features
         )

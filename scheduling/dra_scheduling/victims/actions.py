@@ -16,7 +16,8 @@ from dra_scheduling.victims.consolidation import Consolidate, is_queue_full, may
 from dra_scheduling.victims.eviction_units import FREE, Cost
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants, OccupantState
-from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
+from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.reclaim import BranchReclaim, Reclaim, ReclaimAndPreempt, SparingReclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.reclaim_delay import reclaim_delay
@@ -77,6 +78,28 @@ def find_victims(
     is_late: IsLate = never,
 ) -> SearchResult:
     """Return who would have to go for the job. The cluster stays as it is."""
+    cluster, starts = occupants.cluster, [now]
+    result = _find_victims(occupants, preemptor, settings, now, turn, is_late)
+    # Each round closes the nodes of at least one more window.
+    while result.victims and (start := missed_start(cluster, result.victims, now)) and start not in starts:
+        starts.append(start)
+        with cluster.maintenance.starting_at(*starts):
+            if (later := waiting_preemptor(cluster, preemptor.pods)) is None:
+                return SearchResult(steps=result.steps)
+            job = msgspec.structs.replace(preemptor, classes=later.classes, demands=later.demands)
+            again = _find_victims(occupants, job, settings, now, turn, is_late)
+        result = msgspec.structs.replace(again, steps=result.steps + again.steps)
+    return result
+
+
+def _find_victims(
+    occupants: Occupants,
+    preemptor: Preemptor,
+    settings: EvictionSettings,
+    now: float,
+    turn: SearchAttempt,
+    is_late: IsLate,
+) -> SearchResult:
     cluster, ended = occupants.cluster, frozenset[str]()
 
     def search(job: Preemptor) -> SearchResult:

@@ -29,6 +29,7 @@ from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.mass_fault_guard import FaultWaves, MassFault, listed_faults
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.reclaim import GUESSED, Reclaim, ReclaimAndPreempt
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
@@ -128,6 +129,8 @@ def eviction_obstacle(cluster: Cluster, eviction: Eviction, settings: EvictionSe
         return next(_of_drained(cluster, eviction, settings), "")
     if isinstance(eviction, Stranded):
         return next(_of_stranded(cluster, eviction, settings, now), "")
+    if missed_start(cluster, eviction.found, now):
+        return "a maintenance would close the node before the victims are gone"
     with victims_staying(cluster, evicting_nominees(cluster, (one.pod for one in eviction.found.pods))):
         return next(_of_victims(cluster, eviction, settings, now), "")
 

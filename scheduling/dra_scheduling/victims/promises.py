@@ -113,7 +113,16 @@ def moves_last_replica(cluster: Cluster, promises: Sequence[Promise]) -> bool:
 
 def has_lost_node(cluster: Cluster, promise: Promise) -> bool:
     """Whether the promised node is gone, or refuses the pod whoever leaves: it was cordoned, tainted or relabeled."""
-    return not is_usable(cluster, promise.assignment.node, promise.assignment.pod)
+    node, pod, planned = promise.assignment.node, promise.assignment.pod, cluster.maintenance
+    return not is_usable(cluster, node, pod) or planned.refuses(node, pod, planned.now)
+
+
+def missed_start(cluster: Cluster, found: Victims, now: float) -> float | None:
+    """Return by when the victims are gone, if a maintenance would keep the job from their place by then."""
+    if not cluster.maintenance.windows:
+        return None
+    time = expiry(found, now) + detach_seconds(cluster, found)
+    return time if any(cluster.maintenance.refuses(one.node, one.pod, time) for one in found.assignments) else None
 
 
 def is_half_evicted(cluster: Cluster, promises: Sequence[Promise]) -> bool:

@@ -166,7 +166,9 @@ class RoomTimes:
         slots, found = self.slots(), []
         for domain in (slots,) if self._preemptor.domains is None else self._preemptor.domains:
             nodes = [node for node in domain if node in slots and node not in closed]
-            if room := self._first_slots(nodes):
+            while (room := self._first_slots(nodes)) and (late := self._closed_by_then(room)):
+                nodes = [node for node in nodes if node not in late]
+            if room:
                 found.append((room, nodes))
         # Of equal ones, the job keeps what it has.
         found.sort(key=lambda one: (one[0].time, _weight(one[0].ends), self._own.isdisjoint(one[0].pods)))
@@ -179,6 +181,15 @@ class RoomTimes:
                 is_same = (found.pods, found.time, _weight(found.ends)) == (room.pods, room.time, _weight(room.ends))
                 return found._replace(is_counted=is_same)
         return None
+
+    def _closed_by_then(self, room: FreeRoom) -> set[str]:
+        """Return the nodes that a maintenance closes to the job before the room is free, if the room is on any."""
+        planned, pods = self._cluster.maintenance, self._preemptor.pods
+        if not (windows := {planned.by_node[node]: node for node in room.pods if node in planned.by_node}):
+            return set()
+        time = max([self.now, *(one.time for one in room.ends if one.time < inf)])
+        closed = (one for one, node in windows.items() if all(planned.refuses(node, pod, time) for pod in pods))
+        return {node for one in closed for node in planned.windows[one]}
 
     def _confirmed(self, room: FreeRoom) -> FreeRoom | None:
         """Return the room with the job's placement in it, None if the rules refuse that."""
@@ -220,6 +231,8 @@ class RoomTimes:
             if found and (drivers := self._drivers_among(found.ends)):
                 found = _tried(trials, [one for one in found.ends if one not in drivers], found.pods) or found
         self.steps += trials.steps
+        if found and (late := self._closed_by_then(found)):
+            return self._searched([node for node in nodes if node not in late], is_local=is_local)
         return found
 
     def ends_on(self, node: str) -> list[PodEnd]:

@@ -19,3 +19,10 @@ def _pod(said: Json) -> Json:
     spec = {"activeDeadlineSeconds": int(said["hours"] * HOUR)} if "hours" in said else {}
     created = {"creationTimestamp": time_of(NOW - 60 * said.get("waited", 0))}
     return merged({"started": 0, "spec": spec, "metadata": created}, said)
+
+
+def maintenance(at: float, until: float | None = None) -> Json:
+    """Return the words of a node whose maintenance begins and ends in so many hours."""
+    hours = {"dra-scheduler.dev/maintenance-at": at, "dra-scheduler.dev/maintenance-until": until}
+    notes = {key: time_of(NOW + one * HOUR) for key, one in hours.items() if one is not None}
+    return {"metadata": {"annotations": notes}}

@@ -6,7 +6,7 @@ from dra_cli.commands.check.device_classes import class_remarks, uncharged_remar
 from dra_cli.commands.check.device_taints import devices_of, fault_remarks, rule_remarks
 from dra_cli.commands.check.empty_cluster import EmptyCluster
 from dra_cli.commands.check.failure_policies import counting_jobs, job_set_remarks
-from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity, warning
+from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity, error, warning
 from dra_cli.commands.check.instance_type_drift import ProducedNodes
 from dra_cli.commands.check.job_metadata import (
     metadata_remarks,
@@ -47,9 +47,10 @@ from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.guest_pods import is_guest
 from dra_scheduling.model.persistent_volumes import volume_claims
-from dra_scheduling.model.pods import Pod, PodSpec
+from dra_scheduling.model.pods import Node, Pod, PodSpec
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.workloads import BatchJob
+from dra_scheduling.state.maintenance_window import window_problems
 from dra_scheduling.topology.pod_terms import terms_of
 from dra_scheduling.wire import KubernetesObject
 
@@ -164,6 +165,8 @@ class _Checks:
                 yield from self._of_sharing.get(value.metadata.name, ())
             case DeviceTaintRule():
                 yield from rule_remarks(value, self._published)
+            case Node():
+                yield from (error(f"$.metadata.annotations['{key}']", text) for key, text in window_problems(value))
             case InstanceType():
                 yield from self._of_type(value)
             case NodePool():

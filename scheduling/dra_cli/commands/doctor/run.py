@@ -21,6 +21,7 @@ from dra_cli.commands.doctor.installation import Installation, installation_in
 from dra_cli.commands.doctor.job_checks import check_gangs, check_queues, check_resources
 from dra_cli.commands.doctor.karpenter_checks import check_karpenter
 from dra_cli.commands.doctor.leader_checks import check_leaders
+from dra_cli.commands.doctor.maintenance_checks import check_maintenance
 from dra_cli.commands.doctor.operator_checks import check_operator
 from dra_cli.commands.doctor.opt_in_checks import check_opt_in
 from dra_cli.commands.doctor.race_checks import check_races
@@ -45,6 +46,7 @@ CHECKS: Mapping[str, Check] = {
     "shards": check_shards,
     "devices": check_devices,
     "fields": check_fields,
+    "maintenance": check_maintenance,
     "resources": check_resources,
     "queues": check_queues,
     "gangs": check_gangs,

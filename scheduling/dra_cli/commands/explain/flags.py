@@ -19,7 +19,8 @@ def _add_explain(explain: argparse.ArgumentParser) -> None:
     add_shard(explain)
     add_setting_flags(
         explain.add_argument_group("settings of the scheduler"),
-        {"gpu", *EVICTION_SETTINGS, "scoring", "scheduler_name", "opt_in", "kueue_fractions", *TOPOLOGY_SETTINGS},
+        {"gpu", *EVICTION_SETTINGS, "scoring", "scheduler_name", "opt_in", "kueue_fractions", *TOPOLOGY_SETTINGS}
+        | {"maintenance_lead_seconds"},
     )
 
 

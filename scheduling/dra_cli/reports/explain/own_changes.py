@@ -17,6 +17,7 @@ from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.pod_requests import container_requests
 from dra_scheduling.basics.resources import CPU, amount_text, in_base_units
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.charges.maintenance import STEP_SECONDS
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.fit.plugins.taint_toleration import untolerated
@@ -159,11 +160,12 @@ def _with_label(trial: JobTrial, key: str, field: str, value: str) -> TrialChang
 
 
 def with_run_time(trial: JobTrial) -> Iterator[Proposal]:
-    """Yield for a job without a run time those with which it may use reserved room, the longest first."""
-    reserved = trial.cluster.reservations
-    if not reserved.terms or end_of(trial.cluster.jobs, trial.lead, reserved.now) is not None:
+    """Yield for a job without a run time those that open reserved room or nodes before a maintenance, longest first."""
+    reserved, windows = trial.cluster.reservations, trial.cluster.maintenance.closed_to(trial.lead)
+    if not (reserved.terms or windows) or end_of(trial.cluster.jobs, trial.lead, reserved.now) is not None:
         return
     ends = {reserved.terms[key].lent_until or 0.0 for key in reserved.closed_among(trial.lead, reserved.terms)}
+    ends |= {one.start - STEP_SECONDS for one in windows}
     for end in sorted((one for one in ends if one >= reserved.now + MINUTE), reverse=True)[:MOST_OF_A_KIND]:
         longest = f"{(end - reserved.now) // MINUTE:.0f}m"
         text = f"if it ends by {time_of(end)}, declare its run time (now at most {longest})"

@@ -34,6 +34,8 @@ REMEDIES = {
     "NodeHeldForGang": "the gang has started or the pod has a higher priority; or the replaced node is deleted",
     "NodeReserved": "the reserving job has started, or the pod ends in time or has a higher priority in its queue",
     "NodeUnschedulable": "the node is uncordoned",
+    "MaintenanceAhead": "the pod has a run time that ends before the maintenance, or the maintenance is over",
+    "NodeInMaintenance": "the maintenance is over, or its annotations are removed from the node",
     "NodeNameMismatch": "the pod does not name another node in spec.nodeName",
     "UntoleratedTaint": "the pod tolerates the taints of the node",
     "NodeSelectorMismatch": "the node gets the labels of the pod's node selector",

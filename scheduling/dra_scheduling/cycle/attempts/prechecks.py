@@ -76,7 +76,7 @@ class Prechecks:
     def of(self, equal: WaitingSet) -> PrecheckResult:
         """Return the result for the first job of a set."""
         key = equal.likeness
-        shape = key.pods, key.terms
+        shape = self._for_nodes(equal), key.terms
         if self._room.get(shape) is PrecheckResult.NONE and self._rights.get(shape) is False:
             return PrecheckResult.NONE
         ask = self._ask(equal)
@@ -92,6 +92,11 @@ class Prechecks:
             preemptor = replace(ask.preemptor, is_over_limit=not is_within)
             self._rights[shape] = self._preemption.has_rights(preemptor, ask.least)
         return PrecheckResult.UNSURE if self._rights[shape] else PrecheckResult.NONE
+
+    def _for_nodes(self, equal: WaitingSet) -> Hashable:
+        """Return what nodes read of the set's pods, apart from reservations and limits."""
+        key = equal.likeness
+        return (key.pods, key.run_time) if self._cluster.maintenance.windows else key.pods
 
     def _beside_reservations(self, equal: WaitingSet, ask: _Ask, without: PrecheckResult) -> PrecheckResult:
         reserved = self._cluster.reservations
@@ -132,7 +137,7 @@ class Prechecks:
         # Without a ceiling, the queue makes no difference to the nodes.
         if self._cluster.queues and self._cluster.limits.has_ceiling(ask.kinds[0][0]):
             return self._counted(ask)
-        key = equal.likeness.pods, closed
+        key = self._for_nodes(equal), closed
         if key not in self._room:
             self._room[key] = self._counted(ask)
         return self._room[key]

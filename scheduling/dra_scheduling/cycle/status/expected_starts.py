@@ -5,7 +5,7 @@ and those that have waited long reserve. Nobody is evicted beyond what is promis
 is counted in steps; jobs that have not started when these are used up get no time.
 
 Fair shares and past usage stay as they are, no room is lent to possible victims, and room reserved in a queue's limit
-is not taken into account for other jobs.
+is not taken into account for other jobs. A maintenance closes and opens its nodes, but ends no pod.
 """
 
 from bisect import insort
@@ -99,7 +99,8 @@ def forecast(
     placed = (pod for pod in placements.pods.values() if placements.is_committed(pod.key)) if waiting else ()
     ends = [(when, pod) for pod in placed if (when := _end(cluster, pod, now)) < inf]
     is_timed = any(not (pod.metadata.is_deleting or placements.is_victim(pod.metadata.uid)) for _, pod in ends)
-    if not is_timed and all(run_time_of(cluster.jobs, one.pods[0]).end(now) is None for one in waiting):
+    reopens = any(one.end < inf for one in cluster.maintenance.restricting())
+    if not (is_timed or reopens) and all(run_time_of(cluster.jobs, one.pods[0]).end(now) is None for one in waiting):
         return Forecast()
     # Answers that were found here would save the loop steps, and a replay of its recording would then differ.
     kept = cluster.pod_classes, cluster.node_signatures
@@ -126,7 +127,7 @@ class _Forecaster:
         self._reserve_after, self._steps = inf if reserve_after < 0 else reserve_after, steps
         self._shares = cluster.shares.current() if cluster.queues else None
         self._attempts = ForecastAttempts(cluster)
-        self._ends: list[tuple[float, Pod | Hold]] = []
+        self._ends: list[tuple[float, Pod | Hold | None]] = []
         self._queues: dict[str, list[ForecastAttempt]] = {}
         self._reserved: dict[str, _Room] = {}
         self._cannot_reserve: set[int] = set()
@@ -139,13 +140,15 @@ class _Forecaster:
 
     def run(self, waiting: Collection[WaitingJob], ends: Iterable[tuple[float, Pod]]) -> Forecast:
         holds = [(max(one.until, self._time), one) for one in self._cluster.holds if one.until is not None]
-        self._ends = sorted([*ends, *holds], key=itemgetter(0))
+        windows = [(one.end, None) for one in self._cluster.maintenance.windows if self._time < one.end < inf]
+        self._ends = sorted([*ends, *holds, *windows], key=itemgetter(0))
         self._queues = self._attempts.by_queue(waiting, self._steps // 8)
         self._steps -= self._attempts.steps
         self._take_over(waiting)
         while self._steps > 0:
             del self._ends[: self._release(0, self._time)]
-            self._attempt_all()
+            with self._cluster.maintenance.starting_at(self._time):
+                self._attempt_all()
             if not self._ends or not self._queues:
                 break
             self._time = self._ends[0][0]
@@ -173,7 +176,7 @@ class _Forecaster:
             what = self._ends[first][1]
             if isinstance(what, Hold):
                 self._cluster.holds.lift((what,))
-            else:
+            elif what is not None:
                 self._trial.evict(what, EvictedAs.GONE)
             first += 1
             self._steps -= END_STEPS
@@ -350,7 +353,9 @@ class _Forecaster:
         while index < len(self._ends) and self._steps > floor and attempt.line not in self._reserved:
             time = self._ends[index][0]
             index = self._release(index, time)
-            if self._has_node(attempt, closed) and (assignments := self._place(attempt, closed)):
+            with self._cluster.maintenance.starting_at(time):
+                assignments = self._place(attempt, closed) if self._has_node(attempt, closed) else ()
+            if assignments:
                 self._reserved[attempt.line] = _Room(attempt, frozenset(one.node for one in assignments), time, -inf)
         self._trial.rollback(start)
         if attempt.line not in self._reserved:
@@ -366,6 +371,8 @@ class ForecastAttempts:
         self._cluster = cluster
         self._kinds: dict[Hashable, tuple[int, str, Amounts]] = {}
         self._classes: set[PodClass] = set()
+        self._has_windows = any(cluster.maintenance.now < one.end for one in cluster.maintenance.windows)
+        """Whether classes change with the time."""
         self.steps = 0
         self.is_cut = False
 
@@ -398,6 +405,7 @@ class ForecastAttempts:
             job.queue,
             cluster.charges.is_preemptible(pod, job),
             job.root,
+            self._has_windows and frozenset(run_time_of(cluster.jobs, one) for one in pods),
             *classes,
         )
         if equivalence not in self._kinds:
@@ -409,7 +417,7 @@ class ForecastAttempts:
             pods=pods,
             kind=kind,
             line=reserves_as,
-            pod_class=first if is_stable and classes.count(first) == len(pods) else None,
+            pod_class=first if is_stable and not self._has_windows and classes.count(first) == len(pods) else None,
             has_devices=any(one.has_devices for one in classes),
             demand=demand,
             run_time=run_time_of(cluster.jobs, pod),

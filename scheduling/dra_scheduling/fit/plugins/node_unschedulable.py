@@ -1,15 +1,23 @@
-"""Nodes that take no pods now: those that are not set up yet, and cordoned ones."""
+"""Nodes that take no pods now: those that are not set up yet, cordoned ones, and those with a maintenance."""
+
+from collections.abc import Mapping
+from math import inf
 
 from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.host import Host
+from dra_scheduling.fit.plugins.reservation import last_resort
 from dra_scheduling.fit.plugins.taint_toleration import is_tolerated
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
+from dra_scheduling.fit.scoring.profiles import RuleScore
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import CORDON_TAINT, Pod
+from dra_scheduling.state.maintenance_window import MaintenanceWindow
 from dra_scheduling.state.node_state import DAEMON_SET
 
 UNSCHEDULABLE = Taint(key=CORDON_TAINT, effect="NoSchedule")
+_Closed = tuple[Mapping[str, MaintenanceWindow], Mapping[MaintenanceWindow, Refusal]]
 
 
 def starts_with_node(pod: Pod) -> bool:
@@ -62,3 +70,44 @@ class NodeUnschedulable(Rule[Taint]):
         if not host.node.spec.unschedulable:
             return None
         return refused("NodeUnschedulable", "node(s) were unschedulable (cordoned)")
+
+
+class NodeMaintenance(Rule[_Closed]):
+    """Keeps pods off the nodes during whose maintenance they might run."""
+
+    name = "NodeMaintenance"
+    part_of = "NodeUnschedulable"
+    holds_for_group = True
+
+    def signature(self, pod: Pod, view: RuleView) -> object:
+        """Return the windows that the pod may not or should not use, None if there are none."""
+        if (planned := view.maintenance) is None or not planned.windows:
+            return None
+        closed, avoided = planned.closed_to(pod), planned.last_resort_of(pod)
+        return ([(*one, one.start <= planned.now) for one in closed], avoided) if closed or avoided else None
+
+    def prepare(self, wanted: Wanted, view: RuleView) -> _Closed | None:
+        """Return the windows of all nodes, and the refusal of each closed one."""
+        if (planned := view.maintenance) is None or not planned.windows:
+            return None
+        closed = {one: _of_window(one, planned.now) for one in planned.closed_to(wanted.pod)}
+        return (planned.by_node, closed) if closed else None
+
+    def filter(self, prepared: _Closed, host: Host) -> Refusal | None:
+        """Return the refusal of the node's window."""
+        by_node, closed = prepared
+        return closed.get(window) if (window := by_node.get(host.node.name)) else None
+
+    def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:
+        """Return a score that puts those nodes last which the pod passes only for the sake of its gang."""
+        planned = view.maintenance
+        if planned is None or not planned.windows or not (avoided := planned.last_resort_of(wanted.pod)):
+            return None
+        return last_resort(lambda node: int(node.state.window in avoided))
+
+
+def _of_window(window: MaintenanceWindow, now: float) -> Refusal:
+    if window.start <= now:
+        return refused("NodeInMaintenance", f"in maintenance {window}")
+    message = f"not known to end before the maintenance at {time_of(window.start)}"
+    return refused("MaintenanceAhead", message, f", which lasts until {time_of(window.end)}" * (window.end < inf))

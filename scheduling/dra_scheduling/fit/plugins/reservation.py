@@ -19,6 +19,7 @@ from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.reserved_devices import left_over
 from dra_scheduling.fit.rule import Check, Rule, RuleView, Wanted
 from dra_scheduling.fit.scoring.profiles import Normalization, RuleScore
+from dra_scheduling.fit.scoring.terms import Term
 from dra_scheduling.model.crds.holds import Hold, ReservedRoom
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.node_state import NodeState
@@ -62,12 +63,12 @@ class Reservation(Rule[_Prepared]):
         """Return a score that puts those nodes last on which the pod would delay the reserving job, or be evicted."""
         if (prepared := self.prepare(wanted, view)) is None or not (lent := prepared.access.lent):
             return None
-        return RuleScore(
-            count=lambda node: 1 if _conflict(prepared, lent, node.state.place.name) else 0,
-            weight=BORROWING_WEIGHT,
-            normalization=Normalization(is_reversed=True),
-            is_first=True,
-        )
+        return last_resort(lambda node: 1 if _conflict(prepared, lent, node.state.place.name) else 0)
+
+
+def last_resort(count: Term) -> RuleScore:
+    """Return a score that puts the nodes with a count behind all others."""
+    return RuleScore(count=count, weight=BORROWING_WEIGHT, normalization=Normalization(is_reversed=True), is_first=True)
 
 
 def _conflict(prepared: _Prepared, numbers: list[int], node: str) -> Refusal | None:

@@ -204,7 +204,7 @@ class SignatureIndex:
     def _key_of(self, state: NodeState, devices: DeviceState) -> Hashable:
         node = state.node
         guards = state.is_guarded and (node.spec.taints, node.spec.unschedulable, node.is_being_set_up)
-        return state.signature, devices, guards, *map(node.metadata.labels.get, self._labels)
+        return state.signature, devices, guards, state.window, *map(node.metadata.labels.get, self._labels)
 
     def _new_group(self, key: Hashable, state: NodeState, devices: DeviceState | None) -> SignatureGroup:
         slot = self._vacant.pop() if self._vacant else len(self.by_slot)

@@ -1,0 +1,1 @@
+"""`dra maintenance`: the planned windows, and who will still run then."""

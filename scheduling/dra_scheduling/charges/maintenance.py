@@ -1,0 +1,138 @@
+"""Which pods a node takes before and during its maintenance. The rule NodeMaintenance and the fair shares ask here.
+
+A window *restricts* its nodes from the lead time before its start until its end. Until the start, they still take pods
+that are known to end by then, and those without which a running gang would be evicted. Agents pass at any time.
+"""
+
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from math import inf
+
+from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.run_times import run_time_of
+from dra_scheduling.jobs.system_pods import is_agent
+from dra_scheduling.model.node_selectors import Toleration
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.state.maintenance_window import DEFAULT_LEAD_SECONDS, MAINTENANCE_AT, MaintenanceWindow, window_of
+
+STEP_SECONDS = 60
+"""Run times count from the next multiple of this, so that the answers for all pods change at the same few moments."""
+MOVE_SECONDS = 3_600.0
+"""Moves stop so long before a window restricts, since the moved pod's replacement comes later."""
+
+
+def counted_start(time: float) -> float:
+    """Return from when the run time counts of a pod that is placed at this time."""
+    return (time // STEP_SECONDS + 1) * STEP_SECONDS
+
+
+class PlannedMaintenance:
+    """The windows of all nodes. None restricts until somebody sets the time, `now`."""
+
+    def __init__(self, jobs: JobIndex) -> None:
+        self._jobs = jobs
+        self.now, self.lead_seconds = -inf, DEFAULT_LEAD_SECONDS
+        self.by_node: dict[str, MaintenanceWindow] = {}
+        self.windows: dict[MaintenanceWindow, set[str]] = {}
+        """The names of the nodes of each window."""
+        self.outdated: set[str] = set()
+        """The nodes that time has changed, and that have yet to be applied again."""
+        self._objects: dict[str, Node] = {}
+        self._starts: tuple[float, ...] = ()
+        self._is_move = False
+
+    def set_node(self, name: str, node: Node | None) -> bool:
+        """Follow a node, None if it is gone; return whether that adds or removes one of the `windows`."""
+        window = None if node is None else window_of(node)
+        if window is None and name not in self.by_node:
+            return False
+        exchange(self._objects, name, node if window else None)
+        is_new, before = window is not None and window not in self.windows, exchange(self.by_node, name, window)
+        move_member(self.windows, name, before, window)
+        return is_new or (before is not None and before not in self.windows)
+
+    def advance(self, now: float, pending: Iterable[Pod]) -> list[Node]:
+        """Set the time, and return the nodes whose answers to these pods, or to any, change with that."""
+        before, self.now = self.now, now
+        changed = {one for one in self.windows if self._phase(one, before) != self._phase(one, now)}
+        near = [one for one in self.restricting() if now < one.start and one not in changed]
+        for pod in pending if near and counted_start(before) != counted_start(now) else ():
+            changed |= set(self._refusing(pod, near, before)).symmetric_difference(self._refusing(pod, near, now))
+        self.outdated = {name for one in changed for name in self.windows[one]}
+        return [self._objects[name] for name in sorted(self.outdated)]
+
+    def next_time(self, *, has_pending: bool) -> float | None:
+        """Return when `advance` may next find a change."""
+        times = [time for one in self.windows for time in (one.start - self.lead_seconds, *one)]
+        if has_pending and any(self.now < one.start for one in self.restricting()):
+            times.append(counted_start(self.now))
+        return min((time for time in times if self.now < time < inf), default=None)
+
+    def restricting(self) -> list[MaintenanceWindow]:
+        """Return the windows that restrict their nodes now, sorted."""
+        return sorted([one for one in self.windows if self._restricts(one, self.now)])
+
+    @contextmanager
+    def starting_at(self, *times: float, is_move: bool = False) -> Iterator[None]:
+        """Within the block, a node takes only the pods that it would take at all these times. Shares do not change."""
+        before, self._starts, self._is_move = (self._starts, self._is_move), times, is_move
+        try:
+            yield
+        finally:
+            self._starts, self._is_move = before
+
+    def closed_to(self, pod: Pod) -> list[MaintenanceWindow]:
+        """Return the windows whose nodes refuse the pod, sorted."""
+        if self._is_move:
+            soon = self.now + self.lead_seconds + MOVE_SECONDS
+            return sorted([one for one in self.windows if one.start <= soon and self.now < one.end])
+        return sorted({one for time in self._starts or (self.now,) for one in self._closed(pod, self.windows, time)})
+
+    def last_resort_of(self, pod: Pod) -> list[MaintenanceWindow]:
+        """Return the windows in which the pod may still run, if it passes them for the sake of its gang."""
+        return self._refusing(pod, self.restricting(), self.now) if self._completes_running_gang(pod) else []
+
+    def refuses(self, node: str, pod: Pod, time: float) -> bool:
+        """Whether the node would refuse the pod at that time."""
+        return node in self.by_node and bool(self._closed(pod, (self.by_node[node],), time))
+
+    def is_under_way(self, node: str) -> bool:
+        """Whether the node's window has begun, and is not over."""
+        return (window := self.by_node.get(node)) is not None and window.start <= self.now < window.end
+
+    def barrier_on(self, node: str) -> str:
+        """Return the name of the window that restricts the node, if any."""
+        window = self.by_node.get(node)
+        return str(window) if window and self._restricts(window, self.now) else ""
+
+    def tolerations_of(self, pod: Pod) -> tuple[Toleration, ...]:
+        """Return a toleration for each `barrier_on` a node that a pending pod passes."""
+        if not self.windows:
+            return ()
+        refusing = self._refusing(pod, windows := self.restricting(), self.now)
+        return tuple([Toleration(key=MAINTENANCE_AT, value=str(one)) for one in windows if one not in refusing])
+
+    def _phase(self, window: MaintenanceWindow, time: float) -> int:
+        return self._restricts(window, time) + (window.start <= time < window.end)
+
+    def _restricts(self, window: MaintenanceWindow, time: float) -> bool:
+        return window.start - self.lead_seconds <= time < window.end
+
+    def _closed(self, pod: Pod, windows: Iterable[MaintenanceWindow], time: float) -> list[MaintenanceWindow]:
+        found = self._refusing(pod, windows, time)
+        return [one for one in found if one.start <= time] if found and self._completes_running_gang(pod) else found
+
+    def _refusing(self, pod: Pod, windows: Iterable[MaintenanceWindow], time: float) -> list[MaintenanceWindow]:
+        near = [one for one in windows if self._restricts(one, time)]
+        if not near or is_agent(pod):
+            return []
+        end = run_time_of(self._jobs, pod).end(counted_start(time))
+        return [one for one in near if end is None or one.start < end.time or one.start <= time]
+
+    def _completes_running_gang(self, pod: Pod) -> bool:
+        job = self._jobs.job_of(pod)
+        if not job.is_gang or not (tally := self._jobs.tally(job)).bound:
+            return False
+        # The answer must stay the same while the missing members are placed one by one.
+        return not self._jobs.whole(job).root.is_satisfied(tally.counts - tally.unbound)

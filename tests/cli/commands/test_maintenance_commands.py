@@ -1,0 +1,72 @@
+"""What `dra maintenance`, `explain`, `simulate` and `check` say about a planned maintenance."""
+
+import json
+
+import pytest
+
+from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
+from dra_builders.timed_worlds import HOUR, maintenance, timed
+from dra_cases.command import as_list, dra, findings
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_UNTIL
+
+PODS = {
+    "short": {"runs": "n", "hours": 1},
+    "long": {"runs": "n", "hours": 5},
+    "overdue": {"runs": "n", "hours": 1, "started": 2 * HOUR},
+    "theirs": {"runs": "n", "spec": {"schedulerName": "other"}},
+    "agent": {"runs": "n", "daemon": "agent"},
+    "done": {"runs": "n", "phase": "Succeeded"},
+    "new": {},
+}
+
+
+def text_of(node) -> str:
+    return as_list([*gpu_classes(), *gpu_manifests(timed({"nodes": {"n": node}, "pods": PODS}))])
+
+
+def said(*words: str, hours: float = 0) -> str:
+    return dra(*words, "-f", "-", "--now", time_of(NOW + hours * HOUR), text=text_of(maintenance(2, 3))).out
+
+
+def test_the_jobs_that_will_still_run_are_listed():
+    (window,) = json.loads(said("maintenance", "-o", "json"))
+
+    ends = {one["pods"][0]: one["expectedEnd"] for one in window["jobs"]}
+    assert ends == {"long": time_of(NOW + 5 * HOUR), "overdue": "", "theirs": ""}
+    assert "default/long" in said("maintenance", "-o", "table")
+    assert "default/long" not in said("maintenance", "-n", "other")
+    assert "no maintenance is planned" in said("maintenance", "-l", "rack=none", "-o", "table")
+
+
+@pytest.mark.parametrize(("hours", "state"), [(-23, "Planned"), (-22, "Closing"), (2, "InProgress"), (3, "Over")])
+def test_a_window_has_a_state(hours, state):
+    assert [one["state"] for one in json.loads(said("maintenance", "-o", "json", hours=hours))] == [state]
+
+
+def test_a_waiting_pod_is_told_the_window_its_start_and_the_run_time_that_would_do():
+    text = " ".join(said("explain", "pod", "new", "-o", "table").split())
+
+    assert f"not known to end before the maintenance at {time_of(NOW + 2 * HOUR)}" in text
+    assert "declare its run time (now at most 119m)" in text
+    assert "NodeInMaintenance" in said("explain", "pod", "new", "-o", "json", hours=2)
+    assert "MaintenanceAhead" in said("simulate", "-o", "json")
+    assert "MaintenanceAhead" not in said("simulate", "-o", "json", "--maintenance-lead-seconds", "1h")
+
+
+@pytest.mark.parametrize(
+    ("notes", "problem"),
+    [
+        ({MAINTENANCE_AT: "Tuesday"}, "found 'Tuesday'"),
+        ({MAINTENANCE_AT: "2030-01-01T08:00:00"}, "expected a time with its zone"),
+        ({MAINTENANCE_UNTIL: time_of(NOW)}, "found none"),
+        ({MAINTENANCE_AT: time_of(NOW), MAINTENANCE_UNTIL: "4h"}, "found '4h'"),
+        ({MAINTENANCE_AT: time_of(NOW), MAINTENANCE_UNTIL: time_of(NOW)}, "expected a time after"),
+    ],
+)
+def test_a_bad_time_is_named_and_closes_nothing(notes, problem):
+    text = text_of({"metadata": {"annotations": notes}})
+
+    assert [problem in one for one in findings(text) if one.startswith("error Node n")] == [True]
+    assert problem in " ".join(dra("maintenance", "-f", "-", "-o", "table", text=text).out.split())
+    assert "Maintenance" not in dra("simulate", "-", "-o", "json", text=text).out

@@ -1,0 +1,168 @@
+"""Nodes before, during and after a planned maintenance."""
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.gpu_worlds import NOW
+from dra_builders.timed_worlds import HOUR, maintenance, timed
+from dra_cases.backlogs import Backlog
+from dra_cases.gpu_clusters import cluster_of, gpus, objects, objects_of
+from dra_cli.simulation.job_replay.options import ReplayOptions
+from dra_cli.simulation.job_replay.player import play
+from dra_cli.simulation.job_tables.rows import JobRow
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.cycle.status.queue_positions import find_positions
+from dra_scheduling.disruption.simulate_scheduling import simulate_without
+from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
+from dra_scheduling.model.pods import Pod
+
+GPU = {"gpus": 1}
+AN_HOUR = {"spec": {"activeDeadlineSeconds": HOUR}}
+
+
+def settled(nodes, pods, settings=DEFAULT_SETTINGS, **more) -> Backlog:
+    loop = Backlog(timed({"nodes": nodes, "pods": pods, **more}), settings)
+    loop.settle()
+    return loop
+
+
+def node_of(loop: Backlog, name: str) -> str:
+    return loop.find(Pod, name).spec.node_name
+
+
+@pytest.mark.parametrize(
+    ("window", "pod", "starts"),
+    [
+        ((25,), {}, True),
+        ((23,), {}, False),
+        ((2,), {"hours": 1.9}, True),
+        ((2,), {"hours": 2.1}, False),
+        ((2,), {"metadata": {"annotations": {"dra-scheduler.dev/expected-run-time": "1h"}}}, True),
+        ((2,), {"spec": {"tolerations": [{"operator": "Exists"}]}}, False),
+        ((-1, 1), {"hours": 0.1}, False),
+        ((-1000,), {"hours": 0.1}, False),
+        ((-2, -1), {}, True),
+        ((2, 1), {}, True),
+        ((-1,), {"daemon": "agent"}, True),
+        ((-1,), {"namespace": "kube-system", "priority": 2_000_000_000}, True),
+    ],
+)
+def test_a_node_takes_what_its_window_allows(window, pod, starts):
+    assert bool(settled({"n": maintenance(*window)}, {"p": pod}).started) == starts
+
+
+def test_the_lead_time_is_a_setting():
+    assert settled({"n": maintenance(2)}, {"p": {}}, replace(DEFAULT_SETTINGS, maintenance_lead_seconds=HOUR)).started
+
+
+@pytest.mark.parametrize("goes_on", [Backlog.restart, Backlog.resume])
+def test_a_waiting_pod_starts_as_the_window_ends_and_nobody_is_evicted(goes_on):
+    loop = settled({"n": maintenance(0.1, 0.21)}, {"old": {"runs": "n"}, "p": {}})
+    goes_on(loop)
+    loop.settle(NOW + 0.21 * HOUR - 10 - loop.now)
+    assert not loop.started
+
+    loop.settle(10)
+
+    assert (loop.started, node_of(loop, "old")) == (["p"], "n")
+
+
+def test_a_waiting_pod_starts_once_the_annotation_is_removed():
+    loop = settled({"n": maintenance(-1)}, {"p": {}})
+    loop.put(*objects({"nodes": {"n": {}}}))
+    loop.settle()
+
+    assert loop.started == ["p"]
+
+
+def test_nodes_that_differ_only_in_their_window_do_not_answer_for_each_other():
+    nodes = {"a": {"count": FEW_NODES, **maintenance(1)}, "b": {"cpu": 99}, "c": {"count": 9}}
+    pods = {f"p{one}": {"cpu": f"{7000 + one}m"} for one in range(2 * FEW_CLASSES)}
+    loop = settled(nodes, pods)
+
+    assert {node_of(loop, name)[:1] for name in pods} == {"c"}
+
+
+def test_a_short_job_is_not_refused_with_long_ones_that_are_otherwise_equal():
+    pods = {"old": GPU | {"runs": "n"}, "other": GPU | {"runs": "m"}, "long": GPU | {"hours": 9, "count": 3}}
+    loop = settled({"n": GPU | maintenance(2), "m": GPU}, pods)
+    loop.submit("short", **GPU, **AN_HOUR)
+    loop.settle()
+    loop.end("old")
+    loop.settle()
+
+    assert loop.started == ["short"]
+
+
+@pytest.mark.parametrize(("hours", "grace", "victim"), [(1, 30, "low"), (3, 30, "mid"), (1.9, 900, "mid")])
+def test_nobody_is_evicted_for_a_job_that_the_node_will_not_take(hours, grace, victim):
+    pods = {"low": GPU | {"runs": "n", "grace": grace}, "mid": GPU | {"runs": "m", "priority": 5}}
+    loop = settled({"n": GPU | maintenance(2), "m": GPU}, pods | {"p": GPU | {"hours": hours, "priority": 9}})
+
+    assert [name for name in pods if not loop.find(Pod, name)] == [victim]
+
+
+@pytest.mark.parametrize(("at", "moves"), [(26, True), (24.5, False), (5, False)])
+def test_no_pod_is_moved_onto_such_a_node(at, moves):
+    nodes = {"n": GPU | maintenance(at), "m": {"gpus": 2}}
+    loop = settled(nodes, {"small": GPU | {"runs": "m", "moves": True, "hours": 2}})
+    assert simulate_without(loop.cluster, ["m"]).is_possible == moves
+
+    loop.submit("large", gpus=2)
+    loop.settle()
+
+    assert bool(loop.started) == moves
+
+
+@pytest.mark.parametrize(("at", "spare", "nodes"), [(1, 0, "nn"), (1, 8, "mm"), (-1, 0, "")])
+def test_a_running_gang_gets_its_replacements_there_as_a_last_resort(at, spare, nodes):
+    pods = {name: GPU | {"group": "g"} for name in "abc"}
+    pods["a"]["runs"] = "n"
+    loop = settled({"n": {"gpus": 3, **maintenance(at)}, "m": {"gpus": spare}}, pods, groups={"g": {"min": 3}})
+
+    assert node_of(loop, "b") + node_of(loop, "c") == nodes
+
+
+@pytest.mark.parametrize(("hours", "node", "start"), [(1, "n", 2), (3, "m", 6)])
+def test_a_job_reserves_and_expects_the_node_that_will_take_it_when_it_is_free(hours, node, start):
+    pods = {"a": GPU | {"runs": "n", "hours": 2}, "b": GPU | {"runs": "m", "hours": 6}}
+    loop = settled({"n": GPU | maintenance(4), "m": GPU}, pods | {"p": GPU | {"hours": hours}})
+    loop.settle(1000)
+
+    (place,) = find_positions(loop.cluster, loop.now, 900).places.values()
+
+    assert (place.reserved_nodes, seconds_of(place.expected_start)) == ((node,), NOW + start * HOUR)
+
+
+@pytest.mark.parametrize(("window", "hours", "starts"), [((3, 5), 2, [0, 5, 7]), ((40, 70), 30, [0, 70, 100])])
+def test_the_forecast_goes_round_the_window(window, hours, starts):
+    pods = {"p": GPU | {"hours": hours, "count": 3}}
+    cluster = cluster_of(timed({"nodes": {"n": GPU | maintenance(*window)}, "pods": pods}))
+    cluster.set_time(NOW)
+
+    places = find_positions(cluster, NOW, 900).places.values()
+
+    assert [(seconds_of(one.expected_start) - NOW) / HOUR for one in places] == starts
+
+
+def test_idle_room_is_shared_only_as_far_as_pods_can_use_it():
+    tolerant = {"spec": {"tolerations": [{"operator": "Exists"}]}}
+    pods = {"old": {"runs": "n"}, "short": {"hours": 2, "count": 2}, "long": {"count": 9, **tolerant}}
+    pods = {name: said | GPU | {"queue": "a"} for name, said in pods.items()}
+    cluster = cluster_of(timed({"nodes": {"n": {"gpus": 8, **maintenance(30, 32)}}, "pods": pods, "quotas": {"a": 0}}))
+
+    shared = []
+    for hours in (0, 7, 29, 31, 32):
+        cluster.set_time(NOW + hours * HOUR)
+        shared.append(gpus(cluster.shares.current().entitled("a")))
+
+    assert shared == [8, 3, 1, 1, 8]
+
+
+def test_a_replay_waits_for_the_end_of_a_long_window():
+    there = objects_of({"nodes": {"n": GPU | maintenance(-1, 72)}})
+
+    (job,) = play([JobRow(name="j", submit=0, duration=60, gpus=1)], there, options=ReplayOptions(now=NOW)).jobs
+
+    assert job.start == pytest.approx(72 * HOUR, abs=5)
