@@ -174,7 +174,17 @@ def test_a_user_who_may_read_nothing_is_told_what_was_not_checked(plane) -> None
     assert code == 1
     assert has(lines, "rights error", "you cannot install", "create customresourcedefinitions")
     unknown = {line.split()[0] for line in lines if line.split()[1] == "unknown:"}
-    assert unknown == {"gates", "crds", "operator", "devices", "fields", "competitors", "descheduler", "karpenter"}
+    assert unknown == {
+        "gates",
+        "crds",
+        "operator",
+        "devices",
+        "fields",
+        "maintenance",
+        "competitors",
+        "descheduler",
+        "karpenter",
+    }
 
 
 def test_a_right_that_a_role_lacks_is_named(plane) -> None:

@@ -18,6 +18,7 @@ flags:
   DRA_HARD_POD_AFFINITY_WEIGHT: --hard-pod-affinity-weight=
   DRA_IGNORE_PREFERRED_TERMS_OF_EXISTING_PODS: --ignore-preferred-terms-of-existing-pods
   DRA_KUEUE_FRACTIONS: --kueue-fractions=
+  DRA_MAINTENANCE_LEAD_SECONDS: --maintenance-lead-seconds=
   DRA_NODECLAIMS: --nodeclaims=
   DRA_OPT_IN: --opt-in=
   DRA_POD_CONSOLIDATION: --pod-consolidation=

@@ -1,12 +1,16 @@
 """What `dra maintenance`, `explain`, `simulate` and `check` say about a planned maintenance."""
 
 import json
+from types import SimpleNamespace
 
 import pytest
 
 from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_builders.timed_worlds import HOUR, maintenance, timed
 from dra_cases.command import as_list, dra, findings
+from dra_cases.gpu_clusters import objects
+from dra_cli.commands.doctor.run import CHECKS
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_UNTIL
 
@@ -44,7 +48,16 @@ def test_a_window_has_a_state(hours, state):
     assert [one["state"] for one in json.loads(said("maintenance", "-o", "json", hours=hours))] == [state]
 
 
-def test_a_waiting_pod_is_told_the_window_its_start_and_the_run_time_that_would_do():
+async def test_the_doctor_names_a_bad_time_once_for_all_its_nodes():
+    bad = {"count": 2, "metadata": {"annotations": {MAINTENANCE_AT: "Tuesday"}}}
+    nodes = objects({"nodes": {"n": bad, "good": maintenance(1)}})
+
+    (found,) = await CHECKS["maintenance"](ExaminedCluster(SimpleNamespace(objects=lambda _: nodes)), None)
+
+    assert (found.status, found.details) == ("warning", ("n-00", "n-01"))
+
+
+def test_a_waiting_pod_is_told_the_window_and_the_run_time_that_would_do():
     text = " ".join(said("explain", "pod", "new", "-o", "table").split())
 
     assert f"not known to end before the maintenance at {time_of(NOW + 2 * HOUR)}" in text

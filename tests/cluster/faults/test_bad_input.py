@@ -111,6 +111,24 @@ def test_a_stored_class_that_does_not_compile_fails_its_users_only(world: World,
     assert world.told(bad, "InvalidSelector", "spec.selectors[1].cel.expression does not compile")
 
 
+def test_a_bad_time_of_a_maintenance_is_named_and_a_good_one_closes_the_node(world: World) -> None:
+    node = world.gpu_node("n1", 1)
+
+    def announce(time: str) -> None:
+        notes = {"dra-scheduler.dev/maintenance-at": time}
+        world.api.patch(f"/api/v1/nodes/{node}", {"metadata": {"annotations": notes}})
+
+    world.pod("large", limits={"cpu": 9999})
+    announce("2020-01-01T00:00:00Z")
+    world.pending("large", "in maintenance from 2020")
+    world.pod("small")
+    world.pending("small", "in maintenance from 2020")
+    announce("Tuesday")
+
+    assert world.bound("small") == node
+    assert world.told(node, "InvalidMaintenance", "found 'Tuesday'")
+
+
 def test_a_stored_claim_that_does_not_compile_fails_its_pod_only(world: World, control_plane: ControlPlane) -> None:
     world.gpu_node("n1", 1)
     gpu = world.gpu_class()

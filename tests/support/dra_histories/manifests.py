@@ -4,6 +4,7 @@ from math import ceil, inf
 
 from dra_histories.checker.events import BY_LABEL, BY_SELECTOR, NODE_CPUS, ModelTerms, NodeSet, QueueSet
 from dra_histories.plans import INFERENCE, PLACEHOLDER, PRIORITIES, SYSTEM_CLASS, SYSTEM_PRIORITY, TRAIN
+from dra_scheduling.basics.times import seconds_of, time_of
 
 GPU, DRIVER, NAMESPACE = "nvidia.com/gpu", "gpu.nvidia.com", "default"
 FAULT = "gpu.nvidia.com/xid"
@@ -16,6 +17,7 @@ SHAREABLE = {"allowMultipleAllocations": True, "capacity": {"memory": {"value": 
 VALUES = PRIORITIES | {SYSTEM_CLASS: SYSTEM_PRIORITY, INFERENCE: 125, PLACEHOLDER: -10, "": 0}
 BY_UNKNOWN_FIELD = "future"
 """A model that no node has, and that pods ask for in a field which the scheduler does not know."""
+START = seconds_of("2026-01-01T00:00:00Z")
 
 
 def manifest(api_version: str, kind: str, name: str, metadata=None, **fields) -> dict:
@@ -82,8 +84,11 @@ def node_objects(node: NodeSet) -> list[dict]:
     }
     labels = {"labels": {"kubernetes.io/hostname": node.name, RACK: f"r{node.rack}"}}
     labels["labels"] |= {PRODUCT: node.model} if node.model else {}
+    if node.maintenance:
+        at, until = (time_of(START + one) for one in node.maintenance)
+        labels["annotations"] = {"dra-scheduler.dev/maintenance-at": at, "dra-scheduler.dev/maintenance-until": until}
     unreachable = {"taints": [{"key": UNREACHABLE, "effect": one} for one in ("NoSchedule", "NoExecute")]}
-    spec = unreachable if node.is_dead else {"unschedulable": node.is_cordoned}
+    spec = unreachable if node.is_dead else {"unschedulable": node.is_cordoned and not node.maintenance}
     spec |= {"providerID": f"cloud://{node.name}"} if node.has_provider else {}
     found = [manifest("v1", "Node", node.name, labels, spec=spec, status=status)]
     if node.has_dra:

@@ -15,6 +15,7 @@ from dra_histories.controllers.pods import LonePod, Notebook, Stream
 from dra_histories.controllers.ray import RayCluster, RayService
 from dra_histories.controllers.spark import SparkApplication
 from dra_histories.controllers.workload import Workload
+from dra_histories.maintenance_plans import ANNOUNCE, REOPEN, maintained
 from dra_histories.manifests import mig_classes, queue_object
 from dra_histories.plans import Plan, Step
 from dra_histories.stage import settings_of
@@ -139,12 +140,17 @@ class Outside:
         if step.verb == "lose":
             self._lost.add(node.name)
             self._world.lose_node(node)
+        elif step.verb in {ANNOUNCE, REOPEN}:
+            self._world.set_node(maintained(self._present(node.name), step, self._world.now))
         else:
             self._lost.discard(node.name)
             is_cordoned = step.verb in {"cordon", "drain", "die"}
             self._world.set_node(node._replace(is_cordoned=is_cordoned, is_dead=step.verb == "die"))
         if step.verb == "drain":
             self._drain(node.name)
+
+    def _present(self, node: str) -> ev.NodeSet:
+        return next(one for _, one in reversed(self._world.history) if isinstance(one, ev.NodeSet) and one.name == node)
 
     def _drain(self, node: str) -> None:
         """Evict the node's pods once, as far as their budgets allow."""
@@ -158,9 +164,7 @@ class Outside:
         bound = [one for _, one in world.history if isinstance(one, ev.Bound) and one.pod in running and one.devices]
         if bound := [one for one in bound if one.node in self._nodes]:
             pod = bound[step.number % len(bound)]
-            now = next(
-                one for _, one in reversed(world.history) if isinstance(one, ev.NodeSet) and one.name == pod.node
-            )
+            now = self._present(pod.node)
             tainted = tuple(sorted({*now.tainted, card(pod.devices[0])}))
             self._nodes[pod.node] = self._nodes[pod.node]._replace(tainted=tainted)
             world.note(ev.Acted(step.verb, pod.pod))

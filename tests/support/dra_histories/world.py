@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_histories.checker import events as ev
 from dra_histories.failed_starts import FailedStarts
-from dra_histories.manifests import RACK, classes, node_objects
+from dra_histories.manifests import RACK, START, classes, node_objects
 from dra_histories.stage import RESERVATIONS, Stage
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.claims import ResourceClaimTemplate
@@ -22,7 +22,6 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.wire import key_of, read, write
 
-START = seconds_of("2026-01-01T00:00:00Z")
 CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "RayService", "MPIJob"}
 
 

@@ -112,7 +112,7 @@ def test_no_pod_is_moved_onto_such_a_node(at, moves):
     loop.submit("large", gpus=2)
     loop.settle()
 
-    assert bool(loop.started) == moves
+    assert (loop.find(Pod, "small") is None) == moves
 
 
 @pytest.mark.parametrize(("at", "spare", "nodes"), [(1, 0, "nn"), (1, 8, "mm"), (-1, 0, "")])

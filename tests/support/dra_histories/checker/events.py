@@ -62,6 +62,8 @@ class NodeSet(NamedTuple):
     model: str = ""
     is_split: bool = False
     """With `has_mig`, its GPUs can only be had as halves."""
+    maintenance: tuple[int, ...] = ()
+    """Its start and end. With it, `is_cordoned` only means that no job is owed the node."""
 
     @property
     def has_shares(self) -> bool:

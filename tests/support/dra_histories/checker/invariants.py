@@ -8,6 +8,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member
 from dra_histories.checker.last_retries import LastRetries
 from dra_histories.checker.launches import Launches
+from dra_histories.checker.maintenance import Maintenance
 from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.places import Places
 from dra_histories.checker.rights import Evictions, awaits_victims_until
@@ -30,6 +31,7 @@ INVARIANTS = {
     "limit": "no queue and no NodePool exceeds its limit",
     "device": "no device is given out twice",
     "reject": "no pod goes to a node that keeps rejecting its like",
+    "maintenance": "a node takes no pod that may run into its maintenance, but for a running gang",
     "deadlock": "nothing waits for a pod whose end depends on a pod that it keeps out",
     "starve": "a job with a right to room starts within a bound behind a stream of small jobs",
     "waste": "room is kept only if lending it could delay a job that can be expected to start",
@@ -73,6 +75,7 @@ class _Reader:
         self._pauses = Pauses(self._books)
         self._turns = UserTurns(self._books)
         self._launches = Launches(self._books)
+        self._maintenance = Maintenance(self._books)
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}
         self._awaits: dict[Gang, float] = {}
@@ -96,6 +99,7 @@ class _Reader:
         for event in events:
             yield from self._pauses.see(event)
             yield from self._places.see(event)
+            yield from self._maintenance.see(event)
             yield from self._retries.see(event)
             yield from self._launches.see(event)
             self._waits.see(event)

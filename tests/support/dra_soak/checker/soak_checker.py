@@ -8,6 +8,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker import invariants
 from dra_histories.checker.books import Gang
 from dra_histories.checker.launches import Launches
+from dra_histories.checker.maintenance import Maintenance
 from dra_histories.checker.waits import PATIENCE
 from dra_soak.checker.admissions import AdmissionJudge
 from dra_soak.checker.autoscaling import excess_demand, wrong_marks
@@ -36,7 +37,9 @@ INVARIANTS = {
     "mark": "a node is marked for autoscalers while it is held and no longer, and a user's mark stays",
     "start": "once the faults stop, every job that fits runs",
     "rest": "once the faults stop, the cluster comes to rest",
-    **{name: invariants.INVARIANTS[name] for name in (*PATIENCE, "failure", "launch", "outage", "pause")},
+    **{
+        name: invariants.INVARIANTS[name] for name in (*PATIENCE, "failure", "launch", "outage", "pause", "maintenance")
+    },
     "crash": "nothing raises an exception",
 }
 LOOSE_SECONDS = 300.0
@@ -65,6 +68,8 @@ class SoakChecker:
             self.safety.add(judge.by_kind)
         self._launches, self._is_autoscaled = Launches(world.books), False
         world.readers.append(self._judge_launches)
+        self._maintenance = Maintenance(world.books, lag=30.0)
+        world.readers.append(self._judge_maintenance)
         self.waiting: Waiting | None = None
         world.stored.listen("EvictionRecord", self._record_changed)
 
@@ -106,6 +111,11 @@ class SoakChecker:
         # At the next look it would have freed its volumes.
         if isinstance(event, ev.Evicted) and event.reason == ev.STALE:
             for fault in self.waiting.faults(self._world.now):
+                self.broken(*fault)
+
+    def _judge_maintenance(self, event: ev.Event) -> None:
+        for fault in self._maintenance.see(event):
+            if self._world.now > self.trouble.ends_at:
                 self.broken(*fault)
 
     def _judge_launches(self, event: ev.Event) -> None:
