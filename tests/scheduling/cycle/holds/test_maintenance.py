@@ -106,10 +106,10 @@ def test_nobody_is_evicted_for_a_job_that_the_node_will_not_take(hours, grace, v
 @pytest.mark.parametrize(("at", "moves"), [(26, True), (24.5, False), (5, False)])
 def test_no_pod_is_moved_onto_such_a_node(at, moves):
     nodes = {"n": GPU | maintenance(at), "m": {"gpus": 2}}
-    loop = settled(nodes, {"small": GPU | {"runs": "m", "moves": True, "hours": 2}})
+    loop = settled(nodes, {"small": GPU | {"runs": "m", "moves": True, "hours": 2, "queue": "a"}}, quotas={"a": 3})
     assert simulate_without(loop.cluster, ["m"]).is_possible == moves
 
-    loop.submit("large", gpus=2)
+    loop.submit("large", gpus=2, queue="a")
     loop.settle()
 
     assert (loop.find(Pod, "small") is None) == moves
