@@ -502,6 +502,9 @@ class Cluster:
 
     def _queues_set(self, change: ClusterEvent) -> ClusterEvent:
         self.jobs.set_queues(self.queues.objects)
+        if change & ClusterEvent.QUEUES and self.maintenance.restricting():
+            # A default run time may have changed.
+            self.charges.touch_pending()
         return change
 
     def _new_node_signatures(self) -> SignatureIndex:
