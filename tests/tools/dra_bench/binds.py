@@ -23,6 +23,7 @@ NODES = 500
 ROUNDS = 3
 WITHIN_SECONDS = 600.0
 SETTLE_SECONDS = 3.0
+IDLE_CORES = 0.25
 IDLE_WRITES = 10
 """Leases and the like, in so many seconds."""
 SERVERS = ("etcd", "kube-apiserver", "kube-controller-manager")
@@ -169,7 +170,7 @@ async def _measure(plane: ControlPlane, workload: Workload, name: str, pids: Map
     async with Load(plane) as load:
         await load.create([world.namespace()])
         await load.create(workload.cluster())
-        await asyncio.sleep(SETTLE_SECONDS)
+        await _until_idle(pids)
         pods = workload.manifests(CONTESTANTS[name].scheduler_name)
         before, writes_before = costs(pids), await load.writes()
         async with load.bound_pods() as bound:
@@ -195,6 +196,16 @@ async def _measure(plane: ControlPlane, workload: Workload, name: str, pids: Map
         writes={name: count / workload.pods for name, count in sorted(writes.items()) if count > 0},
         costs=own,
     )
+
+
+async def _until_idle(pids: Mapping[str, int]) -> None:
+    """Wait until server and scheduler have taken in the cluster, which is no part of the burst."""
+    async with asyncio.timeout(WITHIN_SECONDS):
+        while True:
+            before = costs(pids)
+            await asyncio.sleep(SETTLE_SECONDS)
+            if sum(cost.cpu for cost in spent(before, costs(pids)).values()) < IDLE_CORES * SETTLE_SECONDS:
+                return
 
 
 async def _all_writes(load: Load) -> Counter[str]:
