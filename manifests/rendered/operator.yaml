@@ -345,6 +345,9 @@ rules:
   - apiGroups: [dra-scheduler.dev]
     resources: [deviceusages]
     verbs: [get, list, watch, create, update]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [dailyusages]
+    verbs: [get, list, create, update, delete]
   # The templates of pods that ask for a fraction of a GPU.
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaimtemplates]
@@ -436,7 +439,7 @@ rules:
     resources: [queues]
     verbs: [get, list, watch]
   - apiGroups: [dra-scheduler.dev]
-    resources: [queueusages, deviceusages]
+    resources: [queueusages, deviceusages, dailyusages]
     verbs: [get, list, watch]
   - apiGroups: [kai.scheduler]
     resources: [topologies]

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from dra_kube.resources import Kind, Resource
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.crds.device_usage import DeviceUsage
+from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.crds.instancetypes import InstanceType
@@ -39,6 +39,7 @@ QUEUES = BY_KIND[Queue]
 EVICTION_RECORDS = BY_KIND[EvictionRecord]
 QUEUE_USAGES = BY_KIND[QueueUsage]
 DEVICE_USAGES = BY_KIND[DeviceUsage]
+DAILY_USAGES = BY_KIND[DailyUsage]
 HOLD_SETS = BY_KIND[HoldSet]
 POD_GROUPS = BY_KIND[PodGroup]
 NODE_POOLS = BY_KIND[NodePool]

@@ -156,6 +156,15 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
     mark_held_nodes: Annotated[
         bool, described("Annotate nodes on which room is held, so that Karpenter and Cluster Autoscaler keep them.")
     ] = True
+    usage_days: Annotated[
+        int,
+        described(
+            "Keep the GPU hours of this many days, for `dra usage`. 400 covers 13 months; 0 records none.",
+            "a whole number from 0 to 800",
+            ge=0,
+            le=800,
+        ),
+    ] = 0
     autoscaler_turn_seconds: Annotated[
         float,
         duration("Pods ask autoscalers for this long before others under the same limit of a queue do.", 10, 86_400),

@@ -25,6 +25,7 @@ from dra_cli.commands.replay.flags import REPLAY
 from dra_cli.commands.shared_flags import add_connection
 from dra_cli.commands.simulate.flags import SIMULATE
 from dra_cli.commands.uninstall.flags import UNINSTALL
+from dra_cli.commands.usage.flags import USAGE
 from dra_cli.commands.version import VERSION, version_text
 from dra_cli.ui.flags import UI
 
@@ -34,6 +35,7 @@ _ON_A_CLUSTER = (
     DEVICES,
     CLAIMS,
     QUEUES,
+    USAGE,
     GANGS,
     NODECLAIMS,
     MAINTENANCE,

@@ -66,6 +66,7 @@ KINDS: list[tuple[str, str, Json, Json, Json]] = [
     (OURS, "InstanceType", TYPE, {"launchTimeout": "1m"}, {"launchFailures": 1}),
     (OURS, "QueueUsage", {}, {"halfLife": "2h"}, {"lastUpdateTime": THEN}),
     (OURS, "DeviceUsage", {}, {}, {"since": THEN}),
+    (OURS, "DailyUsage", {}, {}, {"since": THEN}),
     (OURS, "HoldSet", {}, {"holds": [HOLD]}, {}),
     (OURS, "EvictionRecord", {"pauses": 1}, {"pauses": 2}, {}),
 ]

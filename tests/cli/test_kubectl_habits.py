@@ -219,7 +219,8 @@ def test_an_example_of_the_help_works(example: str, tmp_path: Path, monkeypatch:
         shutil.copy(CLUSTER, copy)
     Path("new-job.yaml").write_text(json.dumps(JOB))
     Path("week.csv").write_text("submit,duration,gpus\n0,1h,1\n")
-    with HttpFront(json.loads(dra("dump", "-f", "cluster.yaml", "-o", "json").out)["items"]) as server:
+    hours = str(Path(__file__).parents[2] / "docs/examples/device-usage.yaml")
+    with HttpFront(json.loads(dra("dump", "-f", "cluster.yaml", "-f", hours, "-o", "json").out)["items"]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         server.add_kind("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicy", "mutatingadmissionpolicies")
         text = ""

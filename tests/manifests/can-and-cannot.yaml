@@ -27,6 +27,7 @@ dra-scheduler:
     - [update, scheduling.run.ai, queues/status]
     - [update, dra-scheduler.dev, queueusages/status]
     - [update, dra-scheduler.dev, deviceusages]
+    - [delete, dra-scheduler.dev, dailyusages]
     - [create, dra-scheduler.dev, holdsets]
     - [update, dra-scheduler.dev, evictionrecords]
   cannot:

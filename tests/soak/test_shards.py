@@ -8,6 +8,7 @@ from dra_cluster.job_sets import JOB_SET_API, definition
 from dra_histories.checker.events import QueueSet
 from dra_histories.manifests import DRIVER, NAMESPACE, RESOURCES, claim_spec, manifest, queue_object
 from dra_kube.api import MERGE_PATCH
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL
 from dra_scheduling.model.pods import Node, Pod
@@ -502,3 +503,29 @@ def test_pod_and_group_both_name_the_shard_of_their_queue() -> None:
         assert said == condition_of(site, "p")["message"]
 
     site_of().run(story)
+
+
+def test_each_shard_counts_its_own_gpu_hours_through_a_crash_at_midnight() -> None:
+    async def story(site):
+        for one in site.replicas.values():
+            one.wall_offset = 86_400 - 60
+            one.kill()
+        for _, name in list(site.server.objects("dailyusages")):
+            site.server.call("DELETE", f"/apis/dra-scheduler.dev/v1alpha1/dailyusages/{name}")
+        await site.start()
+        site.add_pod("one", "a")
+        site.add_pod("two", "b", 2)
+        await sleep(40)
+        site.replicas["a"].kill()
+        await sleep(30)
+        site.replicas["a"].start()
+        await sleep(30)
+        for record, gpus in (("shard-a", 1), ("shard-b", 2)):
+            days = [site.server.objects("dailyusages")["", f"{record}.2026-01-0{day}"]["status"] for day in (1, 2)]
+            total = site.server.objects("deviceusages")["", record]["status"]
+            (before,), (after,), (whole,) = ([row["deviceSeconds"] for row in one["entries"]] for one in (*days, total))
+            midnight = seconds_of("2026-01-02T00:00:00Z")
+            assert after == gpus * (seconds_of(days[1]["until"]) - midnight) > 0
+            assert before == whole - gpus * (seconds_of(total["until"]) - midnight) > 0
+
+    site_of(DRA_USAGE_DAYS="400").run(story)

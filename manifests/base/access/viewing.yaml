@@ -32,7 +32,7 @@ rules:
     resources: [queues]
     verbs: [get, list, watch]
   - apiGroups: [dra-scheduler.dev]
-    resources: [queueusages, deviceusages]
+    resources: [queueusages, deviceusages, dailyusages]
     verbs: [get, list, watch]
   - apiGroups: [kai.scheduler]
     resources: [topologies]

@@ -53,6 +53,7 @@ reads:
   dra-scheduler.dev:
   - queueusages
   - deviceusages
+  - dailyusages
   - holdsets
   - instancetypes
   - evictionrecords

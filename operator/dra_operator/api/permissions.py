@@ -119,6 +119,8 @@ def _for_scheduler(settings: Settings, watched: frozenset[Resource]) -> list[Per
     wanted += _on_each((one for one in watched if issubclass(one.kind, KubernetesGroup)), "patch status")
     if settings.eviction is EvictionMode.ON and kinds.POD_GROUPS in watched:
         wanted += _on(kinds.PODS, "get", "create eviction")
+    if settings.usage_days:
+        wanted += _on(kinds.DAILY_USAGES, "get", "list", "create", "update", "delete")
     if settings.mark_held_nodes:
         wanted += _on(kinds.NODES, "patch")
     if settings.default_queue:

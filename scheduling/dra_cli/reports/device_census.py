@@ -2,11 +2,9 @@
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import lru_cache
 from typing import NamedTuple
 
-import msgspec
-
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import grouped, grouped_by
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.restricted_nodes import DOWN_TAINTS
@@ -15,11 +13,12 @@ from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.devices.pool_validity import Pool
+from dra_scheduling.devices.product_names import attribute_text, device_model, model_label
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Node
-from dra_scheduling.model.slices import Device, DeviceAttribute
+from dra_scheduling.model.slices import Device
 from dra_scheduling.state.node_state import NodeState
 
 DRA, DEVICE_PLUGIN = "DRA", "DevicePlugin"
@@ -28,15 +27,6 @@ CORDONED, NOT_READY = "cordoned", "not ready"
 """The states of a node that takes no new pods, and of its idle devices."""
 PARENT_ATTRIBUTE = "parentUUID"
 """Names the card of a MIG device that was made in advance, and so draws from no counters."""
-MODEL_ATTRIBUTES = ("productName", "modelName", "model", "product")
-MODEL_LABELS = (
-    "{}.product",
-    "{}.product-name",
-    "cloud.google.com/gke-accelerator",
-    "k8s.amazonaws.com/accelerator",
-    "karpenter.k8s.aws/instance-gpu-name",
-)
-"""Labels of a node that name the model behind an extended resource, which takes the place of the braces."""
 
 
 class DeviceHolder(NamedTuple):
@@ -110,7 +100,7 @@ class DeviceEntry(NamedTuple):
     def attributes(self) -> dict[str, str]:
         """Its attributes as text, by name."""
         attributes = self.published.attributes if self.published else {}
-        return {name: _text(value) for name, value in sorted(attributes.items())}
+        return {name: attribute_text(value) for name, value in sorted(attributes.items())}
 
 
 class DeviceCounts(NamedTuple):
@@ -295,7 +285,7 @@ def _idle_state(
 
 
 def _parent(device: Device) -> str:
-    return _text(found) if (found := device.attributes.get(PARENT_ATTRIBUTE)) else ""
+    return attribute_text(found) if (found := device.attributes.get(PARENT_ATTRIBUTE)) else ""
 
 
 def _part_of_card(device: Device, totals: Mapping[CounterKey, int], siblings: Counter[str]) -> tuple[str, float]:
@@ -306,26 +296,4 @@ def _part_of_card(device: Device, totals: Mapping[CounterKey, int], siblings: Co
     return device.consumes_counters[0].counter_set, max((part for part in parts if part < 1), default=1.0)
 
 
-def _text(attribute: DeviceAttribute) -> str:
-    value = next(one for one in msgspec.structs.astuple(attribute) if one is not None)
-    return value if isinstance(value, str) else msgspec.json.encode(value).decode()
-
-
-def device_model(attributes: Mapping[str, DeviceAttribute]) -> tuple[str, str]:
-    """Return the product with the profile of a partition, and that profile."""
-    product, profile = [_text(attributes[name]) if name else "" for name in model_attributes(tuple(attributes))]
-    return f"{product} {profile}".strip(), profile.strip()
-
-
-@lru_cache(maxsize=1024)
-def model_attributes(names: tuple[str, ...]) -> tuple[str, str]:
-    """Return the attributes that name product and profile. They may be qualified by a domain."""
-    bare = {name.rpartition("/")[2]: name for name in sorted(names)}
-    return next((bare[name] for name in MODEL_ATTRIBUTES if name in bare), ""), bare.get("profile", "")
-
-
-def model_label(labels: Mapping[str, str], resource: str) -> str:
-    """Return which label of a node names the model behind an extended resource; empty if none does."""
-    # Time-sliced GPUs have the labels of whole ones.
-    keys = (label.format(resource.removesuffix(".shared")) for label in MODEL_LABELS)
-    return next((key for key in keys if key in labels), "")
+keep_old_names(__name__)

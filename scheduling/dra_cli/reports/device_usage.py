@@ -1,10 +1,26 @@
-"""Device hours, summed up from the DeviceUsage of a cluster or of a dump."""
+"""Device hours, summed up from the DeviceUsage or the DailyUsages of a cluster or of a dump."""
 
-from collections.abc import Iterable, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from datetime import date
 from typing import NamedTuple
 
 from dra_cli.sources.snapshots import Snapshot
-from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageEntry, DeviceUsageStatus
+from dra_cli.terminal.kind_words import bare_name
+from dra_cli.terminal.near_names import not_found
+from dra_cli.terminal.output import some_of, span_text
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.model.crds.device_usage import (
+    RECORD_NAME,
+    DailyUsage,
+    DailyUsageEntry,
+    DailyUsageStatus,
+    DeviceUsage,
+    DeviceUsageEntry,
+    DeviceUsageStatus,
+)
+from dra_scheduling.queues.daily_hours import DAY, LONG_GAP_SECONDS, date_of, record_and_date
+from dra_scheduling.queues.device_hours import OTHERS
 
 SECONDS_PER_HOUR = 3_600
 
@@ -39,3 +55,74 @@ def summed_hours(entries: Iterable[DeviceUsageEntry], grouping: Sequence[str]) -
         DeviceHours(names, round(seconds / SECONDS_PER_HOUR, 6), round(devices, 6))
         for names, (seconds, devices) in sorted(sums.items())
     ]
+
+
+def subtree_filter(snapshot: Snapshot, recorded: Iterable[str]) -> Callable[[str], bool]:
+    """Return whether a queue is the named one or below it today. A deleted one can be named if it is `recorded`."""
+    if not snapshot.arguments.name:
+        return lambda _queue: True
+    top, tree = bare_name(snapshot.arguments.name, "Queue"), snapshot.cluster.queues
+    if top not in (known := {*tree.objects, *recorded}):
+        raise not_found("queues", f"Queue {top}", "a Queue that exists or has device hours", sorted(known), 10)
+    return lambda queue: top in tree.attached.get(queue, (queue,))
+
+
+def today_of(snapshot: Snapshot) -> date:
+    """Return the present day in UTC."""
+    return date.fromisoformat(date_of(_present(snapshot)))
+
+
+def _present(snapshot: Snapshot) -> float:
+    # The time of a backup is that of its youngest object, whose status is later.
+    ends = (seconds_of(one.status.until) - 1 for one in snapshot.by_key(DailyUsage).values())
+    return max([seconds_of(snapshot.now), *(() if snapshot.arguments.now else ends)])
+
+
+class UsagePeriod:
+    """The days from `first` through `last`. `records` has all stored days of each shard, also those outside."""
+
+    def __init__(self, snapshot: Snapshot, first: date, last: date) -> None:
+        self._first, self._last, self._now = str(first), str(last), _present(snapshot)
+        self.records: dict[str, dict[str, DailyUsageStatus]] = {}
+        own = snapshot.shard and snapshot.shard.scope.shard.record_name
+        for one in snapshot.of(DailyUsage):
+            record, day = record_and_date(one.metadata.name)
+            if record and own in {None, record}:
+                self.records.setdefault(record, {})[day] = one.status
+
+    def hours(self, by: Sequence[str], is_wanted: Callable[[DailyUsageEntry], bool]) -> dict[tuple[str, ...], float]:
+        """Return the sums by `day` and by fields of the entries, sorted."""
+        sums = defaultdict[tuple[str, ...], float](float)
+        for days in self.records.values():
+            for day, status in self._within(days).items():
+                for one in filter(is_wanted, status.entries):
+                    sums[tuple(day if field == "day" else getattr(one, field) for field in by)] += one.device_seconds
+        return {names: round(seconds / SECONDS_PER_HOUR, 6) for names, seconds in sorted(sums.items()) if seconds}
+
+    def notes(self) -> Iterator[str]:
+        """Yield a sentence for each way in which the hours may be incomplete."""
+        for record, days in self.records.items():
+            shard = "" if self.records.keys() == {RECORD_NAME} else f"Shard {record.removeprefix('shard-')}: "
+            yield from (shard + one for one in self._notes_on(days))
+
+    def _within(self, days: Mapping[str, DailyUsageStatus]) -> dict[str, DailyUsageStatus]:
+        return {day: status for day, status in days.items() if self._first <= day <= self._last}
+
+    def _notes_on(self, days: Mapping[str, DailyUsageStatus]) -> Iterator[str]:
+        start, end = seconds_of(f"{self._first}T00:00:00Z"), seconds_of(f"{self._last}T00:00:00Z") + DAY
+        since, until = seconds_of(days[min(days)].since), seconds_of(days[max(days)].until)
+        if since > start:
+            yield f"The records begin at {time_of(since)}. Earlier hours were not counted, or are no longer kept."
+        if until < min(end, self._now - LONG_GAP_SECONDS):
+            yield f"Counting stopped at {time_of(until)}. Check that the scheduler runs, with DRA_USAGE_DAYS set."
+        elif until < end:
+            yield f"The period is counted until {time_of(until)} so far."
+        expected = map(date_of, range(int(max(start, since)) // DAY * DAY, int(min(end, until)), DAY))
+        if missing := [day for day in expected if day not in days]:
+            yield f"There is no record of {some_of(missing)}."
+        within = self._within(days)
+        if gaps := {day: one.gap_seconds for day, one in within.items() if one.gap_seconds}:
+            when = f"for {span_text(sum(gaps.values()))} on {some_of([*gaps])}"
+            yield f"Counting was interrupted {when}. That time counts only for pods that ran through it."
+        if full := [day for day, status in within.items() if any(one.namespace == OTHERS for one in status.entries)]:
+            yield f"The smallest rows of {some_of(full)} are merged into {OTHERS}."

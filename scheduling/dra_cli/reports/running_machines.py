@@ -5,10 +5,10 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_cli.reports.device_census import MODEL_ATTRIBUTES
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.requirements import FORMER_NAMES
 from dra_scheduling.basics.resources import CPU
+from dra_scheduling.devices.product_names import MODEL_ATTRIBUTES
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.pods import Node

@@ -4,7 +4,6 @@ import re
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from dra_cli.reports.device_census import MODEL_ATTRIBUTES
 from dra_cli.terminal.output import counted
 from dra_scheduling.allocation import refusals
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -14,6 +13,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED, WaitFor, stored_nomination
 from dra_scheduling.cycle.status.group_status import INCOMPLETE, PENDING
+from dra_scheduling.devices.product_names import MODEL_ATTRIBUTES
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, is_stored_unserved
 from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED, is_stored_reservation

@@ -26,8 +26,10 @@ from dra_cli.reports.queue_positions import bounded_positions
 from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, QueueAmounts, QueueSummary
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering, SortKeys
+from dra_cli.ui.plots.daily_plot import daily_plot
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.model.crds.device_usage import DailyUsageEntry, DeviceUsageEntry
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
@@ -215,8 +217,11 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
         if not top or any(is_wanted(name) for name, _ in (*one.borrowers, *one.lenders))
     ]
     usage = recorded_usage(snapshot)
-    entries = (one for one in usage.entries if request.namespace in {"", one.namespace})
-    wanted = (one for one in entries if not top or is_wanted(one.queue))
+
+    def is_counted(one: DeviceUsageEntry | DailyUsageEntry) -> bool:
+        return request.namespace in {"", one.namespace} and (not top or is_wanted(one.queue))
+
+    wanted = filter(is_counted, usage.entries)
     hours = sorted(summed_hours(wanted, ("queue", "namespace", "resource")), key=lambda one: -one.hours)
     return {
         "tree": tree_page(request, _tree(snapshot, request, waiting)),
@@ -226,6 +231,7 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
         "hours": request.paged(hours, SHORT_ROWS, "hours", HOURS_KEYS),
         "most_hours": hours[0].hours if hours else 0,
         "usage": usage,
+        "days": daily_plot(snapshot, is_counted),
         "has_queues": _has_queues(snapshot),
         "hidden": UNSEEN_QUEUES if Queue in snapshot.unseen else AS_WRITTEN if snapshot.is_partial else "",
         "models": _models(snapshot),

@@ -21,11 +21,19 @@ from dra_scheduling.charges.entries import (
     PodEntry,
     as_its_job,
 )
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, QueueSums, Stage, TouchedQueues
+from dra_scheduling.charges.queue_sums import (
+    OTHER_SCHEDULERS,
+    ChargeEntry,
+    Figure,
+    Payer,
+    QueueSums,
+    Stage,
+    TouchedQueues,
+)
 from dra_scheduling.charges.restricted_nodes import BarrierSums, add_under
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey, PoolKey
-from dra_scheduling.queues.amounts import NODE_RESOURCES
+from dra_scheduling.queues.amounts import GPU, NODE_RESOURCES
 from dra_scheduling.queues.device_hours import Account
 from dra_scheduling.queues.users import UserSums, user_in
 
@@ -34,6 +42,9 @@ _STAYING, _USING = (Stage.PLACED, Stage.PROMISED), (Stage.PLACED, Stage.LEAVING,
 
 class ChargeBook:
     """The entries under one definition of the device resources."""
+
+    touched_gpus: set[ObjectKey] | None = None
+    """The pods and claims with GPUs whose entries were derived again. `ModelsInUse` sets it, and takes them."""
 
     def __init__(self, reader: EntryReader, journal: Journal, last: Iterable[LastCharge] = ()) -> None:
         self.reader = reader
@@ -212,8 +223,8 @@ class ChargeBook:
         for name, amount in amounts.items():
             if name in NODE_RESOURCES:
                 continue
-            if payer.stage in _USING and (shown := payer.shown) != OTHER_SCHEDULERS:
-                add_count(self.in_use, (shown, namespace, name), sign * amount)
+            if is_in_use(payer):
+                add_count(self.in_use, (payer.shown, namespace, name), sign * amount)
             if part := amount % ONE_DEVICE:
                 add_count(self.parts, (name, part), sign)
 
@@ -228,6 +239,8 @@ class ChargeBook:
             self.touched_queues.add(before.payer.queue)
         if now is not None and (before is None or before.payer.queue != now.payer.queue):
             self.touched_queues.add(now.payer.queue)
+        if self.touched_gpus is not None and any(one and GPU in one.demand.expected for one in (before, now)):
+            self.touched_gpus.add(key)
         if before == now:
             return
         self.changes += 1
@@ -243,6 +256,11 @@ class ChargeBook:
             self._count(key.namespace, now, 1)
         if now is not None and now.demand.least != now.demand.most:
             estimated.add(key)
+
+
+def is_in_use(payer: Payer) -> bool:
+    """Whether the devices of an entry count for device hours."""
+    return payer.stage in _USING and payer.shown != OTHER_SCHEDULERS
 
 
 def _is_release(before: ChargeEntry, now: ChargeEntry | None) -> bool:

@@ -12,6 +12,7 @@ from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.entries import ChargeSources, ClaimEntry, EntryReader, LastCharge, PodEntry
+from dra_scheduling.charges.models_in_use import ModelsInUse
 from dra_scheduling.charges.paused_queues import PausedQueues
 from dra_scheduling.charges.protected_pods import ProtectedPods
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
@@ -29,6 +30,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, Amounts, DeviceResource
 from dra_scheduling.queues.bottlenecks import Bottleneck
+from dra_scheduling.queues.daily_hours import ModelSample
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.queues.models import ModelGap
 from dra_scheduling.state.assignments import Assignment
@@ -44,6 +46,7 @@ class ClusterCharges:
         self._book: ChargeBook | None = None
         self._followed: ChargeBook | None = None
         """The book that follows changes. Without Queues it is one that only `in_use` reads, if that is called."""
+        self._models: ModelsInUse | None = None
         self._capacity: Capacity | None = None
         self._requests: UsableRequests | None = None
         self.is_stuck: Callable[[Pod], bool] = lambda _pod: False
@@ -204,12 +207,22 @@ class ClusterCharges:
 
     def in_use(self) -> DevicesInUse:
         """Return the devices that pods hold, by their own queue and namespace. No statement may be open."""
+        return dict(self._book_of_use().in_use)
+
+    def models_in_use(self) -> ModelSample:
+        """Return the GPUs of `in_use` by model. No statement may be open."""
+        book = self._book_of_use()
+        if self._models is None or self._models.book is not book:
+            self._models = ModelsInUse(book)
+        return self._models.sample()
+
+    def _book_of_use(self) -> ChargeBook:
         book = self.book()
         if book is None:
             book = self._followed or self._book_without_queues()
             book.touched_pods = {key for key in book.touched_pods if key in book.pods or self._may_use_devices(key)}
             book.refresh()
-        return dict(book.in_use)
+        return book
 
     def measure(self) -> DeviceMeasure:
         """Return the measure of the device resources, also without Queues."""

@@ -161,7 +161,7 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         claim = self.sources.claims.get(key)
         uid = claim.metadata.uid if claim is not None and claim.status.allocation is not None else None
         last = last if last is not None and last.uid == uid else None
-        held = self._results(key, claim, users)
+        held = self.results_of(key, claim, users)
         payer = None if held is None else self._holder(claim, users, last)
         inputs: set[PoolKey | JobKey] = set()
         if claim is not None and claim.status.reserved_for:
@@ -264,7 +264,7 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         """Return what published devices count on a node of these models."""
         return self.measure.of_results(held, self.sources.pools.device, self.sources.pools.counters, models)
 
-    def _results(
+    def results_of(
         self, key: ObjectKey, claim: ResourceClaim | None, users: Collection[ClaimUser]
     ) -> ClaimResults | None:
         """Return the devices that the ledger has for the claim, whichever source names them."""

@@ -61,7 +61,7 @@ from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.ready_backoff import FailedStarts
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.crds.device_usage import DeviceUsage
+from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.holds import QUEUE_SPEC, Hold, HoldSet
 from dra_scheduling.model.crds.instancetypes import InstanceType
@@ -286,7 +286,7 @@ class Cluster:
                 lambda key: self._queues_set(self.queues.remove(kind, key.name)),
             ),
             KubernetesEvent: _set_by(self.inventory.foreign.set_event),
-            DeviceUsage | LocalQueue: _set_by(lambda _key, _value: ClusterEvent.NOTHING),
+            DailyUsage | DeviceUsage | LocalQueue: _set_by(lambda _key, _value: ClusterEvent.NOTHING),
             HoldSet: _set_by(self.stored_holds.set_object),
             StorageObject: _set_by(partial(self.volumes.set_object, kind)),
             SelectingObject: _set_by(partial(self._set_selecting, kind)),

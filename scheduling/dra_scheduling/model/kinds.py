@@ -10,7 +10,7 @@ from dra_scheduling.model import storage, workloads
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.crds.device_usage import DeviceUsage
+from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.crds.instancetypes import InstanceType
@@ -45,6 +45,7 @@ KubernetesObject = (
     | Queue
     | QueueUsage
     | DeviceUsage
+    | DailyUsage
     | HoldSet
     | BindRequest
     | NodePool
@@ -159,6 +160,7 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(Queue, "scheduling.run.ai/v2", "queues", (SCHEDULER,), "optional"),
     _kind(QueueUsage, "dra-scheduler.dev/v1alpha1", "queueusages", (SCHEDULER,), "optional"),
     _kind(DeviceUsage, "dra-scheduler.dev/v1alpha1", "deviceusages", (SCHEDULER,), "optional"),
+    _kind(DailyUsage, "dra-scheduler.dev/v1alpha1", "dailyusages", (), "optional"),
     _kind(HoldSet, "dra-scheduler.dev/v1alpha1", "holdsets", (SCHEDULER,), "optional"),
     _kind(BindRequest, "scheduling.run.ai/v1alpha2", "bindrequests", (SCHEDULER, BINDER), "namespaced"),
     _kind(Pod, "v1", "pods", (*NODE_ROLES, PODGROUPS), "namespaced"),

@@ -12,7 +12,7 @@ from dra_scheduling.model.crds.device_usage import DeviceUsageEntry, DeviceUsage
 from kube_cel.quantity import NANO_PER_UNIT
 
 Account = tuple[str, str, str]
-"""A queue, a namespace and a device resource."""
+"""A queue, a namespace and a device resource or a model."""
 DevicesInUse = Mapping[Account, int]
 """In billionths of a device."""
 
@@ -29,7 +29,7 @@ class DeviceTimeMeter:
     """A meter that continues a stored record. It holds totals, so a write that is repeated adds nothing."""
 
     def __init__(self, stored: DeviceUsageStatus, in_use: DevicesInUse, now: float) -> None:
-        self._until, self._devices = int(now), _devices_of(in_use)
+        self._until, self._devices = int(now), devices_of(in_use)
         self._since = stored.since or time_of(self._until)
         self._seconds: dict[Account, float] = {}
         last = seconds_of(stored.until)
@@ -44,7 +44,7 @@ class DeviceTimeMeter:
         elapsed = max(0, int(now) - self._until)
         for account, devices in self._devices.items():
             _add(self._seconds, account, devices * elapsed)
-        self._until, self._devices = self._until + elapsed, _devices_of(in_use)
+        self._until, self._devices = self._until + elapsed, devices_of(in_use)
 
     def start_after(self, deleted: DeviceUsageStatus) -> None:
         """Keep only what was counted after this record was written."""
@@ -58,7 +58,7 @@ class DeviceTimeMeter:
         seconds, devices, size = self._seconds, self._devices, 0
         kept: dict[Account, float] = {}
         for account in sorted({*seconds, *devices}, key=lambda one: (one not in devices, -seconds.get(one, 0), one)):
-            size += _size(account)
+            size += entry_bytes(account)
             merged = account if size <= MOST_RECORD_BYTES else (OTHERS, OTHERS, account[2])
             _add(kept, merged, seconds.get(account, 0.0))
         self._seconds = kept
@@ -71,7 +71,8 @@ def account_of(entry: DeviceUsageEntry) -> Account:
     return entry.queue, entry.namespace, entry.resource
 
 
-def _devices_of(in_use: DevicesInUse) -> dict[Account, float]:
+def devices_of(in_use: DevicesInUse) -> dict[Account, float]:
+    """Return the amounts in devices, under names of a bounded length."""
     devices: dict[Account, float] = {}
     for (queue, namespace, resource), amount in in_use.items():
         # An annotation can name a queue of any length.
@@ -83,6 +84,6 @@ def _add(sums: dict[Account, float], account: Account, amount: float) -> None:
     sums[account] = sums.get(account, 0.0) + amount
 
 
-def _size(account: Account) -> int:
+def entry_bytes(account: Account) -> int:
     """Return no less than the bytes of the entry in JSON."""
     return BYTES_PER_ENTRY + sum(len(name) * (1 if _PLAIN.fullmatch(name) else BYTES_PER_ESCAPE) for name in account)

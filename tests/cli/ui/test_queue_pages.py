@@ -8,7 +8,7 @@ import re
 import pytest
 from msgspec.structs import replace
 
-from dra_cases.web_sites import site_of_files, site_of_objects
+from dra_cases.web_sites import NOW, site_of_files, site_of_objects
 from dra_cli.__main__ import main
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_cli.reports import queue_positions as line_columns
@@ -123,6 +123,23 @@ def test_a_cluster_too_large_for_a_forecast_shows_the_stored_starts(example):
     assert (line["PodGroup vision/world-model"][0], line["PodGroup vision/world-model"][7]) == ("2", "in 7h")
     assert line["PodGroup language/llm-long-context"][7].startswith("in 4h reserved")
     assert "no time to forecast the whole line" in site.get("/queues").html
+
+
+def test_the_plot_of_days_stacks_the_queues_and_follows_the_filters():
+    today = NOW[:10]
+    entries = [
+        {"queue": name, "namespace": name, "deviceSeconds": 3600 * hours} for name, hours in (("q", 1), ("r", 3))
+    ]
+    day = {"apiVersion": "dra-scheduler.dev/v1alpha1", "kind": "DailyUsage", "metadata": {"name": f"default.{today}"}}
+    times = {"since": f"{today}T00:00:00Z", "until": f"{today}T09:00:00Z"}
+    site = site_of_objects([read(day | {"status": {**times, "entries": entries}})])
+
+    html = site.get("/queues").html
+
+    assert 'd="M970 100.0V75.0h27V100.0Z"><title>q<' in html
+    assert 'd="M970 75.0V0.0h27V75.0Z"><title>r<' in html
+    assert f"The records begin at {today}" in html
+    assert "<title>q<" not in site.get("/queues?namespace=r").html + site.get("/queues?queue=r").html
 
 
 def test_gpu_hours_follow_the_filters():

@@ -22,6 +22,7 @@ OF_CLUSTER = {
     "PriorityClass": "scheduling.k8s.io/v1/priorityclasses",
     "Queue": "scheduling.run.ai/v2/queues",
     "QueueUsage": "dra-scheduler.dev/v1alpha1/queueusages",
+    "DailyUsage": "dra-scheduler.dev/v1alpha1/dailyusages",
     "DeviceUsage": "dra-scheduler.dev/v1alpha1/deviceusages",
     "HoldSet": "dra-scheduler.dev/v1alpha1/holdsets",
     "Topology": "kai.scheduler/v1alpha1/topologies",

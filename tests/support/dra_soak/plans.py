@@ -4,7 +4,7 @@ from random import Random
 from typing import NamedTuple
 
 from dra_histories.checker.events import NodeSet, QueueSet
-from dra_histories.day_two_plans import with_day_two
+from dra_histories.day_two_plans import FIRST_DAY_TWO, with_day_two
 from dra_histories.foreign_plans import with_foreign_jobs
 from dra_histories.guest_plans import with_guests
 from dra_histories.manifests import DRIVER, GPU, MIG
@@ -161,6 +161,8 @@ def _work(seed: int) -> SoakPlan:
 
 def _alone(seed: int) -> SoakPlan:
     plan = _work(seed)
+    if seed >= FIRST_DAY_TWO:
+        plan = plan._replace(settings=(*plan.settings, ("DRA_USAGE_DAYS", "400")))
     if seed < FIRST_FULL or plan.is_sharded:
         return plan
     dice, known = Random(f"full {seed}"), plan.steps

@@ -1,8 +1,9 @@
 """Plays the example's morning with the scheduler's own loop, and writes down what the operator would."""
 
 import json
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
+from random import Random
 
 from msgspec.structs import replace
 
@@ -21,7 +22,7 @@ from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.model import pods
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageStatus
+from dra_scheduling.model.crds.device_usage import DailyUsage, DailyUsageStatus, DeviceUsage, DeviceUsageStatus
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.events import InvolvedObject, KubernetesEvent
@@ -34,6 +35,7 @@ from dra_scheduling.nodeclaims import NodeSlices
 from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, REGISTERED
 from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
 from dra_scheduling.provisioning import is_in_flight
+from dra_scheduling.queues.daily_hours import DAY, DailyMeter, ModelSample, date_of
 from dra_scheduling.queues.device_hours import DeviceTimeMeter
 from dra_scheduling.state.assignments import Assignment, Nominated, Waiting
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -42,6 +44,22 @@ from dra_showcase.submissions import SUBMISSIONS, manifests_of
 
 NOON = "2026-05-04T12:00:00Z"
 INSTALLED = "2026-03-02T09:00:00Z"
+
+
+def _days(samples: list[tuple[ModelSample, float]]) -> Iterator[DailyUsage]:
+    """Yield the day of these samples, after a month that is made up from the last one, with quiet weekends."""
+    dice, monday, idle = Random(0), seconds_of(NOON) - DAY / 2, ModelSample({}, {})
+    meter = DailyMeter(DailyUsageStatus(), idle, monday - 30 * DAY)
+    for day in range(-30, 0):
+        load = 0.55 if day % 7 > 4 else 1
+        used = {one: int(most * load * dice.uniform(0.6, 1)) for one, most in sorted(samples[-1][0].in_use.items())}
+        meter.sample(ModelSample(used, {}), monday + day * DAY)
+    for sample, now in samples:
+        meter.sample(sample, now)
+    for _ in range(31):
+        status, _ = meter.oldest()
+        meter.drop_oldest()
+        yield DailyUsage(ObjectMeta(name=f"default.{date_of(seconds_of(status.since))}"), status)
 
 
 class Morning:
@@ -64,12 +82,15 @@ class Morning:
         ]
         self._api.time = seconds_of(NOON) - 60 * SUBMISSIONS[0].minutes
         hours = DeviceTimeMeter(DeviceUsageStatus(), {}, self._api.time)
+        samples = []
         for minutes, step in sorted(steps, key=lambda one: -one[0]):
             self._played.run_for(seconds_of(NOON) - 60 * minutes - self._api.time)
             step()
             self._played.advance()
             hours.sample(self._cluster.charges.in_use(), self._api.time)
-        return [*self._api.objects.values(), with_uid(DeviceUsage(ObjectMeta(name="default"), hours.status()))]
+            samples.append((self._cluster.charges.models_in_use(), self._api.time))
+        total = DeviceUsage(ObjectMeta(name="default"), hours.status())
+        return [*self._api.objects.values(), *map(with_uid, (total, *_days(samples)))]
 
     def _create(self, manifests: Iterable[Json]) -> None:
         now = time_of(self._api.time)

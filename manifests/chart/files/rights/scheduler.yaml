@@ -58,6 +58,9 @@
 - apiGroups: [dra-scheduler.dev]
   resources: [deviceusages]
   verbs: [get, list, watch, create, update]
+- apiGroups: [dra-scheduler.dev]
+  resources: [dailyusages]
+  verbs: [get, list, create, update, delete]
 # The templates of pods that ask for a fraction of a GPU.
 - apiGroups: [resource.k8s.io]
   resources: [resourceclaimtemplates]

@@ -30,6 +30,7 @@ from dra_operator.roles.scheduler.samplers.queues import QueueSampler
 from dra_operator.roles.scheduler.scheduling_thread import Calls, CaughtUp, SchedulingThread, Stop
 from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter
 from dra_operator.roles.scheduler.writers.collisions import report_collisions
+from dra_operator.roles.scheduler.writers.daily_usage import DailyUsageWriter
 from dra_operator.roles.scheduler.writers.default_queue import DefaultQueueWriter
 from dra_operator.roles.scheduler.writers.deferred_resizes import DeferredResizes
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageSampler, DeviceUsageWriter
@@ -155,6 +156,7 @@ class SchedulerRole:
         if not self._stores_holds:
             log("holds").warning("the CRD holdsets.dra-scheduler.dev is not installed, so a restart loses all holds")
         self._queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit))
+        self._models_in_use = loop.cluster.charges.models_in_use if settings.usage_days else None
         self._usage_sampler = DeviceUsageSampler(loop.cluster, self._deliver_usage)
         self._is_loaded = self._has_lists = False
         background = self._background if settings.background_searches else None
@@ -204,6 +206,7 @@ class SchedulerRole:
         self._default_queue = DefaultQueueWriter(api, default_queue, may_write=term.is_leading)
         has_usage = DEVICE_USAGES in served
         self._usage = DeviceUsageWriter(api, is_served=has_usage, may_write=term.has_taken_over, record=record)
+        self._days = DailyUsageWriter(api, days=settings.usage_days, may_write=term.has_taken_over, record=record)
         self._templates = FractionTemplateWriter(settings, api, cache, report, may_write=term.is_leading)
         self._resizes = DeferredResizes(settings.scheduler_name, report, may_write=term.is_leading)
         self._writers: tuple[Writer, ...] = (
@@ -219,6 +222,7 @@ class SchedulerRole:
             self._marks,
             self._default_queue,
             self._usage,
+            self._days,
             self._templates,
         )
 
@@ -347,6 +351,8 @@ class SchedulerRole:
         # Pods that the thread has not taken in yet after a start would lose the time of the restart.
         if self._is_loaded:
             self._call(self._usage.submit, in_use, now)
+            if self._models_in_use is not None:
+                self._call(self._days.submit, self._models_in_use(), now)
 
     def _deliver(self, decisions: Decisions) -> None:
         """Hand decisions from the scheduling thread to the event loop."""

@@ -32,6 +32,8 @@ POLICY_NAME = "dra-scheduler-fractions"
 """The name of both admission policies for fractions of GPUs, and of their bindings."""
 _NAME_IS_IN, _OR = "object.spec.schedulerName in ", " || "
 SCHEDULER, COMPONENT = "dra-scheduler", "app.kubernetes.io/component"
+GRANTED = {"DRA_USAGE_DAYS": "1"}
+"""Settings that are off in the manifests, although these have the rights for them."""
 OF_ONE_POD = frozenset(
     {"DRA_ROLES", "DRA_LEADER_ELECT", "DRA_HTTP_ADDRESS", "DRA_NAMESPACE", "DRA_IDENTITY", "DRA_KUBECONFIG"}
     | {"DRA_CONTEXT", "DRA_RECORD"}
@@ -176,7 +178,9 @@ def _refuse_unusable(shipped: Mapping[str, str], settings: Mapping[str, str]) ->
     if "DRA_SHARD" in settings:
         raise UnusableInputError(InputProblem("--set", "setting", "-", "DRA_SHARD differs by Deployment: use --shard"))
     try:
-        before, after = (Settings.from_environment(given) for given in (shipped, {**shipped, **settings}))
+        before, after = (
+            Settings.from_environment(given) for given in ({**shipped, **GRANTED}, {**shipped, **settings})
+        )
     except SettingsError as error:
         problems.append(str(error))
     else:

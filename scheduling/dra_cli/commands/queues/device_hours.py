@@ -6,10 +6,8 @@ from collections.abc import Callable, Sequence
 
 from dra_cli.commands.command import DONE
 from dra_cli.commands.listings import Item, Listing, run_listing
-from dra_cli.reports.device_usage import recorded_usage, summed_hours
+from dra_cli.reports.device_usage import recorded_usage, subtree_filter, summed_hours
 from dra_cli.sources.snapshots import Snapshot, snapshots
-from dra_cli.terminal.kind_words import bare_name
-from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table, write_csv
 from dra_cli.terminal.problems import raise_if_any
 from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageStatus
@@ -68,13 +66,7 @@ def _grouping(arguments: argparse.Namespace) -> tuple[str, ...]:
 
 
 def _queue_filter(snapshot: Snapshot, status: DeviceUsageStatus) -> Callable[[str], bool]:
-    """Return whether a queue is the named one or below it today, and has the labels. A deleted one can be named."""
-    arguments = snapshot.arguments
-    top, tree = arguments.name and bare_name(arguments.name, "Queue"), snapshot.cluster.queues
-    known = {*tree.objects, *(one.queue for one in status.entries)}
-    if top and top not in known:
-        raise not_found("queues", f"Queue {top}", "a Queue that exists or has device hours", sorted(known), 10)
-    labelled = {name for name, one in tree.objects.items() if arguments.selector.matches(one.metadata.labels)}
-    return lambda queue: (
-        (not top or top in tree.attached.get(queue, (queue,))) and (not arguments.selector.terms or queue in labelled)
-    )
+    """Return whether a queue is in the named subtree, and has the labels."""
+    selector, is_below = snapshot.arguments.selector, subtree_filter(snapshot, (one.queue for one in status.entries))
+    labelled = {name for name, one in snapshot.cluster.queues.objects.items() if selector.matches(one.metadata.labels)}
+    return lambda queue: is_below(queue) and (not selector.terms or queue in labelled)

@@ -7,12 +7,12 @@ from itertools import accumulate
 from typing import NamedTuple
 
 from dra_cli.emulation.admission import HOSTNAME
-from dra_cli.reports.device_census import device_model, model_attributes, model_label
 from dra_cli.simulation.job_replay.gpu_supply import GpuSupply
 from dra_scheduling.basics.mappings import grouped, grouped_by
 from dra_scheduling.charges.capacity import criteria_of, devices_for
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.consumable_capacity import full_name
+from dra_scheduling.devices.product_names import device_model, model_attributes, model_label
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.metadata.fractions import WHOLE_GPU

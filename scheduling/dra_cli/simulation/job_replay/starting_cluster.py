@@ -15,7 +15,6 @@ from msgspec.structs import replace
 from dra_cli.emulation.admission import HOSTNAME
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.manifests.names_and_uids import metadata_of, with_uid
-from dra_cli.reports.device_census import device_model, model_label
 from dra_cli.simulation.job_replay.described_nodes import described_node
 from dra_cli.simulation.job_replay.gpu_models import is_model
 from dra_cli.simulation.job_replay.options import AmountChange
@@ -25,6 +24,7 @@ from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.devices.product_names import device_model, model_label
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, Expanded, expand
 from dra_scheduling.model.base import ObjectMeta

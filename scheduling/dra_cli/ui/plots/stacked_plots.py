@@ -2,7 +2,8 @@
 
 import math
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from itertools import groupby
 from typing import NamedTuple
 
@@ -17,7 +18,7 @@ ByQueue = Mapping[str, Mapping[int, float]]
 
 
 class Band(NamedTuple):
-    """A queue, or with None the smaller queues together. `latest` is its last figure."""
+    """A queue, or with None the smaller queues together. `latest` is its figure in the legend."""
 
     queue: str | None
     path: str
@@ -52,21 +53,32 @@ def stacked_plots(history: QueueHistory, is_wanted: Callable[[Series], bool]) ->
 def _plot(
     history: QueueHistory, measure: str, by_queue: ByQueue, latest: Sequence[tuple[Series, float]]
 ) -> StackedPlot:
+    figures = [(series.queue, amount) for series, amount in latest if series.measure == measure]
+    bands, amounts = stacked_bands(by_queue, history.periods, figures, partial(_outlines, history))
+    return StackedPlot(measure, bands, amounts, age_text(time_of(history.start), time_of(history.end)))
+
+
+def stacked_bands(
+    by_queue: ByQueue,
+    periods: Collection[int],
+    figures: Sequence[tuple[str, float]],
+    outlines: Callable[[Mapping[int, float], Mapping[int, float]], Iterable[str]],
+) -> tuple[list[Band], list[str]]:
+    """Return the bands and the labels of the axis. `outlines` draws between two edges, given as parts of the height."""
     largest = sorted(by_queue, key=lambda name: (-sum(by_queue[name].values()), name))
     named = MOST_BANDS - 1 if len(largest) > MOST_BANDS else MOST_BANDS
     # By name, so that bands do not change places while somebody looks.
     groups: dict[str | None, set[str]] = {name: {name} for name in sorted(largest[:named])}
     if others := set(largest[named:]):
         groups[None] = others
-    top = _round_above(max(sum(one.get(number, 0.0) for one in by_queue.values()) for number in history.periods))
-    bands, below = [], dict.fromkeys(history.periods, 0.0)
+    top = _round_above(max(sum(one.get(number, 0.0) for one in by_queue.values()) for number in periods))
+    bands, below = [], dict.fromkeys(periods, 0.0)
     for name, queues in groups.items():
         above = {n: y + sum(by_queue[one].get(n, 0.0) for one in queues) / top for n, y in below.items()}
-        now = sum(amount for series, amount in latest if series.measure == measure and series.queue in queues)
-        bands.append(Band(name, "".join(_outlines(history, below, above)), _amount_text(now)))
+        figure = sum(amount for queue, amount in figures if queue in queues)
+        bands.append(Band(name, "".join(outlines(below, above)), _amount_text(figure)))
         below = above
-    age = age_text(time_of(history.start), time_of(history.end))
-    return StackedPlot(measure, bands, [_amount_text(one) for one in (top, top / 2, 0)], age)
+    return bands, [_amount_text(one) for one in (top, top / 2, 0)]
 
 
 def _outlines(history: QueueHistory, below: Mapping[int, float], above: Mapping[int, float]) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""The record of device time by queue and namespace."""
+"""The records of device time by queue and namespace: the running total, and that of each day."""
 
 from dra_scheduling.model.base import ClusterScopedObject, Value
 
@@ -28,3 +28,28 @@ class DeviceUsage(ClusterScopedObject, frozen=True):
     """A DeviceUsage (dra-scheduler.dev/v1alpha1). Only the scheduler writes it, and no decision reads it."""
 
     status: DeviceUsageStatus = DeviceUsageStatus()
+
+
+class DailyUsageEntry(Value, frozen=True):
+    """The time that a namespace has held GPUs of a model through a queue, and the `devices` that it held last."""
+
+    queue: str = ""
+    namespace: str = ""
+    model: str = ""
+    device_seconds: float = 0.0
+    devices: float = 0.0
+
+
+class DailyUsageStatus(Value, frozen=True):
+    """The totals between two times of one day (UTC). For `gap_seconds` of it nobody counted."""
+
+    since: str = ""
+    until: str = ""
+    entries: tuple[DailyUsageEntry, ...] = ()
+    gap_seconds: int = 0
+
+
+class DailyUsage(ClusterScopedObject, frozen=True):
+    """A DailyUsage (dra-scheduler.dev/v1alpha1), named after its DeviceUsage and its day: `default.2026-03-01`."""
+
+    status: DailyUsageStatus = DailyUsageStatus()

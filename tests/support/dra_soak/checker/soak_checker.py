@@ -13,6 +13,7 @@ from dra_histories.checker.waits import PATIENCE
 from dra_soak.checker.admissions import AdmissionJudge
 from dra_soak.checker.autoscaling import excess_demand, wrong_marks
 from dra_soak.checker.cooldowns import COOLDOWN_SECONDS, CooldownJudge
+from dra_soak.checker.daily_hours import DailyHoursJudge
 from dra_soak.checker.kueue_fractions import FractionJudge
 from dra_soak.checker.loose_ends import loose_ends
 from dra_soak.checker.records import braked, held
@@ -35,6 +36,7 @@ INVARIANTS = {
     "leak": "no claim, BindRequest, hold or machine is left over",
     "demand": "no queue asks autoscalers for more than its limit",
     "mark": "a node is marked for autoscalers while it is held and no longer, and a user's mark stays",
+    "hours": "the GPU hours of the days add up to the running total",
     "start": "once the faults stop, every job that fits runs",
     "rest": "once the faults stop, the cluster comes to rest",
     **{
@@ -66,6 +68,7 @@ class SoakChecker:
             AdmissionJudge(world, self.trouble, counts),
         ):
             self.safety.add(judge.by_kind)
+        DailyHoursJudge(world, self.trouble, self.broken, counts)
         self._launches, self._is_autoscaled = Launches(world.books), False
         world.readers.append(self._judge_launches)
         self._maintenance = Maintenance(world.books, lag=30.0)

@@ -26,9 +26,13 @@ from dra_scheduling.wire import read_as, write
 
 WRITE_SECONDS = 10.0
 SECONDS_PER_ENTRY = 0.02
-"""A large record is written less often: each write is a whole copy in etcd."""
 
 _log = log("usage")
+
+
+def seconds_between_writes(entries: int) -> float:
+    """Return a longer time for a large record: each write is a whole copy in etcd."""
+    return max(WRITE_SECONDS, SECONDS_PER_ENTRY * entries)
 
 
 class DeviceUsageSampler:
@@ -82,7 +86,7 @@ class DeviceUsageWriter(Writer):
         if in_use:
             self._last_use = now
         if now >= self._due and self._last_use >= seconds_of(self._written.status.until):
-            self._due = now + max(WRITE_SECONDS, SECONDS_PER_ENTRY * len(self._written.status.entries))
+            self._due = now + seconds_between_writes(len(self._written.status.entries))
             self._outdated.add(RECORD_NAME)
 
     def on_leadership(self, *, has_taken_over: bool) -> None:

@@ -1,0 +1,57 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: dailyusages.dra-scheduler.dev
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  group: dra-scheduler.dev
+  scope: Cluster
+  names:
+    kind: DailyUsage
+    listKind: DailyUsageList
+    plural: dailyusages
+    singular: dailyusage
+    categories: [dra-scheduler]
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      # No status subresource, so that restoring a backup restores the totals.
+      additionalPrinterColumns:
+        - {name: Since, type: string, jsonPath: .status.since}
+        - {name: Until, type: string, jsonPath: .status.until}
+      schema:
+        openAPIV3Schema:
+          description: The GPU time of one day (UTC) and one shard. The scheduler writes it if DRA_USAGE_DAYS is set.
+          type: object
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            status:
+              type: object
+              properties:
+                since: {type: string, format: date-time}
+                until: {type: string, format: date-time}
+                gapSeconds:
+                  description: The time of long gaps in counting. Only pods that ran through a gap count for it.
+                  type: integer
+                  minimum: 0
+                entries:
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    properties:
+                      queue: {type: string}
+                      namespace: {type: string}
+                      model: {type: string}
+                      deviceSeconds:
+                        description: GPUs times seconds, between since and until.
+                        type: number
+                        minimum: 0
+                      devices:
+                        description: The GPUs in use at the time until.
+                        type: number
+                        minimum: 0

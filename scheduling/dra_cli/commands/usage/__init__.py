@@ -1,0 +1,1 @@
+"""`dra usage`: the GPU hours of a period."""

@@ -1,0 +1,62 @@
+"""Help and flags of `dra usage`."""
+
+import argparse
+import re
+from contextlib import suppress
+from datetime import date
+
+from dra_cli.commands.command import READ_ONLY, Command
+from dra_cli.commands.shared_flags import FORMATS, add_now, add_output, add_source, settle_view
+from dra_cli.sources.scheduler_flags import add_shard
+
+COLUMNS = ("queue", "namespace", "model", "day")
+
+
+def _date(text: str, expected: str = "a date such as 2026-03-31") -> date:
+    with suppress(ValueError):
+        if (found := date.fromisoformat(text)) >= date(1970, 1, 1):
+            return found
+    raise argparse.ArgumentTypeError(f"expected {expected}, got {text!r}")
+
+
+def _since(text: str) -> date | int:
+    if re.fullmatch(r"[1-9][0-9]{0,3}d", text):
+        return int(text[:-1])
+    return _date(text, "whole days such as 7d, or a date such as 2026-03-01")
+
+
+def _columns(text: str) -> tuple[str, ...]:
+    found = tuple(dict.fromkeys(map(str.strip, text.split(","))))
+    if not set(found) <= set(COLUMNS):
+        raise argparse.ArgumentTypeError(f"expected some of {','.join(COLUMNS)}, got {text!r}")
+    return found
+
+
+def _add_usage(usage: argparse.ArgumentParser) -> None:
+    usage.add_argument("name", metavar="QUEUE", nargs="?", help="count only this queue and its descendants")
+    meaning = "the first day, or the number of days up to and including the last (default: 7d)"
+    usage.add_argument("--since", metavar="DATE|DAYS", type=_since, default=7, help=meaning)
+    usage.add_argument("--until", metavar="DATE", type=_date, help="the last day, which is included (default: today)")
+    meaning = f"sum up by some of {', '.join(COLUMNS)} (default: {','.join(COLUMNS[:-1])})"
+    usage.add_argument("--by", metavar="COLUMNS", type=_columns, default=COLUMNS[:-1], help=meaning)
+    add_source(usage, "count only this namespace")
+    add_output(usage, (*FORMATS, "csv"))
+    add_now(usage, "now; for files that of the dump, or else that of the last record")
+    add_shard(usage)
+    usage.set_defaults(watch=False)
+
+
+USAGE = Command(
+    name="usage",
+    summary="show the GPU hours of a period, by queue, namespace, model or day",
+    description="Sums up the GPU hours of whole days (UTC). The scheduler records them once DRA_USAGE_DAYS is set.\n"
+    "A row leaves out child queues, so rows can be added up.",
+    examples=(
+        ("today and the six days before", "dra usage --since 7d"),
+        ("a month, for a spreadsheet", "dra usage --since 2026-03-01 --until 2026-03-31 --by queue,model -o csv"),
+    ),
+    notes=READ_ONLY,
+    run="dra_cli.commands.usage.run:run_period",
+    add_arguments=_add_usage,
+    settle=settle_view,
+)

@@ -1,0 +1,103 @@
+"""`dra usage`."""
+
+import csv
+import json
+
+import pytest
+
+from dra_cases.command import as_list, dra
+
+
+def day(number, *rows, record="default", **status):
+    entries = [{"queue": q, "namespace": n, "model": m, "deviceSeconds": 3600 * hours} for q, n, m, hours in rows]
+    times = {"since": f"2026-03-{number:02}T00:00:00Z", "until": f"2026-03-{number + 1:02}T00:00:00Z"}
+    named = {"kind": "DailyUsage", "metadata": {"name": f"{record}.2026-03-{number:02}"}}
+    return {"apiVersion": "dra-scheduler.dev/v1alpha1", **named, "status": {**times, "entries": entries, **status}}
+
+
+QUEUE = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue"}
+OBJECTS = (
+    day(1, ("a", "x", "L4", 1)),
+    day(2, ("a", "x", "L4", 2), ("a", "y", "T4", 4)),
+    day(8, ("deleted", "x", "L4", 8)),
+    day(8, ("a", "x", "L4", 16), record="shard-s"),
+    {**QUEUE, "metadata": {"name": "top"}},
+    {**QUEUE, "metadata": {"name": "a"}, "spec": {"parentQueue": "top"}},
+)
+
+
+def usage(words, objects=OBJECTS):
+    return dra("usage", "-f", "-", *words.split(), text=as_list(list(objects)))
+
+
+@pytest.mark.parametrize(
+    ("words", "hours"),
+    [
+        ("", [18, 4, 8]),
+        ("--since 8d --by day", [1, 6, 24]),
+        ("--since 1d --until 2026-03-02 --by queue", [6]),
+        ("--since 2026-03-01 --until 2026-03-02 --by model", [3, 4]),
+        ("--since 9999d --by namespace", [27, 4]),
+        ("--since 1d --now 2026-03-02T01:00:00+02:00", [1]),
+        ("--until 9999-12-31", []),
+        ("top", [18, 4]),
+        ("deleted", [8]),
+        ("-n y", [4]),
+        ("--shard s", [16]),
+    ],
+)
+def test_all_formats_have_the_selected_hours(words, hours):
+    for form, parse in (("json", json.loads), ("csv", lambda text: csv.DictReader(text.split()))):
+        assert [float(one["gpuHours"]) for one in parse(usage(f"{words} -o {form}").out)] == hours
+    assert f"{sum(hours)}.000 GPU hours" in usage(f"{words} -o table").out
+
+
+def test_a_complete_period_has_no_note_and_no_name_becomes_a_formula():
+    ended = usage("--since 1d -o csv", [day(1, ("=1", "n", "@m", 1))])
+
+    assert (ended.out.split()[1], ended.err) == ("'=1,n,'@m,1,2026-03-01,2026-03-01", "")
+
+
+@pytest.mark.parametrize(
+    ("days", "note"),
+    [
+        ([day(1, since="2026-03-01T09:00:00Z"), day(2), day(3)], "The records begin at 2026-03-01T09:00:00Z"),
+        ([day(1, record="shard-s")], "Shard s: Counting stopped at 2026-03-02T00:00:00Z"),
+        ([day(1), day(2), day(3, until="2026-03-03T11:59:00Z")], "until 2026-03-03T11:59:00Z so far"),
+        ([day(1), day(3)], "no record of 2026-03-02."),
+        ([day(1), day(2, gapSeconds=1200), day(3)], "interrupted for 20m on 2026-03-02."),
+        ([day(1), day(2, ("a", "(others)", "m", 1)), day(3)], "rows of 2026-03-02 are merged"),
+    ],
+)
+def test_what_is_incomplete_is_said_in_every_format(days, note):
+    words = "--since 3d --now 2026-03-03T12:00:00Z -o"
+    assert note in usage(f"{words} table", days).out
+    for form in ("csv", "json"):
+        (line,) = usage(f"{words} {form}", days).err.splitlines()
+        assert note in line
+
+
+@pytest.mark.parametrize(
+    ("words", "problem"),
+    [
+        ("--since 12h", "whole days"),
+        ("--since 0d", "whole days"),
+        ("--until 2026-02-30", "a date"),
+        ("--until 0001-01-01", "a date"),
+        ("--since 2026-04-01", "2026-03-08 or earlier"),
+        ("--by user", "queue,namespace,model,day"),
+        ("typo", "exists or has device hours"),
+        ("--shard uncounted", "--set DRA_USAGE_DAYS=400"),
+    ],
+)
+def test_what_cannot_be_answered_says_why(words, problem):
+    ended = usage(words)
+
+    assert (ended.code, ended.out) == (2, "")
+    assert problem in ended.err
+
+
+def test_dra_install_takes_the_setting_that_the_message_names():
+    ended = dra("install", "--no-crds", "--image", "example.com/dra", "--set", "DRA_USAGE_DAYS=400")
+
+    assert (ended.code, "DRA_USAGE_DAYS" in ended.out) == (0, True)
