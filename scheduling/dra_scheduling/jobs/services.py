@@ -104,7 +104,7 @@ class ServiceIndex:
     def _is_redundant(self, service: ServiceKey) -> bool:
         """Whether two replicas are ready that need no head. Mostly the first two are, and no other is read."""
         alone = (one for one in self._replicas[service] if one.name != WHOLE and len(self._with_head(one)) == 1)
-        return any(islice(filter(self.is_ready, alone), 1, None))
+        return any(islice((one for one in alone if self.is_ready(one)), 1, None))
 
     def _with_head(self, replica: Replica) -> set[Replica]:
         return self._replicas[replica.service].keys() & {replica, replica._replace(name=WHOLE)}

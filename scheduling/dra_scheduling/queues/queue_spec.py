@@ -24,8 +24,8 @@ from dra_scheduling.model.crds.queues import (
     QueueResource,
     QueueSpec,
 )
+from dra_scheduling.model.slices import CELDeviceSelector, DeviceSelector
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, DeviceResource
-from dra_scheduling.wire.pruning import decoded
 from kube_cel import admission_problem
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
 
@@ -94,8 +94,20 @@ class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
         return self.allowances.get(resource, BEST_EFFORT)
 
 
+class _AnnotatedCel(CELDeviceSelector, frozen=True, forbid_unknown_fields=False):
+    pass
+
+
+class _AnnotatedSelector(DeviceSelector, frozen=True, forbid_unknown_fields=False):
+    """Other keys are ignored, as the CRD prunes them from the field."""
+
+    cel: _AnnotatedCel | None = None
+
+
 class _AnnotatedQuota(DeviceQuota, frozen=True, forbid_unknown_fields=True):
     """No server checks an annotation, and a misspelt limit must not pass for no limit."""
+
+    selectors: tuple[_AnnotatedSelector, ...] = ()
 
 
 def terms_of(queue: Queue) -> QueueTerms:
@@ -158,7 +170,7 @@ def _device_quotas(queue: Queue) -> tuple[list[tuple[str, DeviceQuota]], list[Qu
     if text and not entries:
         path = ANNOTATION_PATH
         try:
-            entries = decoded(tuple[_AnnotatedQuota, ...], text)
+            entries = msgspec.json.decode(text, type=tuple[_AnnotatedQuota, ...])
         except (msgspec.DecodeError, UnicodeError) as error:
             return [], [_invalid(path, f"expected a JSON list like spec.deviceResources: {error}")]
     if len(entries) > MOST_DEVICE_RESOURCES:

@@ -46,7 +46,7 @@ class _Pruner:
         self._convert, self._is_stored = convert, is_stored
         self._found: list[str] = []
 
-    def with_notes(self, kind: type[Any], raw: object) -> object:
+    def with_notes(self, kind: type[msgspec.Struct], raw: object) -> object:
         """Return an object without its unknown fields, and with those of its spec noted there."""
         if not isinstance(raw, dict) or not isinstance(spec := raw.get("spec"), dict):
             return self.part(kind, raw, "")

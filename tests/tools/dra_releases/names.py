@@ -92,7 +92,8 @@ def describe(value):
 def resolve(module, name):
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", DeprecationWarning)
-        return getattr(importlib.import_module(module), name)
+        # As `from module import name`, which also loads a submodule.
+        return getattr(__import__(module, fromlist=[name]), name)
 
 
 def _exported():
