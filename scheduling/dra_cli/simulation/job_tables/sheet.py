@@ -25,7 +25,7 @@ HEADER_LINES = 50
 """The header is among so many first lines with text."""
 SACCT = (
     "sacct --allusers --duplicates --parsable2 --starttime now-7days "
-    "--format JobID,Submit,Eligible,Start,Elapsed,Timelimit,Account,User,State,AllocTRES"
+    "--format JobID,Submit,Eligible,Start,Elapsed,Timelimit,Account,State,AllocTRES"
 )
 _NEEDED = {
     "the arrival (submit)": ({JobField.SUBMIT}, {JobField.ELIGIBLE}),
