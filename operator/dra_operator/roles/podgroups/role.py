@@ -49,7 +49,9 @@ REVIEW_SECONDS = 0.004
 """A new leader reconciles the groups that exist so far apart: thousands at once would hold up its first binds."""
 WARNING = "PodGrouperWarning"
 LEFT_TO_USERS = ("queue", "markUnschedulable", "schedulingBackoff", UNKNOWN_FIELDS)
-"""As in KAI, these fields of an existing group are not overwritten."""
+"""As in KAI, these fields of an existing group are not overwritten, but for the queue of a relabelled gang."""
+NAMED_QUEUE_ANNOTATION = "dra-scheduler.dev/named-queue"
+"""The queue that the workload named last. It tells an edit of the label from an edit of the group."""
 NO_POD = "no pod yet"
 ANNOTATIONS = (*DERIVED_ANNOTATIONS, CONFIRMED_ANNOTATION, SURGE_ANNOTATION)
 MINIMUMS = ("minMember", "minSubGroup", "subGroups")
@@ -145,7 +147,7 @@ class PodGroupsRole:
             self._hurried[key] = False
             self._queue.add_in(key, UPDATE_SECONDS)
         unseen = self._grouper.unseen(key)
-        # The queue cannot be corrected later, so the group waits until the watches have shown all of its owners.
+        # A running gang keeps its queue, so the group waits until the watches have shown all of its owners.
         is_behind = unseen is not None and await self._watches[unseen.kind].exists(unseen.key)
         if is_behind or (confirmed := await self._confirmed_for(key)) is None:
             self._queue.add_in(key, UPDATE_SECONDS)
@@ -220,8 +222,14 @@ class PodGroupsRole:
         if stored is None:
             path = POD_GROUPS.collection_path(wanted.key.namespace)
             body = with_carried_minimums(write(wanted)) if is_carried else write(wanted)
+            if not is_relay(wanted.metadata):
+                notes = body["metadata"].get("annotations", {})
+                body["metadata"]["annotations"] = notes | {NAMED_QUEUE_ANNOTATION: wanted.spec.queue}
             return None if is_empty_relay(wanted) else await self._api.request("POST", path, body)
-        patch = _merge_patch(_managed(stored, self._shard_label), _managed(wanted, self._shard_label))
+        after = _managed(wanted, self._shard_label)
+        if self._is_relabelled(wanted, stored):
+            after["spec"]["queue"] = after["metadata"]["annotations"][NAMED_QUEUE_ANNOTATION] = wanted.spec.queue
+        patch = _merge_patch(_managed(stored, self._shard_label), after)
         if not patch or not stored.is_managed:
             return None
         if is_carried:
@@ -230,6 +238,13 @@ class PodGroupsRole:
             text = whole["metadata"]["annotations"].get(CARRIED_ANNOTATION)
             metadata["annotations"] = metadata.get("annotations", {}) | {CARRIED_ANNOTATION: text}
         return await self._api.request("PATCH", POD_GROUPS.object_path(wanted.key), patch, content_type=MERGE_PATCH)
+
+    def _is_relabelled(self, wanted: PodGroup, stored: PodGroup) -> bool:
+        """Whether the workload names another queue than before, while all its pods wait."""
+        if stored.metadata.annotations.get(NAMED_QUEUE_ANNOTATION) in {None, wanted.spec.queue}:
+            return False
+        members = self._grouper.members(JobKey(*wanted.key))
+        return bool(members) and not any(pod.spec.node_name for pod in members)
 
     def _warn(self, key: JobKey, why: Ungroupable) -> None:
         self._report_owner(

@@ -89,3 +89,33 @@ async def test_a_new_leader_first_reviews_a_gang_that_was_scaled_meanwhile(
 
     writes = [(path.rpartition("/")[2], body["spec"]["minMember"]) for verb, path, body in api.calls if verb != "get"]
     assert writes == [("pg-z-u", len(nodes))]
+
+
+@pytest.mark.parametrize(
+    ("named", "node", "queue"),
+    [("vison", "", "vision"), ("vison", "n1", None), ("vision", "", None)],
+    ids=["relabelled", "started", "moved by hand"],
+)
+async def test_only_a_waiting_gang_follows_an_edit_of_its_queue_label(named, node, queue) -> None:
+    api, cache = PatchedApi(), Cache()
+    leadership = Leadership(Role.PODGROUPS, lambda _: None, lambda: 0.0)
+    leadership.take()
+    role = PodGroupsRole(Settings(), api=api, cache=cache, report_event=lambda _: None, leadership=leadership)
+    meta, notes = ObjectMeta(name="j", namespace="n", uid="u"), {"dra-scheduler.dev/named-queue": named}
+    group = PodGroup(replace(meta, name="pg-j-u", labels=MANAGED_BY, annotations=notes), STORED)
+    cache.put(group)
+    api.put(POD_GROUPS.object_path(group.key), write(group))
+    pod, owner = manifests.pod("p"), {"apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "u"}
+    pod["metadata"] |= {"namespace": "n", "ownerReferences": [{**owner, "controller": True}]}
+    pod["spec"]["nodeName"] = node
+    role.changed(read(pod))
+    role.changed(
+        BatchJob(replace(meta, labels={"kai.scheduler/queue": "vision"}, annotations={MIN_MEMBER_ANNOTATION: "2"}))
+    )
+
+    tasks = list(map(asyncio.create_task, role.jobs()))
+    await asyncio.wait_for(api.patched.wait(), 60)
+    for task in tasks:
+        task.cancel()
+
+    assert [body["spec"].get("queue") for verb, _, body in api.calls if verb != "get"] == [queue]
