@@ -153,7 +153,8 @@ class Runtime:
             self.watches.add(resource)
         given = self.settings.feature_gates
         if (features := given.on_server(version)) != given:
-            _log.info("feature gates are on by the server's version", gates=sorted(features.gates - given.gates))
+            if added := sorted(features.gates - given.gates):
+                _log.info("feature gates are on by the server's version", gates=added)
             self.settings = replace(self.settings, feature_gates=features)
             self.view = self._new_view()
         self._upgrades = Upgrades(

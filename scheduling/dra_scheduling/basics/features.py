@@ -27,6 +27,8 @@ OPTIONAL_NODE_OPERATIONS = "DRAOptionalNodeOperations"
 PARTITION_TYPES = "DRAPartitionableDevicesType"
 WORKLOAD_CLAIMS = "DRAWorkloadResourceClaims"
 """Accepted, so that the gates of a cluster can be copied, but never read: the claims that a PodGroup lists apply."""
+EXTENDED_RESOURCE, EXTENDED_RESOURCE_SINCE = "DRAExtendedResource", (1, 36)
+"""Only the API server has this gate."""
 COMPARISON_OPERATORS = "TaintTolerationComparisonOperators"
 
 ON_BY_DEFAULT = frozenset(
@@ -68,6 +70,8 @@ class Features(msgspec.Struct, frozen=True, omit_defaults=True):
     gates: frozenset[str] = ON_BY_DEFAULT
     kept_off: tuple[str, ...] = ()
     """The later defaults that were switched off by name."""
+    may_lack_extended_resources: bool = False
+    """Whether the server has `EXTENDED_RESOURCE` off by default. Only advice depends on it."""
 
     @classmethod
     def of(cls, switches: Mapping[str, bool]) -> "Features":
@@ -95,7 +99,8 @@ class Features(msgspec.Struct, frozen=True, omit_defaults=True):
         """Return these features with the defaults of that version, except those that were switched off."""
         later = {name for name, since in ON_SINCE.items() if version is not None and version >= since}
         added = later.difference(self.gates, self.kept_off)
-        return Features(self.gates | added, self.kept_off) if added else self
+        is_old = version is not None and version < EXTENDED_RESOURCE_SINCE
+        return Features(self.gates | added, self.kept_off, is_old) if added or is_old else self
 
     def has(self, gate: str) -> bool:
         """Whether the gate is on."""

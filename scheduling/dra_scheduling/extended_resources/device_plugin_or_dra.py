@@ -3,6 +3,7 @@
 A 0 in `allocatable` counts as absent, since a node that was converted to DRA keeps the 0.
 """
 
+import re
 from collections.abc import Set as AbstractSet
 
 import msgspec
@@ -13,6 +14,8 @@ from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 
 NOT_SERVED = "ResourceNotServed"
+NOT_ON_NODE = "the node has no"
+"""For people, before a resource that the device plugins of other nodes serve."""
 _BY_NOBODY = "no node resource and no DeviceClass serves it"
 
 
@@ -50,4 +53,4 @@ def split(requests: Resources, offered: AbstractSet[str], index: ClassIndex) -> 
 
 def is_stored_unserved(message: str) -> bool:
     """Whether a stored message is that of a resource which nothing serves on the node."""
-    return message.endswith(_BY_NOBODY)
+    return message.endswith(_BY_NOBODY) or re.fullmatch(rf"{NOT_ON_NODE} \S+/\S+", message) is not None

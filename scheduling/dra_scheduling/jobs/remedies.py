@@ -7,6 +7,7 @@ from collections.abc import Container, Iterable
 from difflib import get_close_matches
 from typing import NamedTuple
 
+from dra_scheduling.basics.features import EXTENDED_RESOURCE
 from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
 from dra_scheduling.jobs.families.built_in import ignores_evictions
 from dra_scheduling.jobs.job_index import JobIndex
@@ -33,6 +34,8 @@ class UnservedResource(NamedTuple):
     similar: str = ""
     lacks_nodes: bool = False
     """Whether no class is left to be given the name, as beside a pool with a device plugin that has shrunk to zero."""
+    needs_gate: bool = False
+    """Whether the API server drops `extendedResourceName` by default."""
 
     @property
     def cause(self) -> str:
@@ -49,6 +52,8 @@ class UnservedResource(NamedTuple):
         if self.similar:
             return f"request a name that is served, such as {self.similar}"
         naming = f"set spec.extendedResourceName: {self.resource} on"
+        if self.needs_gate:
+            naming = f"turn on Kubernetes' feature gate {EXTENDED_RESOURCE}, then {naming}"
         if self.device_class:
             return f"{naming} DeviceClass {self.device_class}"
         # A class has one name, and pods that ask for its present one would wait.

@@ -14,7 +14,7 @@ from dra_operator.settings import Role
 from dra_scheduling.basics import features as gates
 from dra_scheduling.basics.server_versions import ServerVersion
 
-EXTENDED_RESOURCE = "DRAExtendedResource"
+EXTENDED_RESOURCE = gates.EXTENDED_RESOURCE
 RESIZE_PREEMPTION = "InPlacePodVerticalScalingSchedulerPreemption"
 GATE = re.compile(r'^kubernetes_feature_enabled\{name="(\w+)"[^}]*\} ([01])$', re.MULTILINE)
 

@@ -24,7 +24,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.disruption import Stay
-from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, extended_names
+from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_ON_NODE, NOT_SERVED, extended_names
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.empty_nodes import KnownRoom, TooLarge, demands_of, too_large
 from dra_scheduling.jobs.remedies import (
@@ -237,11 +237,20 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
     else:
         lead += f"0/{len(cluster.nodes)} nodes fit: "
         nearest = max(reasons, key=lambda one: (_NEARNESS.get(one.reason, 0), one.is_lasting and bool(one.facts.cause)))
-        has_devices = any(one.reason in _OF_DEVICES for one in reasons)
+        has_devices = any(one.reason in _OF_DEVICES or _is_served_elsewhere(cluster, one) for one in reasons)
         for place, one in sorted(enumerate(reasons), key=lambda one: _order(one[1], has_devices=has_devices)):
-            if one is nearest or place < SHOWN_REASONS:
+            if _is_served_elsewhere(cluster, one):
+                plain = replace(one, message=f"{NOT_ON_NODE} {one.facts.resource}")
+                yield _on_nodes(plain, Keep.ESSENTIAL if one is nearest else Keep.REST, lead)
+            elif one is nearest or place < SHOWN_REASONS:
                 rank = Keep.FIGURES if one.facts.cause and not has_devices else _rank_of_other(one, place)
                 yield _on_nodes(one, Keep.ESSENTIAL if one is nearest else rank, lead)
+
+
+def _is_served_elsewhere(cluster: Cluster, reason: FoldedReason) -> bool:
+    """Whether these nodes merely lack the devices of other nodes, and no DeviceClass lacks the resource's name."""
+    is_offered = reason.reason == NOT_SERVED and any(reason.facts.resource in one for one in cluster.offers)
+    return is_offered and not unserved_in(cluster, reason.facts.resource).device_class
 
 
 def _order(reason: FoldedReason, *, has_devices: bool) -> tuple[bool, bool]:
@@ -374,4 +383,5 @@ def _unserved(cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason]) -> Un
 def unserved_in(cluster: Cluster, resource: str) -> UnservedResource:
     """Return the mistake for a resource that no class of the cluster serves."""
     offered = chain(*cluster.offers, *cluster.inventory.offers)
-    return unserved_resource(resource, cluster.classes.classes.values(), offered)
+    found = unserved_resource(resource, cluster.classes.classes.values(), offered)
+    return found._replace(needs_gate=cluster.features.may_lack_extended_resources)
