@@ -17,6 +17,7 @@ from dra_cli.commands.gangs.flags import GANGS
 from dra_cli.commands.import_queues.flags import IMPORT
 from dra_cli.commands.install.flags import INSTALL
 from dra_cli.commands.instancetype.flags import INSTANCETYPE
+from dra_cli.commands.jobs.flags import JOBS
 from dra_cli.commands.maintenance.flags import MAINTENANCE
 from dra_cli.commands.nodeclaims.flags import NODECLAIMS
 from dra_cli.commands.queues.flags import QUEUES
@@ -32,6 +33,7 @@ from dra_cli.ui.flags import UI
 _ON_FILES = (SIMULATE, CHECK, REPLAY)
 _ON_A_CLUSTER = (
     EXPLAIN,
+    JOBS,
     DEVICES,
     CLAIMS,
     QUEUES,

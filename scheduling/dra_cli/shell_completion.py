@@ -18,6 +18,7 @@ KIND_OF_NAME = {
     "claims": "ResourceClaim",
     "devices": "Node",
     "gangs": "PodGroup",
+    "jobs": "Job",
     "nodeclaims": "NodeClaim",
     "queues": "Queue",
 }

@@ -16,7 +16,8 @@ from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.cycle.status.group_status import PENDING, SCHEDULED
-from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job import LONE_POD, POD_GROUP, Job, JobKey
+from dra_scheduling.jobs.job_names import WorkloadName
 from dra_scheduling.jobs.staleness import progress, stale_parts
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.conditions import Condition, condition_of
@@ -47,6 +48,8 @@ class JobSummary(NamedTuple):
     """When the job was created, or if it waits, its oldest pending pod."""
     cause: PendingCause | None = None
     message: str = ""
+    workload: WorkloadName | None = None
+    """The service or controller of which it is one replica or pod."""
 
 
 class JobTrouble(NamedTuple):
@@ -222,9 +225,9 @@ class JobSummaries:
         phase = WAITING if pending else RUNNING if placed else FINISHED if pods else WITHOUT_PODS
         since = min((pod.metadata.creation_timestamp for pod in pending), default=job.created)
         known, why = cluster.jobs.name_of(key), self._why(key, pending) if pending else (None, "")
-        return JobSummary(
-            key, known.name, known.kind, job.charged_queue, job.priority, phase, placed, len(pending), since, *why
-        )
+        state = (phase, placed, len(pending), since, *why)
+        workload = _workload(cluster, known, pods)
+        return JobSummary(key, known.name, known.kind, job.charged_queue, job.priority, *state, workload)
 
     def _why(self, key: JobKey, pending: Sequence[Pod]) -> tuple[PendingCause, str]:
         state, written = job_state(self._snapshot, key), written_reason(pending)
@@ -252,6 +255,16 @@ class JobSummaries:
         by_name = (each for name, each in extended_selectors(cluster, pod).items() if name not in offered)
         asked = (*claim_selectors(cluster, pod), *(() if one is None else (one,) for one in by_name))
         return all(any(map(exists, every)) for every in asked)
+
+
+def _workload(cluster: Cluster, known: WorkloadName, pods: Sequence[Pod]) -> WorkloadName | None:
+    replicas = filter(None, map(cluster.jobs.services.replica_of, pods))
+    if known.kind != POD_GROUP and (service := min((one.service for one in replicas), default=None)):
+        return WorkloadName(service.kind, service.namespace, service.name)
+    if known.kind == LONE_POD and pods and (owner := pods[0].metadata.controller):
+        owner = (owner.kind == "ReplicaSet" and cluster.jobs.top_owner(pods[0])) or owner
+        return WorkloadName(owner.kind, known.namespace, owner.name)
+    return known._replace(part="") if known.part else None
 
 
 def _shortfalls(cluster: Cluster, job: Job) -> Iterator[JobTrouble]:

@@ -80,6 +80,7 @@ class Snapshot:
         self.shard = ShardFilter(Shard(shard, self.shard_label), self.scheduler_names) if shard else None
         """With `--shard`, the objects are those that its scheduler sees."""
         self.reads_nodes = True
+        self.live: LiveCluster | None = None
         self.server_version: ServerVersion | None = None
 
     @property
@@ -216,6 +217,7 @@ def snapshots(
 
     live = LiveCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
     snapshot = Snapshot(_with_opt_in(arguments, live), "cluster", live.namespace)
+    snapshot.live = live
     snapshot.set_server_version(live.server_version())
     read = () if scope is ReadScope.PERMITTED else (*kinds, *optional)
     snapshot.reads_nodes = not read or Node in read

@@ -13,12 +13,12 @@ from dra_cli.reports.explain.job_rows import replica_safety
 from dra_cli.reports.explain.recorded_evictions import recorded_evictions
 from dra_cli.reports.explain.request_counts import count_cells, wording_below
 from dra_cli.reports.instance_type_tables import SERVES, price_text, reasons_text
+from dra_cli.reports.job_list.workload_rows import queue_test
 from dra_cli.reports.job_summaries import FAULTY_DEVICE, job_summaries
 from dra_cli.reports.volume_claims import volume_rows
 from dra_cli.reports.wait_causes import reason_title
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
-from dra_cli.ui.queue_pages import queue_test
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import LONE_POD, JobKey

@@ -3,6 +3,7 @@
 from collections import Counter
 
 from dra_cli.reports.instance_type_tables import types_of
+from dra_cli.reports.job_list.workload_rows import queue_test
 from dra_cli.reports.nodeclaim_progress import (
     DELETING,
     FAILED,
@@ -16,7 +17,6 @@ from dra_cli.reports.nodeclaim_progress import (
 from dra_cli.reports.nominated_pods import fate_of, fate_rows
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
-from dra_cli.ui.queue_pages import queue_test
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of

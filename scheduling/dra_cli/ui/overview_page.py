@@ -1,5 +1,6 @@
 """The first page: the sums of the other pages' reports."""
 
+from dra_cli.reports.job_list.workload_rows import queue_test
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.device_filters import model_figures
 from dra_cli.ui.job_pages import filtered_evictions
@@ -10,7 +11,6 @@ from dra_cli.ui.queue_pages import (
     REASON_KEYS,
     SHORT_ROWS,
     degraded_jobs,
-    queue_test,
     top_queues,
     tree_page,
     waiting_reasons,

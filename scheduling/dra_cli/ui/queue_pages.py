@@ -3,16 +3,21 @@
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
-from itertools import chain
 from operator import attrgetter
 from typing import NamedTuple
 
 from dra_cli.reports import queue_states
 from dra_cli.reports.device_report import device_report
 from dra_cli.reports.device_usage import DeviceHours, recorded_usage, summed_hours
+from dra_cli.reports.job_list.workload_rows import (
+    DEGRADED,
+    WorkloadRow,
+    devices_of,
+    listed_jobs,
+    queue_test,
+    workload_rows,
+)
 from dra_cli.reports.job_summaries import (
-    PHASES,
-    WAITING,
     CauseTotal,
     JobSummaries,
     JobSummary,
@@ -36,8 +41,6 @@ from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
 
 LINE_ROWS, SHORT_ROWS = 50, 20
 DEEPEST_INDENT = 6
-DEGRADED = "degraded"
-"""Stands in a filter for the jobs that need repair or have a faulty device, in any phase."""
 
 
 class QueueBar(NamedTuple):
@@ -69,6 +72,7 @@ class JobLine(NamedTuple):
     place: QueuePosition = QueuePosition()
     wait: str = ""
     troubles: Sequence[JobTrouble] = ()
+    parts: int = 1
 
 
 def _amount_of(field: str) -> Callable[[TreeRow], float | None]:
@@ -115,32 +119,34 @@ def queue_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
 def jobs_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     """Return the jobs: the degraded ones first, then the waiting ones."""
     summaries, words = job_summaries(snapshot), request.search.casefold().split()
-    jobs = _filtered(snapshot, request, summaries.in_order())
+    jobs = _filtered(snapshot, request, listed_jobs(snapshot))
     for word in words:
         jobs = [one for one in jobs if word in job_text(one)]
-    troubles, phase, reason = summaries.troubles, request.query.get("state", ""), request.query.get("reason", "")
-    groups = grouped_by(jobs, lambda one: DEGRADED if one.key in troubles else one.phase)
-    degraded = groups.pop(DEGRADED, [])
-    counts = Counter({DEGRADED: len(degraded), **{each: len(some) for each, some in groups.items()}})
-    counts.update(one.phase for one in degraded)
-    causes = cause_totals((*degraded, *groups.get(WAITING, ())))
-    jobs = [one for one in degraded if phase in {"", DEGRADED, one.phase}]
-    jobs += chain.from_iterable(groups.get(each, ()) for each in PHASES if phase in {"", each})
-    if reason:
-        jobs = [one for one in jobs if one.cause and one.cause.reason == reason]
+    if workload := request.query.get("of"):
+        jobs = [one._replace(workload=None) for one in jobs if str(one.workload) == workload]
+    counts = Counter(one.phase for one in jobs)
+    counts[DEGRADED] = sum(one.key in summaries.troubles for one in jobs)
+    rows = workload_rows(snapshot, jobs)
+    if state := request.query.get("state"):
+        rows = [one for one in rows if one.is_in(state)]
+    if reason := request.query.get("reason"):
+        rows = [row for row in rows if any(one.cause and one.cause.reason == reason for one in row.parts)]
+    by_key, devices = {one.whole.key: one for one in rows}, summaries.device_totals()
     keys: SortKeys[JobSummary] = {
         **_job_keys(snapshot),
+        "devices": lambda job: sum(devices.get(one.key, 0) for one in by_key[job.key].parts) or None,
         "pods-placed": lambda one: one.placed,
         "age": _age,
         "state": lambda one: (
-            troubles[one.key][0].title if one.key in troubles else _cause(one) or one.phase.capitalize()
+            some[0].title if (some := by_key[one.key].troubles) else _cause(one) or one.phase.capitalize()
         ),
     }
-    paged = request.paged(jobs, keys=keys)
+    paged = request.paged([one.whole for one in rows], keys=keys)
     values = {
-        "jobs": paged.of([_job_line(snapshot, one) for one in paged.rows]),
+        "jobs": paged.of([_job_line(snapshot, by_key[one.key]) for one in paged.rows]),
+        "parts": sum(len(one.parts) for one in rows),
         "counts": counts,
-        "causes": causes,
+        "causes": cause_totals(jobs),
         "has_jobs": bool(summaries.by_key),
         "has_queues": _has_queues(snapshot),
         "models": _models(snapshot),
@@ -150,7 +156,7 @@ def jobs_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
 
 def job_text(job: JobSummary) -> str:
     """Return what a search looks at."""
-    return f"{job.kind} {job.key.namespace}/{job.name} {job.key.name}".casefold()
+    return f"{job.kind} {job.key.namespace}/{job.name} {job.key.name} {job.workload or ''}".casefold()
 
 
 def waiting_reasons(snapshot: Snapshot, request: PageRequest) -> list[CauseTotal]:
@@ -174,11 +180,6 @@ def top_queues(snapshot: Snapshot, request: PageRequest, most: int = 12) -> Sequ
 def tree_page(request: PageRequest, rows: Sequence[TreeRow]) -> Paged[TreeRow]:
     """Return a page of a tree, with the order that it has."""
     return replace(request.paged(rows, parameter="tree"), order=request.order(TREE_KEYS, "tree"))
-
-
-def queue_test(snapshot: Snapshot, top: str) -> Callable[[str], bool]:
-    """Return whether a queue is this one or below it."""
-    return {top, *(name for name, path in snapshot.cluster.queues.attached.items() if top in path)}.__contains__
 
 
 def _has_queues(snapshot: Snapshot) -> bool:
@@ -302,9 +303,9 @@ def _waiting_jobs(snapshot: Snapshot, request: PageRequest, waiting: Sequence[Jo
         "expected-start": lambda one: seconds_of(place[one.key].expected_start) or None,
         "why-it-waits": _cause,
     }
-    paged = request.paged(order, LINE_ROWS, keys=keys)
+    paged, troubles = request.paged(order, LINE_ROWS, keys=keys), job_summaries(snapshot).troubles
     rows = [
-        _job_line(snapshot, job)._replace(
+        _job_line(snapshot, WorkloadRow(job, (job,), troubles.get(job.key, ())))._replace(
             place=place[job.key], wait=age_text(snapshot.now, place[job.key].expected_start)
         )
         for job in paged.rows
@@ -330,8 +331,7 @@ def _cause(job: JobSummary) -> str:
     return job.cause.title if job.cause else ""
 
 
-def _job_line(snapshot: Snapshot, job: JobSummary) -> JobLine:
-    amounts = snapshot.kept(JobSummaries).devices_of(job.key)
-    devices = sorted(f"{figure(name, amount)} {name}" for name, amount in amounts.items())
-    troubles = snapshot.kept(JobSummaries).troubles.get(job.key, ())
-    return JobLine(job, age_text(job.since, snapshot.now), ", ".join(devices), troubles=troubles)
+def _job_line(snapshot: Snapshot, row: WorkloadRow) -> JobLine:
+    devices = ", ".join(f"{amount} {name}" for name, amount in devices_of(snapshot, row.parts).items())
+    age = age_text(row.whole.since, snapshot.now)
+    return JobLine(row.whole, age, devices, troubles=row.troubles, parts=len(row.parts))

@@ -70,7 +70,7 @@ from dra_scheduling.jobs.sources.kueue_workloads import KUEUE, KueueWorkloads, m
 from dra_scheduling.jobs.sources.other_podgroups import job_of_other_group
 from dra_scheduling.jobs.sources.unknown_group_fields import UnknownGroupFields
 from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
-from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.kueue import KueueWorkload
 from dra_scheduling.model.crds.other_podgroups import OtherPodGroup
@@ -232,9 +232,13 @@ class JobIndex:
         """Return the Job that controls the pod, if there is one."""
         return batch_job_of(pod, self._lifecycles.batch_jobs)
 
+    def top_owner(self, pod: Pod) -> OwnerReference | None:
+        """Return the topmost of the pod's owners that are known."""
+        return self._owners.lineage(pod).top
+
     def labelled_for(self, pod: Pod) -> str:
         """Return the object whose shard label wins: the group that the pod names, else its top owner, else the pod."""
-        member, top = self.membership(pod), self._owners.lineage(pod).top
+        member, top = self.membership(pod), self.top_owner(pod)
         if member is not None and member.source is GroupSource.USER:
             return job_name(member.job, None).short
         return "the pod" if top is None else f"{top.kind} {top.name}"

@@ -433,3 +433,11 @@ def test_a_user_of_one_namespace_sees_its_jobs_and_what_is_hidden(example):
     assert "No Queues" not in site.get("/queues").html
     assert "You may not list NodeClaims" in site.get("/nodeclaims").html
     assert "No device matches" not in site.get("/jobs").html
+
+
+def test_the_replicas_of_a_service_share_a_row_that_links_to_each(example):
+    (cells,) = rows(example, "/jobs?q=guardrail", "jobs").values()
+    link = re.search(r'href="[^"]*(jobs\?of=[^"]*)"', example.get("/jobs?q=guardrail").html)[1]
+
+    assert cells[:5] == ["guardrail Deployment in serving · List all 7", "serving", "125", "7", "7 gpu"]
+    assert len(rows(example, f"/{html.unescape(link)}", "jobs")) == 7

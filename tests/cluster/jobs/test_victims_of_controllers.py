@@ -15,6 +15,7 @@ from dra_cluster.operators import RunningOperator
 from dra_cluster.witness import Witness, leftovers
 from dra_cluster.world import REMOVED_FIRST, World
 from dra_controlplane.client import path_of
+from dra_controlplane.waiting import wait_until
 from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION
 
 pytestmark = pytest.mark.controlplane
@@ -178,3 +179,39 @@ def test_pods_keep_the_former_queue_of_their_owner_across_a_restart(world: World
     wait_pending(world, 1, "queue kept would exceed its cpu limit")
     pods = [one for one in world.mirror.items(PODS, world.namespace) if one["spec"].get("nodeName")]
     assert [one["metadata"]["annotations"]["dra-scheduler.dev/queue"] for one in pods] == ["kept", "kept"]
+
+
+def test_a_gang_passes_by_its_labels_and_its_victim_is_told_when_its_pods_return(world, operator):
+    def told(*words):
+        return dra(*words, "-n", world.namespace, "--kubeconfig", str(operator.kubeconfig), "-o", "wide").out
+
+    operator.wait_seen(world.create(gpu_worlds.queue("vision", {}) | {"spec": {}}))
+    claims = [manifests.from_template("gpu", "gpus")]
+    template = manifests.workload("ReplicaSet", "j", 3, resourceClaims=claims, restartPolicy="Never")["spec"][
+        "template"
+    ]
+    for name, queue in (("v", "vision"), ("p", "vison")):
+        metadata = {
+            "name": name,
+            "labels": {"kai.scheduler/queue": queue},
+            "annotations": {"kai.scheduler/batch-min-member": "3"},
+        }
+        world.create(
+            {
+                "apiVersion": "batch/v1",
+                "kind": "Job",
+                "metadata": metadata,
+                "spec": {"parallelism": 3, "template": template},
+            }
+        )
+    wait_bound(world, "vvv")
+    wait_pending(world, 3, "queue vison does not exist")
+    path = f"/apis/batch/v1/namespaces/{world.namespace}/jobs/p"
+
+    world.api.patch(path, {"metadata": {"labels": {"kai.scheduler/queue": "vision"}}})
+    wait_pending(world, 3, "does not fit")
+    world.api.patch(path, {"metadata": {"labels": {"priorityClassName": "high"}}})
+    wait_bound(world, "ppp")
+
+    text = f"evicted for Job {world.namespace}/p; its pods return"
+    wait_until(lambda: text in told("jobs", "--state", "waiting"), "the eviction to be recorded")

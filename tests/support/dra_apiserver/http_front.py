@@ -85,10 +85,11 @@ class HttpFront:
 
     def put(self, value: Json) -> Json:
         """Store an object unchecked, and return it. An alpha or beta API is served once it has an object."""
-        known = READ_KINDS[value["apiVersion"], value["kind"]]
-        kind = replace(custom_kind(value["apiVersion"], known.name, known.plural), is_namespaced=known.is_namespaced)
+        known = READ_KINDS.get((value["apiVersion"], value["kind"]))
         with self._news:
-            self._memory.serve(kind)
+            if known is not None:
+                kind = custom_kind(value["apiVersion"], known.name, known.plural)
+                self._memory.serve(replace(kind, is_namespaced=known.is_namespaced))
             stored = self._memory.put(value)
             self._news.notify_all()
         return stored

@@ -4,48 +4,24 @@ No API server validates them, and the scheduler falls back to its defaults: afte
 """
 
 from collections.abc import Collection, Iterable, Mapping
-from difflib import get_close_matches
-from functools import lru_cache
 
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.names_and_uids import annotations_of
+from dra_cli.manifests.scheduling_keys import FIELDS, PLACES, meant_by
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT
-from dra_scheduling.jobs.owners.job_labels import ANNOTATION_FIELDS, LABEL_FIELDS
 from dra_scheduling.jobs.remedies import UNCOUNTED_FRACTION
-from dra_scheduling.jobs.run_time_annotations import TIME_ANNOTATIONS, time_problems
+from dra_scheduling.jobs.run_time_annotations import time_problems
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.kueue import QUEUE_NAME_LABEL
-from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL, SUBGROUP_LABEL
-from dra_scheduling.model.metadata.fractions import CONTAINER_NAME, FRACTION_ANNOTATIONS, is_gpu_request
-from dra_scheduling.model.metadata.kept_queue import KEPT_QUEUE
+from dra_scheduling.model.metadata.fractions import FRACTION_ANNOTATIONS, is_gpu_request
 
 SHOWN = 5
-SIMILARITY = 0.9
-"""High, because all of KAI's keys share a prefix, also those that are not read here."""
-FIELDS = {
-    "labels": {**LABEL_FIELDS, SUBGROUP_LABEL: "subgroup"},
-    "annotations": {
-        **ANNOTATION_FIELDS,
-        POD_GROUP_ANNOTATION: "group",
-        **dict.fromkeys(TIME_ANNOTATIONS, "time"),
-        **dict.fromkeys((*FRACTION_ANNOTATIONS, CONTAINER_NAME), "share"),
-    },
-}
-PLACES = {key: place for place, fields in FIELDS.items() for key in fields if key != "project"}
-"""Where each key belongs. `project` is too common a word to be taken for a mistake."""
-PREFIXES = ("kai.scheduler/", "dra-scheduler.dev/", "dra-scheduler.io/", "dra-scheduler/")
-"""The two that are read, and likely guesses."""
-EQUIVALENTS = {
-    **{one + key.partition("/")[2]: key for key in PLACES if key.startswith(PREFIXES) for one in PREFIXES},
-    **{f"kai.scheduler/{key}": key for key in FRACTION_ANNOTATIONS},
-    "scheduling.volcano.sh/queue-name": QUEUE_LABEL,
-    KEPT_QUEUE: "",  # The scheduler writes this one.
-}
 
 
 def metadata_remarks(meta: ObjectMeta, classes: Collection[str]) -> Remarks:
@@ -56,7 +32,7 @@ def metadata_remarks(meta: ObjectMeta, classes: Collection[str]) -> Remarks:
             path = f'$.metadata.{place}["{key}"]'
             if key in FIELDS[place]:
                 yield from _value_remarks(FIELDS[place][key], value, path, classes)
-            elif (meant := _meant_by(key)) and meant not in written[PLACES[meant]]:
+            elif (meant := meant_by(key)) and meant not in written[PLACES[meant]]:
                 yield warning(path, f"the scheduler ignores this: it reads the {PLACES[meant][:-1]} {meant}")
     yield from time_remarks(meta)
 
@@ -104,7 +80,4 @@ def _value_remarks(field: str, value: str, path: str, classes: Collection[str]) 
             pass
 
 
-@lru_cache(maxsize=1024)
-def _meant_by(key: str) -> str:
-    """Return our key for a misspelled one, or for one of Volcano; empty if there is none."""
-    return EQUIVALENTS.get(key) or "".join(get_close_matches(key, PLACES, n=1, cutoff=SIMILARITY))
+keep_old_names(__name__)

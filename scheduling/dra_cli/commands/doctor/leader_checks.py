@@ -5,8 +5,9 @@ import time
 from http import HTTPStatus
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
+from dra_cli.commands.doctor.installation import Installation, installation_in
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.live_cluster import LiveCluster
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import optional
@@ -38,6 +39,18 @@ async def check_leaders(cluster: ExaminedCluster, installation: Installation) ->
         (role, shard) for role in working for shard in (sorted(shards) if role is Role.SCHEDULER and shards else [""])
     ]
     return list(await asyncio.gather(*(_of_role(cluster, installation, *one) for one in leaders)))
+
+
+async def has_scheduler(live: LiveCluster, shard: str) -> bool:
+    """Whether a scheduler of the whole cluster or of this shard may be at work, in any namespace. Raises `ApiError`."""
+    cluster = ExaminedCluster(live)
+    for name in map(lease_name, (Role.SCHEDULER, f"{Role.SCHEDULER}-{shard}")):
+        for lease in await cluster.items("/apis/coordination.k8s.io/v1/leases", fieldSelector=f"metadata.name={name}"):
+            if await live_holder(cluster, lease["metadata"]["namespace"], name):
+                return True
+    found = await installation_in(cluster, None, is_expected=True)
+    is_unelected = any(one.ready and not one.settings.leader_elect for one in found.of_role(Role.SCHEDULER))
+    return is_unelected or found.unreadable is not None or not found.local.leader_elect
 
 
 async def live_holder(cluster: ExaminedCluster, namespace: str, name: str) -> str:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from dra_cli.commands.explain.json_output import explanation_as_json
 from dra_cli.commands.explain.text_output import detail_blocks, explanation_blocks, pod_title, summary_block
 from dra_cli.commands.listings import Item, Listing, run_listing
+from dra_cli.commands.scheduler_absence import scheduler_absence
 from dra_cli.emulation.ignored_input import left_to_others
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.manifests.names_and_uids import pod_called
@@ -16,8 +17,9 @@ from dra_cli.reports.explain.explain_pod import Explanation, explain, explain_wi
 from dra_cli.reports.explain.job_rows import replica_safety
 from dra_cli.reports.explain.position_rows import ignored_times, written_position_row
 from dra_cli.reports.explain.shared_cache import explain_cache
-from dra_cli.reports.explain.wait_summary import summary_in, warnings_about
+from dra_cli.reports.explain.wait_summary import summary_in, warnings_about, without_scheduler
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
+from dra_cli.reports.job_list.returning_jobs import returning_jobs
 from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.shard_filter import SHOWN_SHARDS
 from dra_cli.sources.snapshots import ReadScope, Snapshot
@@ -61,6 +63,9 @@ def _listing(snapshot: Snapshot) -> Listing:
             raise UnusableInputError(InputProblem("explain", arguments.what, "-", "expected a name, or pods -l"))
         subject, pods = WorkloadIndex(snapshot, cluster).named(arguments.what, name, namespace)
         pods = [pod for pod in pods if arguments.selector.matches(pod.metadata.labels)]
+        back = returning_jobs(snapshot).get(subject.key) if subject.kind == "Job" else None
+        if back and not arguments.selector.terms and all(pod.is_finished for pod in pods):
+            return _of_pods(snapshot, cluster, str(subject), (), f", because it was {back.text}")
         return _of_pods(snapshot, cluster, str(subject), pods, _why_no_pods(snapshot, subject))
     pods = [pod for pod in snapshot.of(Pod) if arguments.selector.matches(pod.metadata.labels)]
     if not name:
@@ -170,6 +175,8 @@ def _shown(snapshot: Snapshot, found: Explanation, workload: _Workload | None) -
     # A shard has its own copies of the pods, and not those of other shards.
     siblings = filter(None, (cluster.pod(one.key) for one in (workload.pending if workload else ())))
     summary = summary_in(snapshot, found, list(filter(cluster.is_pending, siblings)))
+    if absence := scheduler_absence(snapshot):
+        summary = without_scheduler(summary, absence)
     blocks: list[Block] = [summary_block(workload.title if workload else pod_title(found, summary), summary)]
     if snapshot.arguments.output != "wide":
         blocks += [*found.ignored, *([] if found.source is None else [str(found.source)])]

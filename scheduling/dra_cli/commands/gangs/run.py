@@ -2,15 +2,14 @@
 
 import argparse
 import sys
-from collections.abc import Callable, Container, Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from dra_cli.commands.listings import Listing, run_listing
 from dra_cli.emulation.ignored_input import other_schedulers
-from dra_cli.emulation.loaded_manifests import ManifestSubject
-from dra_cli.reports.explain.workload_pods import WorkloadIndex
+from dra_cli.reports.explain.workload_pods import job_selection
 from dra_cli.reports.fault_rows import faults_table
 from dra_cli.reports.gang_states import SHOWN, GangState, as_seen, gang_states, state_of_pods
 from dra_cli.reports.gang_tables import HEADERS, GangRecord, gang_record, gang_tables, subgroup_table
@@ -30,7 +29,6 @@ from dra_scheduling.cycle.status.group_status import PENDING
 from dra_scheduling.cycle.status.queue_positions import QueuePositions
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
-from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
 ONLY_WIDE = frozenset({"PRIORITY", "TOPOLOGY", "RESERVED", "OWNER", "NODES"})
@@ -57,7 +55,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     # Programs take each record of the list for a group.
     is_for_program = chosen_format(arguments.output, sys.stdout) in {"json", "yaml"} and not arguments.name
     others = {} if is_for_program else dict(_other_jobs(cluster, line, groups))
-    known, found, is_selected = [], dict[str, _Listed](), _selection(snapshot)
+    known, found, is_selected = [], dict[str, _Listed](), job_selection(snapshot)
     for key, one in (groups | others).items():
         if arguments.namespace in {None, key.namespace} and is_selected(key):
             known.append(key.name)
@@ -124,17 +122,6 @@ def _other_blocks(waiting: Sequence[_Listed], snapshot: Snapshot) -> list[Block]
     )
     columns = ("WAITING POD", "QUEUE", "PRIORITY", "STATUS", *headers, "AGE", "OWNER")
     return [Table(headers=columns, rows=tuple(rows), wide=1), *not_shown(len(waiting) - len(shown))]
-
-
-def _selection(snapshot: Snapshot) -> Callable[[JobKey], bool]:
-    """Return whether `-l` selects a group. People label their Jobs and pods, and seldom see the PodGroup."""
-    selector = snapshot.arguments.selector
-    if not selector.terms:
-        return lambda _: True
-    index = WorkloadIndex(snapshot, snapshot.cluster)
-    return lambda key: selector.matches_together(
-        index.labels_around(ManifestSubject(key.kind, ObjectKey(key.namespace, key.name)))
-    )
 
 
 def _more_cells(state: GangState, now: str) -> tuple[str, ...]:

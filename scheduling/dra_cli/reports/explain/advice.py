@@ -30,6 +30,8 @@ from dra_cli.reports.explain.recreation import recreation_note
 from dra_scheduling.model.base import Value
 
 MOST_REMEDIES = 3
+GIVE_RIGHTS = frozenset({RemedyKind.RAISE_LIMIT, RemedyKind.BORROW})
+"""After these, a job may evict where it could not before."""
 
 
 class Remedy(Value, frozen=True):
@@ -63,6 +65,8 @@ def tried_remedies(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | No
                 found[one.kind] = one
             elif not trial.is_spent:
                 contested.append(one)
+        elif not is_needless and one.kind in GIVE_RIGHTS and trial.evicts(one.change):
+            found[one.kind] = one._replace(text=f"{one.text}; other jobs are then evicted for it")
         if len(found) == MOST_REMEDIES or trial.is_spent:
             break
     if not found:

@@ -1,4 +1,4 @@
-"""The values that devices do have, for a selector that asks for one that none has."""
+"""The values that devices and nodes do have, for a selector that asks for one that none has."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -12,10 +12,27 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.device_criteria import SelectorText, device_criteria, selection
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceAttribute, DeviceCapacity
 
 MOST_ATTRIBUTES, MOST_VALUES, LONGEST_VALUE = 3, 8, 80
 _FIELDS = ("attributes", "capacity")
+
+
+def label_values(cluster: Cluster, key: str) -> list[str]:
+    """Return the values that nodes have for a label."""
+    return sorted({value for one in cluster.nodes.values() if (value := one.node.metadata.labels.get(key)) is not None})
+
+
+def existing_labels(cluster: Cluster, pod: Pod) -> str:
+    """Return a sentence on the first label of which the pod requires a value that no node has, else nothing."""
+    required = pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution
+    rules = (one for term in (required.node_selector_terms if required else ()) for one in term.match_expressions)
+    asked = [(one.key, one.values) for one in rules if one.operator == "In"]
+    for key, wanted in (*((key, (value,)) for key, value in pod.spec.node_selector.items()), *asked):
+        if (values := label_values(cluster, key)) and set(wanted).isdisjoint(values):
+            return f"Nodes have {key} {in_short(values, MOST_VALUES)}"
+    return ""
 
 
 def existing_values(cluster: Cluster, groups: Sequence[NodeGroup]) -> str:

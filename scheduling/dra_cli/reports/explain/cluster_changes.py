@@ -20,7 +20,7 @@ from dra_scheduling.cycle.attempts.stalled_rollouts import stalled_rollout
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.topology_domains import required_domains
-from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.job import NON_PREEMPTIBLE_PRIORITY, JobKey
 from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, absent_template
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import ObjectMeta
@@ -28,7 +28,7 @@ from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, Amounts
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, Amounts, figure
 from dra_scheduling.queues.queue_spec import SPEC_UNITS
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
@@ -67,6 +67,21 @@ def old_replicas_first(trial: JobTrial) -> Iterator[Proposal]:
     found = stalled_rollout(trial.cluster, trial.lead, lambda pods: trial.fits(TrialChange(ended=pods)))
     if found and found.max_unavailable:
         yield Proposal(RemedyKind.ALLOW_UNAVAILABLE, found.remedy, TrialChange(ended=found.ended))
+
+
+def own_excess(trial: JobTrial) -> str:
+    """Return in words a quota or limit that is too low for the gang even in an empty queue, else nothing."""
+    cluster, job = trial.cluster, trial.cluster.jobs.job_of(trial.lead)
+    demand = cluster.charges.least_demand(trial.pods[: _needed(trial)]) if cluster.queues and job.is_gang else {}
+    ceilings = cluster.limits.ceilings(trial.lead, demand)
+    if (one := next((one for one in ceilings if demand.get(one.resource, 0) > one.bound), None)) is None:
+        return ""
+    wanted, bound = (figure(one.resource, amount) for amount in (demand[one.resource], one.bound))
+    text = f"it needs {wanted} {one.resource}, but queue {one.queue} has a"
+    if one.reason == OVER_LIMIT:
+        return f"{text} limit of {bound}"
+    who = f"{job.preemptibility} job" if job.preemptibility else f"job of priority {NON_PREEMPTIBLE_PRIORITY} or more"
+    return f"{text} quota of {bound}, and a {who} cannot borrow"
 
 
 def higher_limits(trial: JobTrial) -> Iterator[Proposal]:

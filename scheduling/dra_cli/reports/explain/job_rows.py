@@ -86,6 +86,11 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
     )
 
 
+def has_victims(kept: ExplainCache, settings: EvictionSettings, now: float, refused: JobPlacement) -> bool:
+    """Whether the scheduler would evict for a job after this refusal."""
+    return settings.mode is EvictionMode.ON and _search(kept, refused, settings, now).victims is not None
+
+
 def _tried(cluster: Cluster, pods: Sequence[Pod], nodes: Collection[str] | None = None) -> JobPlacement:
     with cluster.statement() as trial:
         if nodes is None:

@@ -3,7 +3,7 @@
 No statement can undo an edit of a node or Queue. Edits are applied and taken back, so no loop may keep the cluster.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import cached_property
 from typing import NamedTuple
@@ -48,7 +48,14 @@ NO_CHANGE = TrialChange()
 class JobTrial:
     """Trials for the pending `leads`, each with the rest of its gang. Once `effort` is used up, every trial fails."""
 
-    def __init__(self, cluster: Cluster, leads: Sequence[Pod], effort: int) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        leads: Sequence[Pod],
+        effort: int,
+        has_victims: Callable[[JobPlacement], bool] | None = None,
+    ) -> None:
+        self._has_victims = has_victims
         self.cluster, self.effort, self.lead = cluster, effort, leads[0]
         self._leads = [pod.key for pod in leads]
         self.pods = [one for pod in leads for one in (pod, *other_members(cluster, pod))]
@@ -88,6 +95,13 @@ class JobTrial:
     def starts(self, change: TrialChange = NO_CHANGE) -> bool:
         """Whether there would be room for the job once those that may come first have taken theirs."""
         return bool(self.placement(change, after_rivals=True).assignments)
+
+    def evicts(self, change: TrialChange) -> bool:
+        """Whether the scheduler would make room for the job after these edits."""
+        if self._has_victims is None or self._leads[1:] or self.is_spent:
+            return False
+        with self._edited(change.edits):
+            return self._has_victims(self.placement())
 
     @cached_property
     def _rivals(self) -> list[ObjectKey]:

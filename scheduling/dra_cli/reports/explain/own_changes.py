@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_cli.reports.explain.attribute_values import label_values
 from dra_cli.reports.explain.job_trial import Edit, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup
 from dra_cli.reports.explain.recreation import TEMPLATE, workload_to_recreate
@@ -29,6 +30,7 @@ from dra_scheduling.model.claims import EXACT_COUNT, DeviceClaim, ExactDeviceReq
 from dra_scheduling.model.crds.podgroups import (
     DEFAULT_QUEUE,
     PREEMPTIBILITY_LABEL,
+    PREEMPTIBLE,
     QUEUE_LABEL,
     SEMI_PREEMPTIBLE,
     PodGroup,
@@ -136,13 +138,22 @@ def in_near_queue(trial: JobTrial, missing: str) -> Iterator[Proposal]:
 
 
 def as_borrower(trial: JobTrial) -> Iterator[Proposal]:
-    """Yield the label with which a service may exceed its quota, unless its owner has chosen another value."""
+    """Yield the label with which a job or service may exceed its quota, unless its owner has chosen another value."""
     jobs = trial.cluster.jobs
     job, replica = jobs.job_of(trial.lead), jobs.services.replica_of(trial.lead)
-    if replica and trial.cluster.queues and not (job.is_preemptible or job.preemptibility or job.manager):
+    if not trial.cluster.queues or job.is_preemptible or job.preemptibility or job.manager:
+        return
+    if replica:
         text = f"label {replica.service.kind} {replica.service.name} with {PREEMPTIBILITY_LABEL}={SEMI_PREEMPTIBLE}"
         change = _with_label(trial, PREEMPTIBILITY_LABEL, "preemptibility", SEMI_PREEMPTIBLE)
         yield Proposal(RemedyKind.BORROW, f"{text}: replicas above the quota then borrow, and can be evicted", change)
+    else:
+        whose = jobs.labelled_for(trial.lead)
+        text = f"label {whose} with {PREEMPTIBILITY_LABEL}={PREEMPTIBLE}"
+        if whose.startswith("PodGroup ") and isinstance(jobs.groups.get(job.key), PodGroup):
+            text = f"set spec.preemptibility of {whose} to {PREEMPTIBLE}"
+        change = _with_label(trial, PREEMPTIBILITY_LABEL, "preemptibility", PREEMPTIBLE)
+        yield Proposal(RemedyKind.BORROW, f"{text}, so that it can borrow and be evicted", change)
 
 
 def _with_label(trial: JobTrial, key: str, field: str, value: str) -> TrialChange:
@@ -186,6 +197,10 @@ def looser_placement(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[P
         yield Proposal(RemedyKind.TOLERATE_TAINT, text, _of_specs(trial, partial(_tolerating, some)))
     added, flavors = _added_by_kueue(trial).union(_added_by_policy(trial)), _flavors_text(trial)
     for key in islice((one for one in pod.spec.node_selector if one not in added), MOST_OF_A_KIND):
+        own, values = pod.spec.node_selector[key], label_values(trial.cluster, key)
+        for meant in [one for one in values if own not in values and own.casefold() in one.casefold()][:MOST_OF_A_KIND]:
+            text = f"select {key}={meant} instead of {own} in its nodeSelector"
+            yield Proposal(RemedyKind.DROP_NODE_SELECTOR, text, _of_specs(trial, partial(_reselected, key, meant)))
         # ResourceFlavors are not read, and a label that both have looks like the job's own.
         text = f"remove {key} from its nodeSelector" + (f", unless {flavors} sets it too" if flavors else "")
         yield Proposal(RemedyKind.DROP_NODE_SELECTOR, text, _of_specs(trial, partial(_unselected, {key})))
@@ -416,6 +431,10 @@ def _of_specs(trial: JobTrial, edit: Callable[[PodSpec], PodSpec]) -> TrialChang
 
 def _tolerating(keys: Sequence[str], spec: PodSpec) -> PodSpec:
     return replace(spec, tolerations=(*spec.tolerations, *(Toleration(key, "Exists") for key in keys)))
+
+
+def _reselected(key: str, value: str, spec: PodSpec) -> PodSpec:
+    return replace(spec, node_selector={**spec.node_selector, key: value}) if key in spec.node_selector else spec
 
 
 def _unselected(keys: Collection[str], spec: PodSpec) -> PodSpec:

@@ -4,26 +4,29 @@
 """
 
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
 from dra_cli.reports.eviction_rows import SHOWN
 from dra_cli.reports.explain.advice import Remedy, tried_remedies
-from dra_cli.reports.explain.attribute_values import existing_values
+from dra_cli.reports.explain.attribute_values import existing_labels, existing_values
 from dra_cli.reports.explain.cluster_changes import (
     awaited_cooldowns,
+    higher_limits,
     missing_queue,
     missing_template,
     nearest_room,
+    own_excess,
     refusal_when_idle,
 )
 from dra_cli.reports.explain.explain_pod import Explanation, as_the_loop_has_it, class_of
 from dra_cli.reports.explain.hold_rows import why_it_is_held
-from dra_cli.reports.explain.job_rows import promise_text
+from dra_cli.reports.explain.job_rows import has_victims, promise_text
 from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
 from dra_cli.reports.explain.other_schedulers import contesting_scheduler
-from dra_cli.reports.explain.own_changes import flavor_cause, near_queue, own_nodes_step, with_new_claims
+from dra_cli.reports.explain.own_changes import RemedyKind, flavor_cause, near_queue, own_nodes_step, with_new_claims
 from dra_cli.reports.explain.plain_causes import (
     EACH_POD,
     gang_cause,
@@ -34,6 +37,7 @@ from dra_cli.reports.explain.plain_causes import (
 )
 from dra_cli.reports.explain.position_rows import PositionRow
 from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
+from dra_cli.reports.explain.workload_pods import ignored_keys
 from dra_cli.reports.instance_type_tables import reasons_text
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
@@ -63,6 +67,7 @@ from dra_scheduling.jobs.remedies import (
 )
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.state.assignments import Refused
@@ -83,6 +88,8 @@ MISTAKES = frozenset(
 """The reasons that hold on every node until somebody changes an object."""
 NO_REMEDY = "no single change that was tried lets it start"
 RIVALS = "other waiting jobs may come first"
+NEXT_ATTEMPT = "at the scheduler's next attempt"
+JUST_WAIT = "wait: it is expected to start without any change"
 NOT_ALL_TRIED = "none was found, but the job is too large to try every change"
 
 
@@ -105,13 +112,19 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
     warnings: tuple[str, ...] = ()
 
     @property
+    def may_wait(self) -> bool:
+        """Whether the job needs no change, and its remedies only let it start sooner."""
+        return self.first_step == JUST_WAIT
+
+    @property
     def rows(self) -> Iterator[tuple[str, str]]:
         """The labels and their texts, in the order in which they are shown."""
         yield from (("Why", self.cause), ("Start", self.start))
+        step, label = ("Would help", "To start sooner") if self.may_wait else ("First step", "Would help")
         if self.first_step:
-            yield "First step", self.first_step
+            yield step, self.first_step
         for number, one in enumerate(self.remedies):
-            yield "Or" if number else "For the next pod" if self.is_for_next_pod else "Would help", one.text
+            yield "Or" if number else "For the next pod" if self.is_for_next_pod else label, one.text
         if self.no_remedy:
             yield "Would help", self.no_remedy
         if self.note:
@@ -122,7 +135,7 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
 def summary_in(
     snapshot: Snapshot, found: Explanation, siblings: Sequence[Pod] = (), effort: int = COMMAND_EFFORT
 ) -> WaitSummary:
-    """Return `wait_summary` with the mistake that only a snapshot shows: a queue of another shard.
+    """Return `wait_summary` with the mistakes that only a snapshot shows: a queue of another shard, and ignored keys.
 
     A user who may not read what the scheduler decided from gets what it wrote.
     """
@@ -135,7 +148,19 @@ def summary_in(
         summary = wait_summary(kept, found, snapshot.now, eviction, siblings=siblings, effort=effort)
     if snapshot.shard and (mistake := in_other_shard(cluster, pod, snapshot.shard.scope.other_shard_of)):
         return replace(summary, cause=mistake.cause, start=UNTIL_MENDED, first_step=mistake.remedy)
-    return summary
+    ignored = ignored_keys(snapshot, pod)
+    if QUEUE_LABEL in ignored and missing_queue(cluster, pod) == MissingQueue(DEFAULT_QUEUE):
+        key = ignored.pop(QUEUE_LABEL)
+        summary = replace(summary, cause=f"{summary.cause}. The {key}", first_step=key.remedy, remedies=(), note="")
+    return replace(summary, warnings=(*summary.warnings, *(f"the {one}: {one.remedy}" for one in ignored.values())))
+
+
+def without_scheduler(summary: WaitSummary, absence: str) -> WaitSummary:
+    """Return the summary for a cluster in which no scheduler runs."""
+    if summary.start != NEXT_ATTEMPT:
+        return replace(summary, warnings=(f"{absence}; see `dra doctor`", *summary.warnings))
+    cause = f"{summary.cause.partition('; ')[0]}, but {absence}"
+    return replace(summary, cause=cause, start="once a scheduler runs", first_step="see `dra doctor`")
 
 
 def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
@@ -178,11 +203,20 @@ def wait_summary(
         if summary is None:
             alone = [one for one in (pod, *siblings) if not cluster.jobs.job_of(one).is_gang]
             leads = list({one.key: one for one in alone}.values()) if pod in alone[:1] else [pod]
-            summary = _tried(JobTrial(cluster, leads, effort), found, _groups(kept, found), eviction)
+            trial = JobTrial(cluster, leads, effort, partial(has_victims, kept, eviction, seconds_of(now)))
+            summary = _or_waiting(_tried(trial, found, _groups(kept, found), eviction), found.line)
             rollout = cluster.jobs.rollouts.of(pod)
             if rollout and rollout.is_under_way and (cause := StalledRollout(rollout).cause) not in summary.cause:
                 summary = replace(summary, cause=f"{summary.cause}; {cause}")
     return _named(cluster, pod, summary)
+
+
+def _or_waiting(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:
+    """Return the summary with the advice to wait, if the job has an expected start and no remedy says so."""
+    is_advised = summary.first_step or any(one.kind is RemedyKind.JOBS_END for one in summary.remedies)
+    if line and line.expected_start and (summary.remedies or summary.no_remedy) and not is_advised:
+        return replace(summary, first_step=JUST_WAIT, no_remedy="")
+    return summary
 
 
 def _named(cluster: Cluster, pod: Pod, summary: WaitSummary) -> WaitSummary:
@@ -233,7 +267,7 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     else:
         is_hopeless = bool(groups) and not any(is_only_busy(cluster, found.pod, one) for one in groups)
         cause = _cause(trial, found, groups, placement, is_hopeless=is_hopeless)
-        if is_hopeless and (values := existing_values(cluster, groups)):
+        if is_hopeless and (values := existing_labels(cluster, found.pod) or existing_values(cluster, groups)):
             cause = f"{cause}. {values}"
         step = "" if is_hopeless or not found.remedies else f"nodes are considered once {found.remedies[0]}"
         if is_hopeless and all(one.view.shortage for one in groups):
@@ -242,8 +276,17 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
         start = _start_of(
             found, eviction, lambda: NOT_ON_THESE_NODES if is_hopeless else _never(cluster, found, effort)
         )
-        summary = WaitSummary(subject="", cause=cause, start=start, first_step=step)
+        summary = _with_excess(WaitSummary(subject="", cause=cause, start=start, first_step=step), trial, placement)
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort)
+
+
+def _with_excess(summary: WaitSummary, trial: JobTrial, placement: JobPlacement) -> WaitSummary:
+    """Return the summary with the quota or limit that a gang exceeds by itself. Full nodes refuse it before that."""
+    reasons = placement.refusal.reasons if placement.refusal else ()
+    if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in reasons) or not (excess := own_excess(trial)):
+        return summary
+    step = summary.first_step or next((one.text for one in higher_limits(trial)), "")
+    return replace(summary, cause=f"{excess}. Besides, {summary.cause}", start=UNTIL_MENDED, first_step=step)
 
 
 def _above_parallelism(cluster: Cluster, pod: Pod) -> str:
@@ -287,7 +330,7 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
         return WaitSummary(subject="", cause=cause, start=_start(found.line))
     written = written_reason([found.pod])
     last = f"the scheduler last wrote: {written.message}" if written and written.message else UNDECIDED
-    return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start="at the scheduler's next attempt")
+    return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start=NEXT_ATTEMPT)
 
 
 def _in_cooldown(trial: JobTrial, cooling: Sequence[Hold]) -> WaitSummary:

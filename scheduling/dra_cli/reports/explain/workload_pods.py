@@ -1,16 +1,18 @@
-"""The pods that somebody means by a workload, a group or labels."""
+"""The pods that somebody means by a workload, a group or labels, and the keys around a pod that are ignored."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.emulation.manifest_reader import CONTROLLERS
+from dra_cli.manifests.scheduling_keys import FIELDS, PLACES, meant_by
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import means
 from dra_cli.terminal.near_names import missing, near_keys, without_pods
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.jobs.job import LONE_POD
+from dra_scheduling.jobs.job import LONE_POD, JobKey
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
@@ -98,3 +100,47 @@ class WorkloadIndex:
         metadata = self._metadata.get(subject)
         for owner in metadata.owner_references if metadata is not None else ():
             yield ManifestSubject(owner.kind, ObjectKey(subject.key.namespace, owner.name))
+
+
+def job_selection(snapshot: Snapshot) -> Callable[[JobKey], bool]:
+    """Return whether `-l` selects a job. People label their Jobs and pods, and seldom see the PodGroup."""
+    selector = snapshot.arguments.selector
+    if not selector.terms:
+        return lambda _: True
+    index = WorkloadIndex(snapshot, snapshot.cluster)
+    return lambda key: selector.matches_together(
+        index.labels_around(ManifestSubject(key.kind, ObjectKey(key.namespace, key.name)))
+    )
+
+
+class IgnoredKey(NamedTuple):
+    """A label or annotation that is misspelt or misplaced."""
+
+    written: str
+    remedy: str
+
+    def __str__(self) -> str:
+        return f"{self.written} is ignored"
+
+
+def ignored_keys(snapshot: Snapshot, pod: Pod) -> dict[str, IgnoredKey]:
+    """Return the ignored keys of the pod, its controller and its top owner, by the key that was meant."""
+    around = {"the pod": pod.metadata}
+    for owner in filter(None, (pod.metadata.controller, snapshot.cluster.jobs.top_owner(pod))):
+        kinds = (one for one in (*CONTROLLERS, CronJob) if KIND_NAMES[one] == owner.kind)
+        for one in filter(
+            None, (snapshot.by_key(kind).get(ObjectKey(pod.key.namespace, owner.name)) for kind in kinds)
+        ):
+            around[f"{owner.kind} {owner.name}"] = one.metadata
+    keys = [
+        (name, place, *item)
+        for name, meta in around.items()
+        for place in FIELDS
+        for item in getattr(meta, place).items()
+    ]
+    read = {key for _, place, key, _ in keys if key in FIELDS[place]}
+    return {
+        meant: IgnoredKey(f"{place[:-1]} {key} of {name}", f"set the {PLACES[meant][:-1]} {meant}={value} instead")
+        for name, place, key, value in keys
+        if key not in FIELDS[place] and (meant := meant_by(key)) and meant not in read
+    }

@@ -149,6 +149,21 @@ def backoff_seconds(job: BatchJob, pod: Pod) -> float:
         earlier = _MOST_DOUBLINGS
     else:
         earlier = _failures(job)
+    return _backoff_after(earlier)
+
+
+def backoff_without_pods(job: BatchJob) -> float:
+    """Return the likely back-off of a Job that has lost all its pods, each as a failure; 0 if it creates no more."""
+    if not _creates_pods(job):
+        return 0.0
+    spec = job.spec
+    lost = (
+        spec.parallelism if spec.completions is None else min(spec.parallelism, spec.completions - job.status.succeeded)
+    )
+    return _backoff_after(max(lost, _failures(job)) - 1 if spec.backoff_limit_per_index is None else 0)
+
+
+def _backoff_after(earlier: int) -> float:
     return min(FIRST_BACKOFF_SECONDS * (1 << min(max(earlier, 0), _MOST_DOUBLINGS)), LONGEST_BACKOFF_SECONDS)
 
 

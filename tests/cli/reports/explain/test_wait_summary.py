@@ -7,8 +7,10 @@ from random import Random
 import pytest
 
 from dra_cases.command import as_list, dra
-from dra_cases.stuck_jobs import FLAWS, MINIMUM, NOW, QUEUE, queue, sound_job
+from dra_cases.stuck_jobs import FLAWS, MINIMUM, NOW, QUEUE, RESOURCE, manifest, queue, sound_job
 from dra_cases.web_sites import site_of_files
+from dra_cli.manifests.load import SERVER_VERSION
+from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_cli.reports.explain.explain_pod import explain_briefly
 from dra_cli.reports.explain.shared_cache import explain_cache
 from dra_cli.reports.explain.wait_summary import NOT_ALL_TRIED, summary_in
@@ -366,3 +368,80 @@ def test_a_mistake_for_which_every_node_refuses_the_pod_is_said_once():
     out = dra("explain", "pod", "p", "-f", "-", "-o", "table", text=as_list([*world.objects, pod])).out
 
     assert out.splitlines()[1].count("too many devices for one ResourceClaim") == 1
+
+
+def urgent_gang():
+    world = gang()
+    for node in world.nodes:
+        world.run(node["metadata"]["name"], range(4))
+    world.queues["team"] = queue("team", quota=4)
+    world.others.append(manifest("scheduling.k8s.io/v1", "PriorityClass", "urgent", value=1000))
+    world.spec["priorityClassName"] = "urgent"
+    return world
+
+
+def test_an_urgent_gang_above_its_quota_is_told_so_in_a_full_cluster():
+    raised, labelled = urgent_gang(), urgent_gang()
+    raised.queues["team"] = queue("team", quota=8)
+    labelled.job["metadata"]["labels"]["kai.scheduler/preemptibility"] = "preemptible"
+
+    _, why, _, first, second = said(urgent_gang())
+
+    assert "it needs 8 gpu, but queue team has a quota of 4, and a job of priority 100 or more cannot borrow" in why
+    assert first.startswith("Would help: raise spec.resources.gpu.quota of Queue team to 8")
+    assert second.startswith("Or: label Job job with kai.scheduler/preemptibility=preemptible")
+    assert all(said(one)[2].startswith("Start: after the eviction of") for one in (raised, labelled))
+
+
+def test_without_victims_a_higher_quota_is_only_the_first_step():
+    lines = said(urgent_gang(), "explain", "job", "job", "--eviction", "off")
+
+    assert lines[3:] == ["First step: raise spec.resources.gpu.quota of Queue team to 8"]
+
+
+def test_a_mistyped_node_label_gets_the_values_that_exist():
+    world = gang()
+    world.spec["nodeSelector"] = {"rack": "R1"}
+
+    _, why, _, advice, _ = said(world)
+
+    assert why.endswith("Nodes have rack r0, r1")
+    assert advice == "Would help: select rack=r1 instead of R1 in its nodeSelector"
+
+
+def test_a_queue_in_an_annotation_is_to_become_a_label():
+    world = gang("no queue")
+    world.notes[QUEUE] = "team"
+
+    _, why, _, advice = said(world)
+
+    assert why.endswith(f"The annotation {QUEUE} of Job job is ignored")
+    assert advice == f"First step: set the label {QUEUE}=team instead"
+
+
+@pytest.mark.parametrize("words", [("simulate",), ("explain", "job", "job")])
+@pytest.mark.parametrize(("version", "is_named"), [("1.34", True), ("1.36", False)])
+def test_on_an_old_server_the_gate_for_extended_resources_is_named(words, version, is_named):
+    metadata = {"annotations": {SERVER_VERSION: version}}
+    dump = {"apiVersion": "v1", "kind": "List", "metadata": metadata, "items": gang("extended resource").objects}
+
+    out = dra(*words, "-f", "-", "-o", "table", text=json.dumps(dump)).out
+
+    assert "set spec.extendedResourceName" in out
+    assert ("feature gate DRAExtendedResource" in out) == is_named
+
+
+def test_a_node_without_gpus_comes_after_the_shortage_in_the_message_of_a_pod():
+    world = gang("extended resource", pods=1)
+    world.nodes[0]["status"] = {"allocatable": {"cpu": "16", RESOURCE: "4"}}
+    busy = manifest("v1", "Pod", "busy", spec=world.spec | {"nodeName": "n0"})
+
+    out = dra("simulate", "-", "-o", "table", text=as_list([*world.nodes, busy, world.job])).out
+
+    assert f"fit: on 1: Insufficient {RESOURCE}, needs 4 (0 free at most); on 3: the node has no {RESOURCE};" in out
+
+
+def test_a_job_with_an_expected_start_is_advised_to_wait():
+    out = dra("explain", "job", "language/llm-long-context", "-f", str(WEB_VIEW_EXAMPLE), "-o", "table").out
+
+    assert "Would help: wait: it is expected to start without any change To start sooner: ask" in " ".join(out.split())

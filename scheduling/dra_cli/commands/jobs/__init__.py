@@ -1,0 +1,1 @@
+"""`dra jobs`: what runs and what waits."""

@@ -1,0 +1,127 @@
+"""`dra jobs`: lists the jobs and services of a cluster or of files, and changes nothing."""
+
+import argparse
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+
+from dra_cli.commands.listings import Item, Listing, run_listing
+from dra_cli.commands.scheduler_absence import scheduler_absence
+from dra_cli.emulation.ignored_input import other_schedulers
+from dra_cli.reports.explain.workload_pods import job_selection
+from dra_cli.reports.gang_states import SHOWN
+from dra_cli.reports.job_list.workload_rows import (
+    STATES,
+    WorkloadRow,
+    devices_of,
+    listed_jobs,
+    queue_test,
+    workload_rows,
+)
+from dra_cli.reports.job_summaries import RUNNING, WAITING
+from dra_cli.reports.nodeclaim_progress import age_text
+from dra_cli.reports.queue_positions import position_fields, positions_of, start_text
+from dra_cli.sources.snapshots import ReadScope, Snapshot
+from dra_cli.terminal.kind_words import Named
+from dra_cli.terminal.near_names import not_found
+from dra_cli.terminal.output import Table
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QueuePosition
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import GPU, INFINITE
+from dra_scheduling.wire import key_of
+
+HEADERS = ("NAMESPACE", "JOB", "STATE", "QUEUE", "PODS", "GPUS", "AGE", "POSITION", "START", "REASON")
+ONLY_WIDE = ("PRIORITY", "MESSAGE")
+
+
+def run_jobs(arguments: argparse.Namespace) -> int:
+    """List the jobs that pass the filters. Raises `UnusableInputError`."""
+    return run_listing(arguments, _listing, (Pod,), scope=ReadScope.PERMITTED)
+
+
+def _listing(snapshot: Snapshot) -> Listing:
+    rows = _wanted(snapshot)
+    is_any_pending = any(one.whole.pending for one in rows)
+    places = positions_of(snapshot).places if is_any_pending else {}
+    with _counting(snapshot.cluster):
+        devices = [devices_of(snapshot, one.parts) for one in rows]
+    records = [_item(snapshot, one, places, own) for one, own in zip(rows, devices, strict=True)]
+    records.sort(key=lambda one: (STATES.index(one["state"]), one["queue"] or "", one["position"] or INFINITE))
+    items: dict[str, Item] = {}
+    for one in records:
+        name = f"{one['kind']} {one['namespace']}/{one['name']}"
+        # A relabelled workload has a row in each of its queues.
+        items[f"{name} ({len(items)})" if name in items else name] = one
+
+    def table_of(names: Sequence[str]) -> list[Table]:
+        cells = tuple(_cells(items[name], snapshot.now) for name in names)
+        return [Table(headers=(*HEADERS, *ONLY_WIDE), rows=cells, wide=len(ONLY_WIDE))]
+
+    notes = list(other_schedulers(snapshot.cluster, snapshot.arguments.namespace))
+    if is_any_pending and (absence := scheduler_absence(snapshot)):
+        notes.append(f"Warning: {absence}; see `dra doctor`")
+    return Listing(items, table_of, notes, ["No jobs.", *notes])
+
+
+@contextmanager
+def _counting(cluster: Cluster) -> Iterator[None]:
+    """Lend a Queue to a cluster without any, since only then are GPUs counted."""
+    if lent := None if cluster.queues else Queue(metadata=ObjectMeta(name=DEFAULT_QUEUE)):
+        cluster.apply(lent)
+    yield
+    if lent:
+        cluster.remove(Queue, key_of(lent))
+
+
+def _wanted(snapshot: Snapshot) -> list[WorkloadRow]:
+    arguments, jobs, is_selected = snapshot.arguments, listed_jobs(snapshot), job_selection(snapshot)
+    if queue := arguments.queue:
+        known = {*snapshot.cluster.queues.objects, *(one.queue for one in jobs if one.queue)}
+        if queue not in known and not snapshot.is_partial:
+            raise not_found("jobs", f"Queue {queue}", "a queue", sorted(known), SHOWN)
+        is_in_queue = queue_test(snapshot, queue)
+        jobs = [one for one in jobs if is_in_queue(one.queue)]
+    jobs = [one for one in jobs if arguments.namespace in {None, one.key.namespace} and is_selected(one.key)]
+    every, named = workload_rows(snapshot, jobs), Named(arguments.name)
+    rows = [one for one in every if named.fits(one.whole.kind, one.whole.key.namespace, one.whole.name)]
+    if arguments.name and not rows:
+        raise not_found("jobs", arguments.name, "a job or service", [one.whole.name for one in every], SHOWN)
+    states = arguments.state or (("all",) if arguments.name else (WAITING, RUNNING))
+    return [one for one in rows if "all" in states or any(map(one.is_in, states))]
+
+
+def _item(
+    snapshot: Snapshot, row: WorkloadRow, places: Mapping[JobKey, QueuePosition], devices: Mapping[str, str]
+) -> Item:
+    job, own = row.whole, (places[one.key] for one in row.parts if one.key in places)
+    title, message = (job.cause.title, job.message) if job.cause else row.troubles[0] if row.troubles else ("", "")
+    return {
+        "namespace": job.key.namespace,
+        "kind": job.kind,
+        "name": job.name,
+        "state": row.state,
+        "queue": (job.queue or None) if snapshot.cluster.queues or snapshot.is_partial else None,
+        "priority": None if snapshot.is_partial else job.priority,
+        "placed": job.placed,
+        "pending": job.pending,
+        "devices": devices,
+        "since": job.since or None,
+        **position_fields(min(own, key=lambda one: one.position, default=None)),
+        "reason": job.cause.reason if job.cause else None,
+        "summary": title or None,
+        "message": message or None,
+    }
+
+
+def _cells(item: Item, now: str) -> tuple[str, ...]:
+    cells = (
+        *(item["namespace"], f"{item['kind'].lower()}/{item['name']}", item["state"], item["queue"]),
+        *(f"{item['placed']}/{item['placed'] + item['pending']}", item["devices"].get(GPU)),
+        *(age_text(item["since"] or "", now), item["position"]),
+        start_text(item["expectedStart"] or "", now, is_brief=True),
+        *(item["summary"], item["priority"], item["message"]),
+    )
+    return tuple("-" if cell in {None, ""} else str(cell) for cell in cells)

@@ -1,0 +1,1 @@
+"""The list of `dra jobs` and of the web view's Jobs page."""

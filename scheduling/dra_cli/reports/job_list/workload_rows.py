@@ -1,0 +1,72 @@
+"""One row for each job or service. The scheduler takes each replica, and each pod without a gang, for a job."""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+from dra_cli.reports.job_list.returning_jobs import returning_jobs
+from dra_cli.reports.job_summaries import PHASES, WAITING, JobSummaries, JobSummary, JobTrouble, job_summaries
+from dra_cli.reports.wait_causes import PendingCause
+from dra_cli.sources.snapshots import Snapshot
+from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.queues.amounts import figure
+
+DEGRADED = "degraded"
+"""Stands in a filter for the jobs that need repair or have a faulty device, in any phase."""
+STATES = (DEGRADED, *PHASES)
+BACKING_OFF = PendingCause("JobBackoff", "Waits for new pods")
+
+
+class WorkloadRow(NamedTuple):
+    """The `parts` of a workload in one queue. `whole` has their sums, and the key and cause of the most urgent one."""
+
+    whole: JobSummary
+    parts: Sequence[JobSummary]
+    troubles: Sequence[JobTrouble] = ()
+
+    @property
+    def state(self) -> str:
+        """One of `STATES`."""
+        return DEGRADED if self.troubles else self.whole.phase
+
+    def is_in(self, state: str) -> bool:
+        """Whether any part is in this state."""
+        return self.state == state or any(one.phase == state for one in self.parts)
+
+
+def listed_jobs(snapshot: Snapshot) -> list[JobSummary]:
+    """Return all jobs by namespace and name. An evicted gang waits, although it has no pods yet."""
+    jobs, texts = job_summaries(snapshot).in_order(), dict(returning_jobs(snapshot).values())
+    for place, one in enumerate(jobs if texts else ()):
+        if one.key in texts and not (one.placed or one.pending):
+            jobs[place] = one._replace(phase=WAITING, cause=BACKING_OFF, message=texts[one.key])
+    return jobs
+
+
+def workload_rows(snapshot: Snapshot, jobs: Iterable[JobSummary]) -> list[WorkloadRow]:
+    """Return the rows of these jobs, in the order of `STATES`."""
+    troubles = job_summaries(snapshot).troubles
+    workloads = grouped_by(jobs, lambda one: (one.workload, one.queue) if one.workload else one.key)
+    by_state = grouped_by((_row(parts, troubles) for parts in workloads.values()), lambda one: one.state)
+    return [row for state in STATES for row in by_state.get(state, ())]
+
+
+def _row(parts: Sequence[JobSummary], troubles: Mapping[JobKey, Sequence[JobTrouble]]) -> WorkloadRow:
+    if (name := parts[0].workload) is None:
+        return WorkloadRow(parts[0], parts, troubles.get(parts[0].key, ()))
+    first = min(parts, key=lambda one: (PHASES.index(one.phase), one.key not in troubles, one.since))
+    placed, pending = sum(one.placed for one in parts), sum(one.pending for one in parts)
+    whole = first._replace(name=name.name, kind=name.kind, placed=placed, pending=pending)
+    return WorkloadRow(whole, parts, next((troubles[one.key] for one in parts if one.key in troubles), ()))
+
+
+def devices_of(snapshot: Snapshot, jobs: Iterable[JobSummary]) -> dict[str, str]:
+    """Return the figures of the devices that these jobs hold and ask for, by the resources of Queues."""
+    amounts = sum((snapshot.kept(JobSummaries).devices_of(one.key) for one in jobs), Counter[str]())
+    return {name: figure(name, amounts[name]) for name in sorted(amounts)}
+
+
+def queue_test(snapshot: Snapshot, top: str) -> Callable[[str], bool]:
+    """Return whether a queue is this one or below it."""
+    return {top, *(name for name, path in snapshot.cluster.queues.attached.items() if top in path)}.__contains__

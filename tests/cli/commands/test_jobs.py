@@ -1,0 +1,124 @@
+"""`dra jobs`."""
+
+import json
+from copy import deepcopy
+
+import pytest
+
+from dra_apiserver.http_front import HttpFront
+from dra_cases.command import as_list, dra
+from dra_cases.stuck_jobs import NOW, QUEUE, manifest, pod_spec, queue, sound_job
+from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
+from dra_cli.sources.snapshots import time_now
+
+
+@pytest.fixture
+def world():
+    """A pod runs in the queue team. There a gang waits, and behind it three pods of a Job; a service waits in web."""
+    found = sound_job(1, 2, 2, is_gang=True)
+    found.run("n0", range(4))
+    found.queues |= {"web": queue("web"), "top": queue("top")}
+    found.queues["team"]["spec"]["parentQueue"] = "top"
+    array = manifest("batch/v1", "Job", "array", spec=deepcopy(found.job["spec"]) | {"parallelism": 3})
+    array["metadata"] |= {"labels": {QUEUE: "team"}}
+    template = {"metadata": {"labels": {"app": "chat"}}, "spec": pod_spec(1)}
+    spec = {"replicas": 2, "selector": {"matchLabels": {"app": "chat"}}, "template": template}
+    chat = manifest("apps/v1", "Deployment", "chat", spec=spec)
+    chat["metadata"] |= {"namespace": "shop", "labels": {QUEUE: "web"}}
+    found.spec["priorityClassName"] = "high"
+    found.others += [array, chat, manifest("scheduling.k8s.io/v1", "PriorityClass", "high", value=10)]
+    return found
+
+
+def jobs(world, *words):
+    return dra("jobs", *words, "-f", "-", "--now", NOW, text=as_list(world.objects))
+
+
+def test_each_workload_has_one_row_in_the_order_of_its_queue(world):
+    fields = ("kind", "name", "state", "placed", "pending", "devices", "position")
+
+    assert [tuple(map(one.get, fields)) for one in json.loads(jobs(world).out)] == [
+        ("Job", "job", "waiting", 0, 2, {"gpu": "4"}, 1),
+        ("Job", "array", "waiting", 0, 3, {"gpu": "6"}, 2),
+        ("Deployment", "chat", "waiting", 0, 2, {}, 1),
+        ("Pod", "on-n0-0", "running", 1, 0, {"gpu": "4"}, None),
+    ]
+
+
+def test_gpus_are_counted_without_queues_too(world):
+    world.queues.clear()
+
+    found = {one["name"]: (one["queue"], one["devices"].get("gpu")) for one in json.loads(jobs(world).out)}
+
+    assert found == {"job": (None, "4"), "array": (None, "6"), "chat": (None, None), "on-n0-0": (None, "4")}
+
+
+@pytest.mark.parametrize(
+    ("words", "names"),
+    [
+        ("-q top --state waiting", "job array"),
+        ("--state running", "on-n0-0"),
+        ("--state finished", ""),
+        ("-n shop", "chat"),
+        ("-l app=chat", "chat"),
+        ("job/array", "array"),
+    ],
+)
+def test_filters_select_rows(world, words, names):
+    assert [one["name"] for one in json.loads(jobs(world, *words.split()).out)] == names.split()
+
+
+@pytest.mark.parametrize(("words", "meant"), [("-q taem", "team"), ("arary", "array")])
+def test_a_mistyped_name_is_refused(world, words, meant):
+    ended = jobs(world, *words.split())
+
+    assert (ended.code, meant in ended.err) == (2, True)
+
+
+def test_the_table_of_a_dump_has_starts_and_reasons():
+    lines = [" ".join(one.split()) for one in dra("jobs", "-f", str(WEB_VIEW_EXAMPLE), "-o", "table").out.splitlines()]
+
+    assert lines[1] == "language podgroup/llm-pretrain degraded language 5/5 40 7h - - Faulty device"
+    assert "vision podgroup/depth waiting vision 0/1 6 25m 1 in 4h Too few free devices" in lines
+    assert "serving deployment/captions running serving 3/3 1.5 9h - - -" in lines
+
+
+@pytest.mark.parametrize(
+    ("lease", "seconds", "is_absent"),
+    [
+        ("dra-scheduler", 600, False),
+        ("dra-scheduler-default", 600, False),
+        ("dra-scheduler", 0, True),
+        ("x", 600, True),
+    ],
+)
+def test_a_missing_scheduler_is_named(world, tmp_path, monkeypatch, lease, seconds, is_absent):
+    spec = {"holderIdentity": "a", "leaseDurationSeconds": seconds, "renewTime": time_now()}
+    held, pod = (
+        manifest("coordination.k8s.io/v1", "Lease", lease, spec=spec),
+        manifest("v1", "Pod", "p", spec=pod_spec(1)),
+    )
+    held["metadata"]["namespace"], pod["metadata"]["namespace"] = "elsewhere", "default"
+
+    with HttpFront([*world.nodes, held, pod]) as server:
+        monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
+        listed, explained = (dra(*words, "-o", "table").out for words in (["jobs"], ["explain", "pod/p"]))
+
+    assert ("no scheduler is running" in listed) == is_absent
+    assert ("it fits on n0 now, but no scheduler is running" in explained) == is_absent
+    assert ("next attempt" in explained) != is_absent
+
+
+@pytest.mark.parametrize(
+    ("minute", "text"), [("05", "return in about 5m"), ("12", "return within 4m"), ("20", "kubectl describe")]
+)
+def test_an_evicted_job_of_six_pods_is_told_when_they_return(world, tmp_path, monkeypatch, minute, text):
+    spec = {"job": {"kind": "Job", "name": "job"}, "evictedFor": [{"record": "default/job-hot-1", "time": NOW}]}
+    record = manifest("dra-scheduler.dev/v1alpha1", "EvictionRecord", "r", spec=spec)
+    world.job["spec"]["parallelism"] = 6
+    world.job["metadata"]["namespace"] = record["metadata"]["namespace"] = "default"
+
+    with HttpFront([world.job, record]) as server:
+        monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
+
+        assert text in dra("explain", "job/job", "--now", f"2026-01-01T01:{minute}:00Z").out
