@@ -800,7 +800,7 @@ spec:
                     reason:
                       description: Why the victims have to go.
                       type: string
-                      enum: [Preempt, Reclaim, Consolidate]
+                      enum: [Preempt, Reclaim, Consolidate, Overrun]
                     victims:
                       description: The pods that have to go first.
                       type: array

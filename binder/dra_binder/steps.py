@@ -20,6 +20,7 @@ from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import kept_queue, with_kept_queue
 from dra_scheduling.model.metadata.revocations import revocation_of
+from dra_scheduling.model.metadata.run_limit import run_limit, with_run_limit
 from dra_scheduling.model.pods import Pod
 
 LAST_DECISION = "dra-scheduler.dev/last-decision"
@@ -148,7 +149,8 @@ async def post_binding(pods: PodBinder, pod: Pod, node: str, version: str = "") 
 
 async def bind(ports: Ports, request: BindRequest, plan: Plan) -> Bound | Stop:
     """Bind the pod; after an unclear answer the pod itself says whether it is bound."""
-    end = await post_binding(ports.pods, with_kept_queue(plan.pod, kept_queue(request)), plan.node)
+    annotated = with_run_limit(with_kept_queue(plan.pod, kept_queue(request)), run_limit(request))
+    end = await post_binding(ports.pods, annotated, plan.node)
     if isinstance(end, Bound):
         return end
     if isinstance(end.found, ApiError):

@@ -15,7 +15,7 @@ from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
 from dra_histories.mixed_plans import FIRST_MIXED, mixed_plan, plan_of
 from dra_histories.model_plans import FIRST_MODELS
-from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, random_plan
+from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, Plan, Step, Wish, random_plan
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.service_plans import FIRST_SERVICES
 from dra_histories.slow_plans import FIRST_SLOW
@@ -80,6 +80,16 @@ def test_they_hold_on_day_two():
     played = {seed: judged(plan_of(seed)) for seed in range(FIRST_DAY_TWO, FIRST_DAY_TWO + sample_size(45))}
 
     assert {seed: found for seed, (_, found) in played.items() if found} == {}
+
+
+def test_a_staged_job_that_has_yielded_evicts_nobody_through_its_stand_ins():
+    staged = Wish("staged", "JobSet", "a", size=2, is_staged=True, restarts=3)
+    wishes, steps = (staged, Wish("next", "Pod", "b")), (Step(0, "submit", "staged"), Step(400, "submit", "next"))
+    queues = ev.QueueSet("a", 2, max_run_time=300), ev.QueueSet("b", 0)
+
+    history, found = judged(Plan((ev.NodeSet("n0", 2),), queues, wishes, steps))
+
+    assert ({one.reason for _, one in history if isinstance(one, ev.Evicted)}, found) == ({ev.OVERRUN}, [])
 
 
 def test_they_hold_beside_guests():

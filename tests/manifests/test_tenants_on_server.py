@@ -93,6 +93,7 @@ def test_a_tenant_names_only_its_own_queue_and_cannot_change_it(tenant: ApiClien
         {"labels": {QUEUE: "default-queue"}},
         {"labels": {"priorityClassName": "inference"}},
         {"annotations": {"dra-scheduler.dev/queue": "own"}},
+        {"annotations": {"dra-scheduler.dev/max-run-time": "900h"}},
     ):
         assert "cannot be changed" in refusal(tenant, merged(own, {"metadata": change}))
 

@@ -105,6 +105,10 @@ spec:
         object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
         ['queue', 'priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])
+    - message: the annotation dra-scheduler.dev/max-run-time cannot be changed
+      expression: >-
+        oldObject == null ||
+        object.metadata.?annotations['dra-scheduler.dev/max-run-time'] == oldObject.metadata.?annotations['dra-scheduler.dev/max-run-time']
     # A guest is charged to no queue.
     - message: pods in this namespace cannot be guests (annotation dra-scheduler.dev/guest)
       expression: >-

@@ -16,7 +16,7 @@ from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, POD_GROUP, Job, 
 from dra_scheduling.jobs.ready_backoff import NEVER_READY
 from dra_scheduling.jobs.staleness import MOVED, STALE
 from dra_scheduling.model import eviction_events as events
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, FAILED, PENDING, PREEMPT, RECLAIM, BindRequest
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, FAILED, OVERRUN, PENDING, PREEMPT, RECLAIM, BindRequest
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.eviction_events import victim_annotations
@@ -41,6 +41,7 @@ MEANINGS = {
     RECLAIM: "Its queue had borrowed, and another queue took back its share.",
     CONSOLIDATE: "It fits elsewhere, and was moved to make room.",
     DRAINED: "Its queue had the stopPolicy HoldAndDrain.",
+    OVERRUN: "It had outrun its queue's maxRunTime, and another job needed the room.",
     "EvictionByEvictionAPI": "The Eviction API was called, as for draining a node.",
 }
 BY_CONDITION, BY_PROMISE, BY_EVENT = range(3)

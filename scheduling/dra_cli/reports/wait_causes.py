@@ -49,6 +49,7 @@ _OTHERS = (
     PendingCause(OVER_QUOTA, "Queue at its quota"),
     PendingCause("QueuePaused", "Its queue is paused"),
     PendingCause(INCOMPLETE, "Members are missing"),
+    PendingCause("RunTimeTooLong", "Run time too long"),
     PendingCause(PENDING, "Not decided yet", "plain"),
     PendingCause("SchedulingGated", "Scheduling gate", "plain"),
     PendingCause("ClaimMissing", "Its claim is missing", "bad"),

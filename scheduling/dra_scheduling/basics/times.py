@@ -52,6 +52,12 @@ def duration_of(text: str) -> float | None:
     return None if total is None or abs(total) > _MOST_NANOSECONDS else total / 10**9
 
 
+def written_duration(seconds: float) -> str:
+    """Return a positive duration in Go's notation, such as `1h30m`."""
+    parts = zip((seconds // 3600, seconds % 3600 // 60, seconds % 60), "hms", strict=True)
+    return "".join(f"{round(count, 3):.15g}{unit}" for count, unit in parts if count)
+
+
 def seconds_named(text: str) -> float | None:
     """Return the seconds of a duration that a user gave, as a plain number or in Go's notation. None for other text."""
     return duration_of(f"{text}s" if _NUMBER.fullmatch(text) else text)

@@ -19,6 +19,7 @@ from dra_scheduling.charges.device_measure import ONE_DEVICE
 from dra_scheduling.charges.entries import PodEntry
 from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, Payer, QueueSums, Stage
 from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.run_times import too_long_refusal
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import GPU, INFINITE, OWN_PODS, Amounts
@@ -117,7 +118,7 @@ class WaitingRequests:
         if pod.has_storage:
             self.with_storage.add(key)
             user = replace(user, wish=NO_CARD) if self._is_stuck(pod) else user
-        if self._awaits_field(pod, job):
+        if self._awaits_field(pod, job) or too_long_refusal(self._sources.jobs, pod):
             user = replace(user, wish=NO_CARD)
         self.users[key] = user
         self._units[key] = unit = user.queue, gang or user

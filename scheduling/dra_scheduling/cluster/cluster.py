@@ -18,7 +18,7 @@ from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE, CloseAttribute
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
-from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
@@ -32,6 +32,7 @@ from dra_scheduling.cluster.faulty_pods import FaultyPods
 from dra_scheduling.cluster.foreign_pods import ForeignPods
 from dra_scheduling.cluster.gpu_fractions import GpuSharing
 from dra_scheduling.cluster.karpenter_initialization import ServedNodes
+from dra_scheduling.cluster.run_limits import RunLimits
 from dra_scheduling.cluster.statement import Statement, StatementParts
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.indexed_slice import EVERY_NODE, Reach
@@ -59,6 +60,7 @@ from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums
 from dra_scheduling.jobs.opt_in import OptIn
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.ready_backoff import FailedStarts
+from dra_scheduling.jobs.run_times import too_long_refusal
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
@@ -176,6 +178,8 @@ class Cluster:
             features,
         )
         self.maintenance = PlannedMaintenance(self.jobs)
+        self.jobs.run_time_rules = lambda: self.queues.run_times
+        self.run_limits = RunLimits(self.jobs, self.placements)
         self.faults = FaultyPods(self.pools, self.ledger, self.claims, self.placements, self.jobs)
         self._images = NodeImages(self.changes)
         self.inventory = Inventory(features, node_class_groups, delegates=delegates)
@@ -316,8 +320,12 @@ class Cluster:
         """Yield the pods that the NodeClaim names and that exist and may start, in the order of their planning."""
         for nominee in nominees_of(claim):
             pod = self.pod(nominee.key)
-            if pod is not None and pod.metadata.uid == nominee.uid and not self.pauses.keeps_waiting(pod.key):
+            if pod and pod.metadata.uid == nominee.uid and not (self.is_pending(pod) and self.policy_refusal(pod)):
                 yield pod
+
+    def policy_refusal(self, pod: Pod) -> Refusal | None:
+        """Return why a policy of its queue keeps an unbound pod from starting, so that nothing is kept for it."""
+        return self.pauses.refusal(pod) or too_long_refusal(self.jobs, pod)
 
     def nodes_made_for(self, pod: Pod) -> Iterator[tuple[NodeClaim, NodeState]]:
         """Yield the NodeClaims that name the pod and have become nodes, with these."""
@@ -493,7 +501,8 @@ class Cluster:
         if known is None or value is None or known.spec.revision <= value.spec.revision:
             exchange(self.eviction_records, key, value)
         change = self.failed_starts.set_record(key, self.eviction_records.get(key))
-        return change | ClusterEvent.VICTIMS if value is None and known and known.spec.pauses else change
+        is_lifted = value is None and known and (known.spec.pauses or known.spec.overrun)
+        return change | ClusterEvent.VICTIMS if is_lifted else change
 
     def _keep_queue(self, before: Hold | None, now: Hold | None) -> None:
         # A trial that empties a node lifts all its holds.
@@ -515,6 +524,7 @@ class Cluster:
         change = self._foreign.add(pod) if self.is_bound_by_others(pod) else None
         if change is None:
             change = self.jobs.apply_pod(pod) | self.placements.apply_pod(pod) | self.inventory.apply_pod(pod)
+            self.run_limits.pod_changed(pod.key, pod)
             if pod.is_rejected and pod.spec.scheduler_name in self.scheduler_names:
                 self.rejections.add(pod)
         self.faults.pod_changed(pod.key, pod)
@@ -522,6 +532,7 @@ class Cluster:
 
     def _remove_pod(self, key: ObjectKey) -> ClusterEvent:
         self.faults.pod_changed(key, None)
+        self.run_limits.pod_changed(key, None)
         self.jobs.remove_pod(key)
         return self.placements.remove_pod(key) | self.inventory.remove_pod(key)
 

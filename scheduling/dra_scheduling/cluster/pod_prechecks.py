@@ -22,8 +22,9 @@ def usable_claims(cluster: Cluster, pod: Pod, known_job: Job | None = None) -> R
     claims, job = cluster.claims, known_job or cluster.jobs.group_of(pod)
     if job is not None and (of_job := job.fault or cluster.failed_starts.refusal(job)):
         return of_job
-    if cluster.queues.paused and not pod.spec.scheduling_gates and (paused := cluster.pauses.refusal(pod)):
-        return paused
+    has_policies = cluster.queues.paused or cluster.queues.run_times
+    if has_policies and not pod.spec.scheduling_gates and (of_queue := cluster.policy_refusal(pod)):
+        return of_queue
     leftovers = claims.special_claims_of(pod)
     refusal = gate_refusal(pod) or (leftover_refusal(pod, leftovers) if leftovers else None)
     if refusal is None and pod.spec.unknown_fields:

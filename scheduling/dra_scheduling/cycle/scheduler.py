@@ -47,6 +47,7 @@ STEPS = (
     steps.review_replacements,  # which places of lost members of gangs stay held
     steps.take_over_holds,  # once, by a replica that has begun to lead
     steps.learn_mix,  # decides nothing: the pods that packing keeps devices usable for
+    steps.check_run_times,  # evicts nobody: jobs that outrun their queue's maximum become possible victims
     steps.evict_for_faults,  # pods on faulty devices; this ends no call
     steps.hold_for_replacements,  # places for the replacements of those that are members of gangs
     steps.choose_lone_leader,  # beside an autoscaler, a leader that starts without room for its gang

@@ -15,6 +15,7 @@ from dra_scheduling.cycle.evictions.colliding_pods import CollisionState
 from dra_scheduling.cycle.evictions.drained_queues import DrainState
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedState
 from dra_scheduling.cycle.evictions.faulty_devices import FaultState
+from dra_scheduling.cycle.evictions.overrun_jobs import OverrunState
 from dra_scheduling.cycle.gang_health.held_replacements import ReplacementsState
 from dra_scheduling.cycle.gang_health.leader_admission import LeadersState
 from dra_scheduling.cycle.gang_health.lone_leaders import LoneState
@@ -98,6 +99,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     lost_room: LostState = LostState()
     paused_pods: tuple[ObjectKey, ...] = ()
     drains: DrainState = DrainState()
+    overruns: OverrunState = OverrunState()
 
 
 keep_old_names(__name__)

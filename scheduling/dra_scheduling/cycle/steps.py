@@ -60,6 +60,12 @@ def learn_mix(loop: Wiring, _: Cycle) -> None:
         loop.mix.begin()
 
 
+@_step(lambda loop, cycle: loop.overruns.is_due(cycle.now))
+def check_run_times(loop: Wiring, cycle: Cycle) -> None:
+    """Report the jobs that have outrun their queue's maximum, and wake those that may take their room."""
+    loop.wake(loop.overruns.check(cycle.now), cycle.now)
+
+
 @_step(lambda loop, cycle: loop.faults is not None and loop.faults.is_due(cycle.now))
 def evict_for_faults(loop: Wiring, cycle: Cycle) -> None:
     """Decide which pods on faulty devices are evicted."""

@@ -20,6 +20,7 @@ from dra_scheduling.cycle.evictions.drained_queues import QueueDrains
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.faulty_devices import FaultEvictions
 from dra_scheduling.cycle.evictions.outranked_reclaims import MOST_RIVALS
+from dra_scheduling.cycle.evictions.overrun_jobs import OverrunJobs
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
 from dra_scheduling.cycle.gang_health.delayed_repairs import DelayedRepairs
@@ -98,6 +99,7 @@ class Wiring:
         forced = CooldownHolds(cluster, settings.cooldown_seconds, known.forced_deletions)
         cluster.ledger.restore_charges(known.charges)
         cluster.charges.restore(known.last_charges)
+        cluster.run_limits.update(known.overruns.checked_at)
 
         self.vanished = VanishedSlices(cluster, settings.republish_seconds, known.vanished_pools)
         self.pods = pods = PendingPods(cluster, self._forget_pod, known.pending)
@@ -117,6 +119,7 @@ class Wiring:
 
         promises = PromisedJobs(cluster, pods, reporter, known.moves, known.heirs, withdrawn=known.withdrawn_promises)
         self.evictions = DecidedEvictions(cluster, eviction, known.evictions)
+        self.overruns = OverrunJobs(cluster, self.evictions, known.overruns)
         self.preemption = preemption = Preemption(
             cluster,
             eviction,
@@ -225,6 +228,7 @@ class Wiring:
             promises,
             self.preemption,
             self.evictions,
+            self.overruns,
             self.disruptor,
             self.leaders,
             self.lone,

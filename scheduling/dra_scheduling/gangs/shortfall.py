@@ -20,6 +20,7 @@ from dra_scheduling.gangs.topology_domains import Levels, levels_of
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.members.membership import member_rank
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.run_times import TOO_LONG
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
@@ -157,8 +158,9 @@ class NextStep:
         return None if self._unit is None or self._unit.is_satisfied(counts) else self._too_few(self._unit, counts)
 
     def _too_few(self, group: MemberGroup, counts: Mapping[str, int]) -> Refusal:
-        if (paused := self._cluster.pauses.refusal(self.pods[0])) and all(map(self._cluster.pauses.refusal, self.pods)):
-            return paused
+        refused = list(filter(None, map(self._cluster.policy_refusal, self.pods)))
+        if refused and (len(refused) == len(self.pods) or refused[0].reason == TOO_LONG):
+            return refused[0]
         if stand_in := next((pod for pod in self.pods if pod.key in self.unready and is_stand_in(pod)), None):
             # It has no condition of its own that could say this.
             why = self.unready[stand_in.key]

@@ -252,6 +252,11 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
         return self.disruption is DisruptionMode.MINIMUM and not self.is_gang and not self.has_vital_pod
 
     @property
+    def is_one_run(self) -> bool:
+        """Whether its pods have one run time together, as against those of a sweep."""
+        return self.is_gang or not self.is_evicted_singly
+
+    @property
     def is_preemptible(self) -> bool:
         """Whether all of it may borrow; by KAI's default, below priority 100. For a pod, ask `ClusterCharges`."""
         return self.preemptibility == PREEMPTIBLE if self.preemptibility else self.priority < NON_PREEMPTIBLE_PRIORITY

@@ -92,6 +92,7 @@ from dra_scheduling.model.workloads import (
     ScalableObject,
     StatefulSet,
 )
+from dra_scheduling.queues.queue_tree import QueueRunTimes
 from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.wire import key_of
 
@@ -119,11 +120,10 @@ class JobIndex:
         features: Features = DEFAULT_FEATURES,
     ) -> None:
         self._placements, self._grouping, self._unread_kinds = placements, grouping, unread_kinds
-        self._is_ours, self._has_queues = is_ours, False
-        self._owners = OwnerIndex(self._keep_queues, self._retimed)
-        self.kept_queues = KeptQueues()
+        self.is_ours, self._has_queues = is_ours, False
+        self._owners = OwnerIndex(self._keep_queues, self.retime)
+        self.kept_queues, self._siblings = KeptQueues(), Siblings()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
-        self._siblings = Siblings()
         self.drivers = DriverIndex(placements.pods)
         self.services = ServiceIndex()
         facts = PodFacts(
@@ -140,12 +140,13 @@ class JobIndex:
         self.kueue = KueueWorkloads(placements.is_committed, is_unread=KUEUE_WORKLOAD in unread_kinds)
         self.topologies: dict[str, Topology] = {}
         self.priority_classes: dict[str, PriorityClass] = {}
+        self.run_time_rules: Callable[[], Mapping[str, QueueRunTimes]] = dict
         self.watchers: list[JobWatcher] = []
         """Each is called with the pods whose job has changed although they have not."""
         self.replacement_watchers: list[JobWatcher] = []
         """Each is called with the pods for which `comes_back` may have changed, or that serve no more."""
         self.time_watchers: list[JobWatcher] = []
-        """Each is called with the pods of which a group or an owner gives other run times."""
+        """Each is called with the pods of which a group, an owner or a queue gives other run times."""
         self.group_watchers: list[Callable[[JobKey], object]] = []
         """Each is called with a group when it, or one of its members, changes."""
         self._described: dict[JobKey, Job] = {}
@@ -584,10 +585,10 @@ class JobIndex:
         self._unknown.set_group(key, group)
         old, new = (time_terms(one.metadata.annotations if one else {}) for one in (before, group))
         if old != new:
-            self._retimed(self._members.get(key, ()))
+            self.retime(self._members.get(key, ()))
         return before
 
-    def _retimed(self, keys: Iterable[ObjectKey]) -> None:
+    def retime(self, keys: Iterable[ObjectKey]) -> None:
         """Follow new run times. A pod that waits may end in time for reserved room now."""
         pods, placements = self._pods(keys), self._placements
         placements.touch_nodes_of(pod.key for pod in pods)
@@ -665,7 +666,7 @@ class JobIndex:
         is_later = self.services and not pod.metadata.owner_references and is_stand_in(pod)
         model = self._leader_of(pod, member.job) if member and is_later else pod
         lineage = lineage if model is pod else self._owners.lineage(model)
-        if takes_requests(model, lineage, description) and self._is_ours(pod):
+        if takes_requests(model, lineage, description) and self.is_ours(pod):
             job = self._jobs.get(member.job) if member else None
             replica, needed = replica_for(model, lineage, description, member, job)
             if description.is_spare or (member and _was_spare(self.groups.get(member.job))):
@@ -857,7 +858,7 @@ class JobIndex:
         if self.services and (after and after.root) != (before and before.root):
             self._set_replicas(key)
         if (after and after.deadline) != (before and before.deadline):
-            self._retimed(self._members.get(key, ()))
+            self.retime(self._members.get(key, ()))
         self._notify(key)
 
     def _queue_of_running(self, key: JobKey) -> str:

@@ -1,18 +1,22 @@
 """How long pods run, and when they end. Times are seconds since 1970.
 
-Nothing is kept here: each answer is read from the pod, its group and its owners, so an edit counts at once.
+Nothing is kept here: each answer is read from the pod, its group, owners and queue, so an edit counts at once.
 """
 
 import math
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.times import seconds_of, written_duration
 from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.run_time_annotations import TimeTerms, time_terms
+from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION, TimeTerms, time_terms
+from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.queue_tree import QueueRunTimes
 
+TOO_LONG = "RunTimeTooLong"
 _DAY = 86_400.0
 ENDLESS_AFTER = {Lifetime.SERVICE: -math.inf, Lifetime.UNKNOWN: 3 * _DAY, Lifetime.JOB: 14 * _DAY}
 """The age from which a pod without a known end is not expected to end: the longer one has run, the longer it will."""
@@ -43,10 +47,45 @@ class RunTime(NamedTuple):
         return ExpectedEnd(expected, is_limit=False) if expected < math.inf else None
 
 
+UNDECLARED, _NO_RULE = RunTime(), QueueRunTimes()
+
+
 def run_time_of(jobs: JobIndex, pod: Pod) -> RunTime:
-    """Return how long a pod runs, placed or not. The pod's own estimate wins over its group's and its owners'."""
+    """Return how long a pod runs, placed or not. If it declares nothing, its queue's default is its estimate."""
+    declared = declared_run_time(jobs, pod)
+    return RunTime(queue_run_times(jobs, pod).default) if jobs.run_time_rules() and declared == UNDECLARED else declared
+
+
+def queue_run_times(jobs: JobIndex, pod: Pod) -> QueueRunTimes:
+    """Return the run times that the pod's queue sets for it. Services and system pods are exempt."""
+    rules = jobs.run_time_rules()
+    rule = rules.get(jobs.job_of(pod).charged_queue) if rules and jobs.is_ours(pod) else None
+    if rule is None or jobs.serves(pod) or jobs.lifetime(pod) is Lifetime.SERVICE or is_system_pod(pod):
+        return _NO_RULE
+    return rule
+
+
+def declared_run_time(jobs: JobIndex, pod: Pod) -> RunTime:
+    """Return the run time that a pod declares. The pod's own estimate wins over its group's and its owners'."""
     terms, limit = _terms(jobs, pod), pod.spec.active_deadline_seconds
     return RunTime(terms.estimate or math.inf, min(limit or math.inf, terms.limit), terms.deadline)
+
+
+def too_long_refusal(jobs: JobIndex, pod: Pod) -> Refusal | None:
+    """Return why a pending pod does not start, if it declares more than the maximum. A job that has begun goes on."""
+    if (rule := queue_run_times(jobs, pod)).longest == math.inf:
+        return None
+    declared, job = declared_run_time(jobs, pod), jobs.job_of(pod)
+    if not rule.longest < (seconds := min(declared.estimate, declared.limit)) < math.inf:
+        return None
+    if (job.is_one_run and jobs.tally(job).has_begun) or jobs.is_needed_by_running_job(pod):
+        return None
+    longest = written_duration(rule.longest)
+    message = (
+        f"its run time of {written_duration(seconds)} exceeds the maxRunTime of queue {rule.set_by}: "
+        f"declare at most {longest} in the annotation {RUN_TIME_ANNOTATION}, or use another queue"
+    )
+    return Refusal(reason=TOO_LONG, message=message, wake=ClusterEvent.QUEUES | ClusterEvent.POD | ClusterEvent.MEMBERS)
 
 
 def start_of(pod: Pod, now: float) -> float:

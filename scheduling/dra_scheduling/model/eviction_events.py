@@ -4,7 +4,7 @@ import re
 from enum import StrEnum
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.events import KubernetesEvent
@@ -26,7 +26,8 @@ class EvictionCause(StrEnum):
     PREEMPT = PREEMPT
     RECLAIM = RECLAIM
     CONSOLIDATE = CONSOLIDATE
-    """These three make room for a pending job, or for the spare of a gang that has lost a member."""
+    OVERRUN = OVERRUN
+    """These four make room for a pending job, or for the spare of a gang that has lost a member."""
     STALE = "Stale"
     """The gang has been below its minimum for too long, or is left over from an eviction that was not completed."""
     NEVER_READY = "NeverReady"

@@ -2,6 +2,8 @@
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property
+from math import inf
+from typing import NamedTuple
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import exchange
@@ -63,6 +65,14 @@ def _left_by(parent: QueueTerms, children: Sequence[QueueTerms]) -> QueueTerms:
         allowances[resource] = BEST_EFFORT._replace(quota=max(own - given, 0) if own < INFINITE else own)
     priority = min(one.priority for one in children)
     return QueueTerms(name=parent.name + OWN_PODS, parent=parent.name, priority=priority, allowances=allowances)
+
+
+class QueueRunTimes(NamedTuple):
+    """The default and the longest run time in a queue, in seconds, and the queue that the longest is `set_by`."""
+
+    default: float = inf
+    longest: float = inf
+    set_by: str = ""
 
 
 class QueueTree:
@@ -242,6 +252,14 @@ class QueueTree:
         seconds = next((one.default_run_time for one in self._upwards(queue) if one.default_run_time), None)
         return min(seconds, most[0]) if seconds and (most := self.max_run_time(queue)) else seconds
 
+    @cached_property
+    def run_times(self) -> Mapping[str, QueueRunTimes]:
+        """The run times of the queues that have or inherit any."""
+        if not any(one.default_run_time or one.max_run_time for one in (*self._terms.values(), *self._kept.values())):
+            return {}
+        found = ((name, self.default_run_time(name), self.max_run_time(name)) for name in self.attached)
+        return {name: QueueRunTimes(own or inf, *(most or (inf, ""))) for name, own, most in found if own or most}
+
     def _upwards(self, queue: str) -> Iterable[QueueTerms]:
         return map(self.terms, self.path(queue))
 
@@ -250,7 +268,7 @@ class QueueTree:
         return _Links(self.repaired.terms)
 
     def _changed(self) -> ClusterEvent:
-        for cached in ("_links", "repaired", "models", "sharing", "paused"):
+        for cached in ("_links", "repaired", "models", "sharing", "paused", "run_times"):
             vars(self).pop(cached, None)
         self.revision += 1
         return ClusterEvent.QUEUES

@@ -40,6 +40,8 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     group_claims: bindrequests.GroupClaims | None = None
     queue: str = ""
     """The queue that the pod keeps once it is bound; empty in a cluster without Queues."""
+    run_limit: str = ""
+    """The annotation with the `maxRunTime` that it is bound under; empty if it has none."""
 
     @property
     def is_plain(self) -> bool:

@@ -1,4 +1,4 @@
-"""Tries consolidation, reclaim and preemption for a job, in KAI's order."""
+"""Tries the eviction of overruns for a job, and then consolidation, reclaim and preemption in KAI's order."""
 
 from collections.abc import Callable, Iterator, Mapping
 from math import inf
@@ -21,7 +21,7 @@ from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.reclaim import BranchReclaim, Reclaim, ReclaimAndPreempt, SparingReclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.reclaim_delay import reclaim_delay
-from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, preemption_rights
+from dra_scheduling.victims.rights import AwaitLeaving, EvictOverruns, Preempt, Rights, preemption_rights
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
@@ -332,6 +332,8 @@ def rights_of(
         return
     has_queue = bool(occupants.cluster.queues) and not preemptor.job.is_guest
     if has_queue:
+        if EvictOverruns.may_apply(occupants):
+            yield EvictOverruns(occupants, preemptor)
         if settings.consolidation and may_move(occupants, preemptor):
             yield Consolidate(occupants, preemptor)
         if least is None or Reclaim.may_apply(occupants, preemptor.job, least):

@@ -17,7 +17,13 @@ from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.crds.eviction_records import EvictedFor, EvictionRecord, EvictionRecordSpec, LoneStart
+from dra_scheduling.model.crds.eviction_records import (
+    EvictedFor,
+    EvictionRecord,
+    EvictionRecordSpec,
+    LoneStart,
+    Overrun,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Pod
@@ -109,6 +115,25 @@ def was_victim(cluster: Cluster, pod: Pod, now: float) -> bool:
     )
 
 
+def job_uid(cluster: Cluster, pod: Pod) -> str:
+    """Return what distinguishes the pod's job from an earlier one with the same record."""
+    # Not the pod's owners where there is a group: a stand-in has none.
+    return ((group := cluster.jobs.group_of(pod)) and group.uid) or _owner(pod).uid
+
+
+def overrun_of(cluster: Cluster, pod: Pod) -> Overrun | None:
+    """Return the recorded overrun of the pod's job."""
+    record = cluster.eviction_records.get(record_key(cluster, pod)) if cluster.eviction_records else None
+    overrun = record.spec.overrun if record else None
+    return overrun if overrun and overrun.uid == job_uid(cluster, pod) else None
+
+
+def has_yielded(cluster: Cluster, pod: Pod) -> bool:
+    """Whether the pod's job was evicted for an overrun, and its queue still has a maximum."""
+    overrun = overrun_of(cluster, pod) if cluster.queues.run_times else None
+    return bool(overrun and overrun.has_yielded and cluster.queues.max_run_time(cluster.jobs.job_of(pod).queue))
+
+
 def was_evicted_for(cluster: Cluster, job: ObjectKey, other: ObjectKey, now: float) -> bool:
     """Whether a job was evicted for the other within an hour, also by way of further jobs. Both are keys of records."""
     seen, rest = {job}, [job]
@@ -178,7 +203,7 @@ def is_forgotten(spec: EvictionRecordSpec, now: float) -> bool:
         return False
     times = (*spec.evictions, *(one.time for one in spec.evicted_for))
     last = max(map(seconds_of, (spec.spared_until, *times)))
-    return spec.under_way is None and spec.readiness is None and (not times or last + WINDOW_SECONDS <= now)
+    return not (spec.under_way or spec.readiness or spec.overrun) and (not times or last + WINDOW_SECONDS <= now)
 
 
 def _owner(pod: Pod) -> OwnerReference:

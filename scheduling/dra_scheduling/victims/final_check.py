@@ -18,7 +18,7 @@ from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.readiness import has_been_ready
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, RECLAIM
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN, RECLAIM
 from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.pods import Pod
@@ -33,7 +33,7 @@ from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.reclaim import GUESSED, Reclaim, ReclaimAndPreempt
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
-from dra_scheduling.victims.rights import FOREIGN, Rights, preemption_rights
+from dra_scheduling.victims.rights import FOREIGN, EvictOverruns, Rights, preemption_rights
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
 
@@ -203,7 +203,7 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     yield from (f"{one.pod.key}: {NO_PLACE}" for one in moved if one.uid not in found.moves)
     for job, pods in _by_job(running):
         yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
-    may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and not rights.has_moves
+    may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and not rights.keeps_budgets
     forced = {one.uid for one in found.violating if may_violate}
     yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in forced))
 
@@ -322,6 +322,8 @@ def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
     preemptor = replace(eviction.preemptor, minimum=[one.pod for one in eviction.found.assignments])
     if reason == CONSOLIDATE:
         return Consolidate(occupants, preemptor)
+    if reason == OVERRUN:
+        return EvictOverruns(occupants, preemptor)
     if reason != RECLAIM:
         return preemption_rights(occupants, preemptor)
     if eviction.found.moves:

@@ -68,6 +68,8 @@ class VictimAttributes(NamedTuple):
     is_in_quota: bool = False
     """Whether it is not preemptible only because its replica has quota."""
     harm: Harm = Harm.RESTART
+    is_overrun: bool = False
+    """Whether it has outrun its queue's `maxRunTime`."""
 
     @property
     def may_move(self) -> bool:
@@ -103,6 +105,7 @@ class Occupant:
             job.names_priority,
             is_in_quota=pod.key in cluster.charges.protection.in_quota,
             harm=harm_of(cluster.jobs, pod, job) if is_running else Harm.RESTART,
+            is_overrun=cluster.run_limits.is_over(pod, job),
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups

@@ -19,6 +19,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.state.assignments import Outcome, OutOfBudget, Refused, Unschedulable
 from dra_scheduling.state.kubelet_rejections import SUSPECT
+from dra_scheduling.victims.eviction_backoff import has_yielded
 from dra_scheduling.victims.search.bounds import PodDemand
 
 NEVER = "Never"
@@ -52,6 +53,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether they are a replica that will be protected."""
     is_surge: bool = False
     """Whether only a rollout lets them exceed the quota."""
+    has_yielded: bool = False
+    """Whether it was evicted for an overrun. If it evicted in turn, such jobs would restart each other for ever."""
 
     @property
     def is_preemptible(self) -> bool:
@@ -91,6 +94,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         job = self.job
         if self.is_surge:
             return "not tried, because a rollout borrows only idle room above the quota"
+        if self.has_yielded:
+            return "not tried, because it was evicted for outrunning its queue's maxRunTime"
         if self.is_suspect:
             return f"not tried, because {SUSPECT}"
         overrides = job.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP} and job.preemption_policy
@@ -165,6 +170,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         is_undecided=isinstance(refused[0], OutOfBudget),
         minimum=minimum,
         is_suspect=any(map(cluster.rejections.is_suspect, pods)),
+        has_yielded=has_yielded(cluster, pods[0]),
         is_surge=cluster.limits.borrows_for_rollout(minimum or pods[:count] or pods),
         may_borrow=cluster.charges.is_preemptible(pods[0], job),
         is_in_quota=cluster.charges.would_protect(minimum or pods[:count]),

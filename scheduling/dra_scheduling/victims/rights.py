@@ -9,7 +9,7 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.jobs.job import GUESTS, Job
 from dra_scheduling.jobs.priority_classes import has_default_class
-from dra_scheduling.model.crds.bindrequests import PREEMPT
+from dra_scheduling.model.crds.bindrequests import OVERRUN, PREEMPT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
@@ -59,6 +59,11 @@ class Rights:
     def is_relevant(self) -> bool:
         """Whether any pod is of the queue and priority of a victim, be it protected or leaving."""
         return any(not isinstance(self._queue_rank(attributes), str) for attributes in self.verdicts)
+
+    @property
+    def keeps_budgets(self) -> bool:
+        """Whether PodDisruptionBudgets hold even where the settings allow violating them."""
+        return self.has_moves
 
     def protection(self, unit: Unit) -> str:  # noqa: ARG002 - by default the attributes decide
         """Return why the unit stays although its attributes allow an eviction; empty if it may go."""
@@ -210,6 +215,31 @@ class SystemPreempt(Preempt):
 
     def _exemption(self, attributes: VictimAttributes) -> str:  # noqa: ARG002 - nobody is exempt
         return ""
+
+
+class EvictOverruns(Rights):
+    """The right to evict jobs that have outrun their queue's `maxRunTime`. Priority and quota protect them no more."""
+
+    reason = OVERRUN
+    title = "overrun"
+
+    @staticmethod
+    def may_apply(occupants: Occupants) -> bool:
+        """Whether any job has outrun its maximum."""
+        return bool(occupants.cluster.run_limits.pods) and any(one.is_overrun for one in occupants.attribute_counts)
+
+    @property
+    def keeps_budgets(self) -> bool:
+        """Always: the waiting job need not be urgent."""
+        return True
+
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
+        if self._job.manager or self._job.priority < min(attributes.priority, 0):
+            return "not evicted for a placeholder or a job without a queue"
+        return 0 if attributes.is_overrun else "not over a maxRunTime"
+
+    def _exemption(self, attributes: VictimAttributes) -> str:
+        return INFRASTRUCTURE if attributes.is_infrastructure else ""
 
 
 class AwaitLeaving(Rights):

@@ -84,3 +84,17 @@ def test_queues_outside_of_the_tree_are_listed_with_their_problem() -> None:
 )
 def test_check_finds_bad_queues_and_their_pods(finding: str) -> None:
     assert re.search(finding, "\n".join(findings(CLUSTER.read_text(), BROKEN)))
+
+
+def test_check_warns_of_a_job_that_declares_more_than_the_maximum() -> None:
+    text = """
+{apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: default-queue}, spec: {maxRunTime: 2h}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: long, annotations: {dra-scheduler.dev/expected-run-time: 1d}}
+spec: {template: {spec: {schedulerName: dra-scheduler, restartPolicy: Never, containers: [{name: main, image: a}]}}}
+"""
+    assert re.search(
+        "warning Pod default/long-0 .*24h exceeds the maxRunTime", "\n".join(findings(CLUSTER.read_text(), text))
+    )

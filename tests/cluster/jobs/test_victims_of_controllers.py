@@ -215,3 +215,26 @@ def test_a_gang_passes_by_its_labels_and_its_victim_is_told_when_its_pods_return
 
     text = f"evicted for Job {world.namespace}/p; its pods return"
     wait_until(lambda: text in told("jobs", "--state", "waiting"), "the eviction to be recorded")
+
+
+def test_pods_are_bound_with_their_maximum_run_time_and_yield_after_it(world: World, operator: RunningOperator) -> None:
+    spec = {"resources": {"gpu": {"quota": 3, "limit": -1}, "cpu": {"quota": 200, "limit": 200}}, "maxRunTime": "1h"}
+    queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "brief"}, "spec": spec}
+    operator.wait_seen(world.create(queue))
+
+    def create(name: str, cpu: str, *claims: dict) -> None:
+        pod = manifests.pod(name, *claims, limits={"cpu": cpu}, terminationGracePeriodSeconds=0)
+        world.create(merged(pod, {"metadata": {"labels": {"kai.scheduler/queue": "brief"}}}))
+
+    create("device", "100m", manifests.from_template("gpu", "gpus"))
+    create("plain", "100m")
+    wait_bound(world, "dp")
+    for name in ("device", "plain"):
+        path = f"/api/v1/namespaces/{world.namespace}/pods/{name}/status"
+        world.api.patch(path, {"status": {"startTime": "2020-01-01T00:00:00Z"}})
+        world.told(name, "MaxRunTimeExceeded", "(1h)")
+
+    create("next", "200m")
+
+    wait_bound(world, "n")
+    world.told("plain", "Preempted", "Overrun")

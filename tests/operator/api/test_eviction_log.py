@@ -23,7 +23,7 @@ from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 
 VICTIM, PREEMPTOR = pod("victim"), pod("p")
-FOR_A_JOB = (EvictionCause.PREEMPT, EvictionCause.RECLAIM, EvictionCause.CONSOLIDATE)
+FOR_A_JOB = (EvictionCause.PREEMPT, EvictionCause.RECLAIM, EvictionCause.CONSOLIDATE, EvictionCause.OVERRUN)
 
 
 async def by_the_binder(api, cause):

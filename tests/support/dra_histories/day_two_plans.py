@@ -5,10 +5,11 @@ from collections.abc import Callable
 from dra_histories.maintenance_plans import with_maintenance
 from dra_histories.pause_plans import with_pauses
 from dra_histories.plans import Plan
+from dra_histories.run_time_plans import with_run_times
 from dra_histories.user_plans import with_users
 
 FIRST_DAY_TWO = 13_000_000
-FEATURES: list[Callable[[Plan, int], Plan]] = [with_users, with_pauses, with_maintenance]
+FEATURES: list[Callable[[Plan, int], Plan]] = [with_users, with_pauses, with_run_times, with_maintenance]
 """Each adds to a plan, of the histories or the soak, by dice of its own. It leaves some seeds as they are."""
 
 

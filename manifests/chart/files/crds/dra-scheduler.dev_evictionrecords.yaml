@@ -71,6 +71,18 @@ spec:
                       description: Until then the leader starts only with room for its whole gang.
                       type: string
                       format: date-time
+                overrun:
+                  description: The job has outrun its queue's maxRunTime.
+                  type: object
+                  properties:
+                    uid: {type: string}
+                    time:
+                      description: When an Event last reported that.
+                      type: string
+                      format: date-time
+                    hasYielded:
+                      description: Whether it was evicted for that. Such a job evicts no other.
+                      type: boolean
                 evictedFor:
                   description: The last jobs that this one was evicted for.
                   type: array

@@ -7,6 +7,7 @@ from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.run_times import too_long_refusal
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue
@@ -49,6 +50,8 @@ class QueueChecks:
             and job.charged_queue
         ):
             yield from _refused("$.metadata.labels", self._cluster.queues, job.queue)
+            if refusal := too_long_refusal(self._cluster.jobs, pod):
+                yield warning("$.metadata.annotations", refusal.message)
             if job.queue in self._cluster.queues.objects:
                 own = self._scope(self._scope(DEFAULT_SHARD).shard_of(pod))
                 if elsewhere := own.queue_elsewhere(job.queue):

@@ -104,6 +104,7 @@ def _search(kept: ExplainCache, tried: JobPlacement, settings: EvictionSettings,
     preemptor = preemptor_of(cluster, refused) if refused and settings.mode is not EvictionMode.OFF else None
     if preemptor is None:
         return SearchResult()
+    cluster.run_limits.update(now)
     result, pending = find_victims(kept.occupants, preemptor, settings, now), kept.cluster.pending
     if result.delay and (work := result.delay.spared_work):
         then = "It takes room that comes free until then, and otherwise evicts (DRA_RECLAIM_DELAY_SECONDS)"

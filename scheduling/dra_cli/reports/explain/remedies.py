@@ -70,6 +70,7 @@ POD_REMEDIES = {
     "QueuePaused": "an administrator sets the stopPolicy of that Queue to None",
     "QueueInvalid": "the field of the Queue that the message names is corrected",
     "ClaimOfAnotherQueue": "the pod is in the claim's queue, or has a claim of its own",
+    "RunTimeTooLong": "the job declares a shorter run time, or the Queue's maxRunTime is raised",
     "InvalidPodRule": "the pod is created again with that field corrected",
     "VolumeClaimNotFound": "the PersistentVolumeClaim is created in the pod's namespace",
     "VolumeClaimUnusable": "the claim or StorageClass that the message names is replaced",

@@ -80,6 +80,7 @@ ONCE_FREE = "once that room is free"
 NOT_ON_THESE_NODES = "not on the nodes as they are"
 MISTAKES = frozenset(
     {
+        "RunTimeTooLong",
         *("ClaimMissing", "ClaimUnnamed", "ClaimOfAnotherQueue", "DeviceClassMissing", "AdminAccessNotAllowed"),
         *("QueueInvalid", "PodGroupInvalid", "InvalidPodRule", "FractionNotSupported", "UnknownField"),
         *("VolumeClaimNotFound", "VolumeClaimUnusable", "QueuePaused"),

@@ -18,6 +18,7 @@ from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import DisruptionMode, JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.crds import eviction_records
+from dra_scheduling.model.crds.bindrequests import OVERRUN
 from dra_scheduling.model.crds.eviction_records import DecidedEviction, EvictionRecord, EvictionRecordSpec
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
@@ -26,7 +27,7 @@ from dra_scheduling.victims import eviction_backoff
 from dra_scheduling.victims.final_check import Stranded, below_minimum, eviction_refusal
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
-BRAKED, REFUSED = "EvictionBrake", "EvictionFailed"
+BRAKED, REFUSED, OUTRUN = "EvictionBrake", "EvictionFailed", "MaxRunTimeExceeded"
 CHECK_SECONDS = 1.0
 SETTLE_SECONDS = 5.0
 """So long after the end of a promise an eviction may still show up, or a replacement make the gang whole again."""
@@ -99,6 +100,10 @@ class DecidedEvictions(LoopPart):
         nominees = {victim.uid: (one.pod,) for one in promised if one.promise for victim in one.promise.victims}
         for unit in units.values():
             self.decided((unit,), now, beneficiaries=nominees.get(unit[0].metadata.uid, ()))
+        terms = filter(None, (one.assignment.promise for one in at.promised()))
+        overran = sorted({victim.uid for one in terms if one.reason == OVERRUN for victim in one.victims})
+        for pod in filter(None, map(at.pod_with, overran)):
+            self.note_overrun(pod, now)
 
     def decided(
         self,
@@ -194,6 +199,21 @@ class DecidedEvictions(LoopPart):
         key = eviction_backoff.record_key(self._cluster, leader)
         spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(self._cluster, leader))
         self._set(key, replace(spec, lone_start=start), now)
+
+    def note_overrun(self, pod: Pod, now: float, *, message: str = "") -> None:
+        """Store that the pod's job has outrun its maximum: it is reported with a `message`, or else evicted for it."""
+        cluster, key = self._cluster, eviction_backoff.record_key(self._cluster, pod)
+        spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(cluster, pod))
+        new = eviction_records.Overrun(uid=eviction_backoff.job_uid(cluster, pod), time=time_of(now // 1))
+        known = eviction_backoff.overrun_of(cluster, pod) or new
+        if message:
+            self.notify(pod, OUTRUN, message)
+        overrun = replace(known, time=new.time) if message else replace(known, has_yielded=True)
+        self._set(key, replace(spec, overrun=overrun), now)
+
+    def forget_overrun(self, key: ObjectKey, now: float) -> None:
+        """Take the overrun out of a record."""
+        self._set(key, replace(self._records[key].spec, overrun=None), now)
 
     def passes(self, gang: EvictionRequest, now: float) -> bool:
         """Whether the eviction passes the last check. If it does, it counts as decided."""
@@ -296,5 +316,5 @@ class DecidedEvictions(LoopPart):
 
 def _is_stored(spec: EvictionRecordSpec) -> bool:
     units = () if spec.under_way is None else spec.under_way.units
-    lasting = spec.evictions or spec.evicted_for or spec.readiness or spec.lone_start.failures
+    lasting = spec.evictions or spec.evicted_for or spec.readiness or spec.lone_start.failures or spec.overrun
     return bool(lasting) or any(unit[1:] for unit in units)

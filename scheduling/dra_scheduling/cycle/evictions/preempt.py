@@ -27,6 +27,7 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.search_policy import PausedSearch, SearchPauses
 from dra_scheduling.jobs.job import Job
+from dra_scheduling.model.crds.bindrequests import OVERRUN
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import (
@@ -193,10 +194,12 @@ class Preemption(LoopPart):
         """Have the evictions counted and finished, once the cluster knows the victims as such."""
         is_victim = self._cluster.placements.is_victim
         paid = (unit.occupants for unit in found.units if unit.tier != FREE)
-        units = ([one.pod for one in unit if is_victim(one.uid)] for unit in paid)
+        units = [[one.pod for one in unit if is_victim(one.uid)] for unit in paid]
         pods = [one.pod for one in found.assignments]
         self._evictions.pass_on((one.pod for one in found.pods if not one.pod.spec.node_name), pods, now)
         self._evictions.decided(units, now, beneficiaries=pods)
+        for unit in filter(None, units) if found.reason == OVERRUN else ():
+            self._evictions.note_overrun(unit[0], now)
 
     def delayed(self, refused: Sequence[Refused], end: float, lost_to: str = "") -> Sequence[Outcome]:
         """Return the outcomes of a job that may not evict before `end`: its binds fail, or it `lost_to` others."""

@@ -79,6 +79,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         """The pods that await the victims of another job. Their places must not go back to the victims' owners."""
         self._are_moves_checked = False
         cluster.jobs.services.watchers.append(self._service_changed)
+        cluster.jobs.time_watchers.append(self._retry_refused)
         self.retries: dict[str, float] = {}
         """By pod UID, when a pod is tried again even if nothing happens."""
 
@@ -142,6 +143,10 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             return
         for one in due:
             self._pods.queue.retry_at(one.assignment.pod.metadata.uid, now)
+
+    def _retry_refused(self, pods: Sequence[Pod]) -> None:
+        for pod in filter(self._cluster.policy_refusal, (one.assignment.pod for one in self.held_by(pods))):
+            self._pods.queue.retry_at(pod.metadata.uid, 0.0)
 
     def _service_changed(self, _: object) -> None:
         self._are_moves_checked = False

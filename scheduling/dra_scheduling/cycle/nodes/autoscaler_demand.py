@@ -16,6 +16,7 @@ from dra_scheduling.charges.queue_sums import ChargeEntry, Payer, QueueSums, Sta
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory.foreign_launches import NOT_TRIGGERED, TRIGGERED
 from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.run_times import TOO_LONG
 from dra_scheduling.model.crds.holds import whole_amounts
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, claim_keys
@@ -24,7 +25,7 @@ from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED
 from dra_scheduling.state.assignments import Nominated, Refused, Waiting
 
 OF_QUEUES = frozenset(
-    {OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE, "QueuePaused", "QueueDoesNotExist", "QueueInvalid"}
+    {OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE, TOO_LONG, "QueuePaused", "QueueDoesNotExist", "QueueInvalid"}
 )
 COUNTED_SECONDS = 900.0
 """The length of a turn. A pod that got no node in this time may never get one, and must let the others ask."""

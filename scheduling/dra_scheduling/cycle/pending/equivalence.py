@@ -23,6 +23,7 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
 from dra_scheduling.victims.borrowers import is_protected
+from dra_scheduling.victims.eviction_backoff import has_yielded
 
 
 def owners_of(job: Job, pods: Sequence[Pod]) -> tuple[tuple[str, str, str], ...]:
@@ -52,9 +53,10 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     rolled = (replica.service, replica.cohort, jobs.rollouts.role_of(pods[0])) if replica else ()
     # Only the first of a set is woken, and it must not stand for a user whose turn comes sooner.
     user = cluster.users.user_of(pods[0]) or ()
+    rights = (*serves, "yielded") if has_yielded(cluster, pods[0]) else serves
     return EquivalenceKey(
         pods=digest_of((sorted(filter(None, members)), job.root, *shared, *rolled)),
-        terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own, *user, *serves)),
+        terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own, *user, *rights)),
         run_time=repr(sorted({tuple(run_time_of(jobs, pod)) for pod in pods})),
         is_own=own is not None,
     )

@@ -43,6 +43,11 @@ class MemberTally:
         self._gone: dict[str, int] = {}
 
     @property
+    def has_begun(self) -> bool:
+        """Whether a member is bound, or has done its work."""
+        return bool(self.bound) or self.counts.total() > sum(sum(one.values()) for one in self.nodes.values())
+
+    @property
     def unbound(self) -> Counter[str]:
         """By leaf, the placed members that are not bound yet."""
         return Counter({leaf: sum(nodes.values()) for leaf, nodes in self.nodes.items()}) - Counter(self.bound_by_leaf)

@@ -24,6 +24,7 @@ TERMS = "dra-scheduler.dev/terms"
 PREEMPT = "Preempt"
 RECLAIM = "Reclaim"
 CONSOLIDATE = "Consolidate"
+OVERRUN = "Overrun"
 
 EVICTION_REFUSED = "the API server refused the eviction of"
 """The binder names such a victim in `status.reason`, because KAI's CRD would prune a field of its own."""
@@ -88,7 +89,7 @@ class BindPromise(Value, frozen=True, kw_only=True):
     """Node and devices are only promised: the binder evicts the victims, and binds nothing.
 
     When they are gone, the scheduler replaces the decision by one without a promise. At `expires` (RFC 3339) it gives
-    up. `reason` is `PREEMPT`, `RECLAIM` or `CONSOLIDATE`; `victim_claims` are the victims' claims as `namespace/name`.
+    up. `reason` is `PREEMPT` or one of those beside it; `victim_claims` are the victims' claims as `namespace/name`.
     `awaited` are the UIDs of pods that leave anyway, `destinations` the nodes that have room for moved victims.
     """
 

@@ -58,6 +58,14 @@ class LoneStart(Value, frozen=True, kw_only=True):
     retry_at: str = ""
 
 
+class Overrun(Value, frozen=True, kw_only=True):
+    """When the job with this `uid` was last reported for outrunning a `maxRunTime`, and whether that has evicted it."""
+
+    uid: str = ""
+    time: str = ""
+    has_yielded: bool = False
+
+
 class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     """Times are RFC 3339. Pods that have started since `spared_since` are not evicted before `spared_until`.
 
@@ -77,6 +85,7 @@ class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     awaited_start: AwaitedStart | None = None
     is_limited: bool = False
     lone_start: LoneStart = LoneStart()
+    overrun: Overrun | None = None
 
 
 class EvictionRecord(NamespacedObject, frozen=True):

@@ -30,7 +30,7 @@ def gangs_of(cluster: Cluster, pods: Iterable[Pod]) -> Iterable[Job]:
 
 def pending_members(cluster: Cluster, job: Job) -> list[Pod]:
     """Return the members that wait for a place."""
-    return [pod for pod in filter(cluster.is_pending, cluster.jobs.members(job)) if not cluster.pauses.refusal(pod)]
+    return [pod for pod in filter(cluster.is_pending, cluster.jobs.members(job)) if not cluster.policy_refusal(pod)]
 
 
 def awaits_nodes(cluster: Cluster, job: Job) -> bool:

@@ -109,7 +109,7 @@ class VictimSearch:
         self._occupants, self._on, self._now = occupants, occupants.on, now
         self._budgets = Budgets(occupants)
         self._is_moving = isinstance(rights, Consolidate)
-        self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not rights.has_moves
+        self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not rights.keeps_budgets
         self._move_room: MoveRoom | None = None
         self._without_room: set[frozenset[Unit]] = set()
         self._lone_tier: Tier | None = None

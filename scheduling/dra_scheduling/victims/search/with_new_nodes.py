@@ -84,7 +84,8 @@ class NodesWithVictims:
                 return None
             units, result = found
             offenders = {*rights.unjustified(units), *rights.against_services(units)}
-            violating = {} if self._may_violate else Budgets(self._occupants).violations(occupants_of(units))
+            may_violate = self._may_violate and not rights.keeps_budgets
+            violating = {} if may_violate else Budgets(self._occupants).violations(occupants_of(units))
             offenders.update(unit for unit in units if any(one in violating for one in unit.occupants))
             if not offenders:
                 return result if units and result.created and self._is_permitted(rights, units, result) else None
@@ -101,7 +102,7 @@ class NodesWithVictims:
             [one for one in units_of(self._occupants, pods, tiers) if not one.is_substitute]
         )
         self._retry(protections.retry_at)
-        if self._may_violate:
+        if self._may_violate and not rights.keeps_budgets:
             return units
         budgets = Budgets(self._occupants)
         return [unit for unit in units if not budgets.violations(unit.occupants)]

@@ -116,6 +116,15 @@ def test_a_queue_reclaims_its_quota(replay):
     assert {name: one["maxSeconds"] for name, one in run["waits"]["byQueue"].items()} == {"a": GRACE, "b": GRACE + 60}
 
 
+def test_a_job_yields_once_it_has_outrun_the_maximum_of_its_queue(replay):
+    queue = team("a", 8)
+    queue["spec"]["maxRunTime"] = "1h"
+
+    run = replay(table("long,0,20000,8,a", "next,600,9000,8,a", more="queue"), nodes(1, queue))
+
+    assert [(one["job"], one["reason"]) for one in run["evictions"]] == [(0, "Overrun")]
+
+
 def test_with_a_queue_usage_the_queue_that_had_less_goes_first(replay):
     usage = {
         "apiVersion": "dra-scheduler.dev/v1alpha1",

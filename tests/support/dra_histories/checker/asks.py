@@ -135,7 +135,7 @@ def is_allowed(books: Books, ask: Ask, staying: Collection[Member], beside: Ask 
             and gpus(books.below(queue, safe)) + amount > queue.quota
         ):
             return False
-    return not books.is_detached(ask.job)
+    return not books.is_detached(ask.job) and not books.is_too_long(ask.gang)
 
 
 def is_in_quota(books: Books, ask: Ask, staying: Collection[Member]) -> bool:

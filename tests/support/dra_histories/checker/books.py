@@ -31,6 +31,8 @@ class Member:
     assumed_at: float = inf
     is_overdue: bool = False
     is_ready: bool = False
+    run: tuple[float, float] = (inf, inf)
+    """When its gang started, and the maximum run time then."""
 
     @property
     def runs(self) -> bool:
@@ -153,6 +155,11 @@ class Books:
         """Whether so many waiting pods of a gang find their volumes, given the free GPUs of each node."""
         self.evictions: list[tuple[Member, Member | None]] = []
         """Each victim with the pod that it made room for."""
+        self.limited_at: dict[str, float] = {}
+        """When the maximum run time of each queue was last edited."""
+        self.started: set[str] = set()
+        self.yielded: dict[Gang, float] = {}
+        """When each gang was first evicted for an overrun."""
         self.shrunk_at = -inf
         """When a node or a queue last lost GPUs."""
         self.colliding: list[Member] = []
@@ -195,6 +202,8 @@ class Books:
                 pod = self.pods[event.pod]
                 pod.is_nominated, pod.nomination = bool(event.node), (self.now, event.node or pod.nomination[1])
             case ev.Evicted():
+                if event.reason == ev.OVERRUN:
+                    self.yielded.setdefault(self.pods[event.pod].gang, self.now)
                 self.evictions.append((self.pods[event.pod], self.known.get(event.preemptor)))
                 self._leave(self.pods[event.pod])
             case ev.Deleted():
@@ -226,6 +235,8 @@ class Books:
 
     def _set_queue(self, queue: ev.QueueSet) -> None:
         old = self.queues.get(queue.name, queue)
+        if queue.max_run_time != old.max_run_time:
+            self.limited_at[queue.name] = self.now
         if queue.quota < old.quota:
             self.shrunk_at = self.now
         if queue.parent in {"", *self.queues}:
@@ -236,6 +247,21 @@ class Books:
                 queue = queue._replace(parent=old.parent)
             self._mistyped.add(queue.name)
         self.queues[queue.name] = queue
+
+    def max_run_time(self, job: ev.Submitted) -> float:
+        queues = () if job.is_service or job.never_ends or job.is_system else self.path(job.queue)
+        return min((one.max_run_time or inf for one in queues), default=inf)
+
+    def is_too_long(self, gang: Gang) -> bool:
+        """Whether it may not start, by the run time that it declares."""
+        return not gang.running and gang.workload.declared > self.max_run_time(gang.workload)
+
+    def has_estimate(self, job: ev.Submitted) -> bool:
+        return bool(job.declared) or (not job.is_service and any(one.default_run_time for one in self.path(job.queue)))
+
+    def has_yielded(self, job: ev.Submitted) -> bool:
+        """Whether it has lost its right to evict by an overrun."""
+        return any(one.workload is job for one in self.yielded)
 
     def is_detached(self, job: ev.Submitted) -> bool:
         """Whether its queue's parent was mistyped while it was idle or no scheduler ran. Else the old one holds."""
@@ -283,6 +309,9 @@ class Books:
         if reached and not pod.gang.running and -inf < pod.nomination[0] < time and self._is_unseen(time):
             # To the scheduler the gang has never been without a member.
             pod.gang.reached = reached
+        own = self.now, self.max_run_time(pod.gang.workload)
+        pod.run = min((one.run for one in pod.gang.running), default=own)
+        self.started.add(pod.made.workload)
         pod.node, pod.devices, pod.bound_at, pod.is_ready = event.node, event.devices, self.now, event.is_ready
         for gang in {one.gang for one in self.pods.values() if not one.node} - {pod.gang}:
             gang.was_overtaken |= gang.workload.queue == pod.gang.workload.queue
@@ -340,7 +369,7 @@ class Books:
 
     def is_endless(self, pod: Member) -> bool:
         job = pod.gang.workload
-        return not job.declared and (job.is_service or self.now > pod.bound_at + OLD_SECONDS)
+        return not self.has_estimate(job) and (job.is_service or self.now > pod.bound_at + OLD_SECONDS)
 
     def share_a_queue(self, one: ev.Submitted, other: ev.Submitted) -> bool:
         return not {*self.path(one.queue)}.isdisjoint(self.path(other.queue))

@@ -40,6 +40,7 @@ class QueueSet(NamedTuple):
         return next((one for one in self.models if one.name == model), ModelTerms(model))
 
 
+OVERRUN = "Overrun"
 FAULTY = "DeviceFault"
 COLLISION = "Collision"
 COLLIDE, PART, REJECT = "collide with", "part from", "reject"
@@ -129,6 +130,8 @@ class Submitted(NamedTuple):
     names_priority: bool = True
     is_semi: bool = False
     """It is labelled `semi-preemptible`."""
+    never_ends: bool = False
+    """It is of a kind that serves, whatever its label says. No run time of its queue applies."""
     user: str = ""
     """The label `user` of its pod. All workloads that have one are equal lone pods of one queue."""
 

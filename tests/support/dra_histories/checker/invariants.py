@@ -13,6 +13,7 @@ from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.places import Places
 from dra_histories.checker.rights import Evictions, awaits_victims_until
 from dra_histories.checker.room import bind_faults, idle_faults
+from dra_histories.checker.run_limits import overlong_starts
 from dra_histories.checker.shares import unfair_reclaims
 from dra_histories.checker.user_turns import UserTurns
 from dra_histories.checker.waits import Waits
@@ -96,6 +97,7 @@ class _Reader:
             yield from self._repeated(events)
             self._disturbed_at = time
         yield from self._turns.see(events)
+        yield from overlong_starts(books, [books.pods[one.pod] for one in events if kind is ev.Bound])
         for event in events:
             yield from self._pauses.see(event)
             yield from self._places.see(event)

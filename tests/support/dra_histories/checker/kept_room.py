@@ -45,7 +45,7 @@ class KeptRoom:
         if may_spare(books, holder.gang, sum(holder.sizes)):
             return True
         is_protected = job.budget or min_runtime(books, job, holder.job) or books.is_spared(job.workload)
-        is_protected = is_protected or is_safe_in_quota(books, job)
+        is_protected = is_protected or is_safe_in_quota(books, job) or books.has_yielded(holder.job)
         if (books.outranks(holder.job, job) or self._stays_reclaimable(holder)) and not is_protected:
             return False
         staying = [one for one in self._staying if one.runs and (books.is_endless(one) or self._outlasts(one))]

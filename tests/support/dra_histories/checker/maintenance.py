@@ -26,7 +26,9 @@ class Maintenance:
         if job.is_system or job.is_rivals or books.now >= end or decided < self._announced[node.name, node.maintenance]:
             return
         # Whichever queue's default applies, it is no shorter than this.
-        defaults = (one.default_run_time or inf for one in books.queues.values())
+        defaults = (
+            min(one.default_run_time, books.max_run_time(job)) for one in books.queues.values() if one.default_run_time
+        )
         run_time = job.declared or min(defaults, default=inf)
         is_replacement = any(one.node and one.bound_at < books.now for one in gang.members)
         if decided >= start or not (is_replacement or decided + run_time <= start):

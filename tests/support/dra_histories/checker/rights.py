@@ -11,6 +11,7 @@ from dra_histories.checker.outages import outages
 from dra_histories.checker.reclaim_delays import must_spare
 from dra_histories.checker.rivals import collisions
 from dra_histories.checker.room import packs, serves
+from dra_histories.checker.run_limits import overrun_faults
 from dra_histories.checker.services import is_safe, is_safe_in_quota, may_cede, may_surge
 
 GRACE_SECONDS = 60.0
@@ -92,16 +93,20 @@ class Evictions:
         elif now < gang.waits_until:
             yield "right", "while its owner backs off"
 
-    def _for_job(self, pod: Member, eviction: ev.Evicted) -> Iterator[tuple[str, str]]:
+    def _for_job(self, pod: Member, eviction: ev.Evicted) -> Iterator[tuple[str, str]]:  # noqa: C901  one case a right
         books, victim = self._books, pod.gang.workload
         preemptor = books.known[eviction.preemptor]
         job = preemptor.gang.workload
         if preemptor.node and not preemptor.gang.is_in_part:
             yield "right", f"for the replacement of {eviction.preemptor}, whose gang needs none"
+        if books.yielded.get(preemptor.gang, inf) < preemptor.created_at:
+            yield "right", f"for {eviction.preemptor}, which was itself evicted for an overrun"
         may_move = eviction.reason == ev.MOVED and is_safe_in_quota(books, victim) and not victim.is_semi
         is_exempt = job.is_system or may_move
         if preemptor.gang is pod.gang:
             yield "right", "for its own gang"
+        elif eviction.reason == ev.OVERRUN:
+            yield from overrun_faults(books, pod, preemptor)
         elif not is_exempt and is_safe(books, pod.gang, preemptor.gang) and not self._is_marked_surplus(pod):
             yield "right", "though it is not preemptible"
         elif (victim.is_guest or job.is_guest) and (eviction.reason == ev.MOVED or not books.outranks(job, victim)):
@@ -160,7 +165,7 @@ class Evictions:
 
     def _is_reclaimed(self, pod: Member) -> bool:
         eviction = self._victims[pod]
-        if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED, ev.DRAINED}:
+        if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED, ev.DRAINED, ev.OVERRUN}:
             return False
         return not _may_preempt(self._books, self._books.known[eviction.preemptor].gang.workload, pod.gang.workload)
 

@@ -175,4 +175,4 @@ def _may(books: Books, gang: Gang, amount: float, ahead: set[Gang]) -> bool:
         reserved = sum(sum(sizes_of(one)) for one in rivals if not books.is_preemptible(one.workload))
         if not books.is_preemptible(gang.workload) and gpus(books.below(queue, safe)) + amount + reserved > queue.quota:
             return False
-    return not books.is_detached(gang.workload)
+    return not books.is_detached(gang.workload) and not books.is_too_long(gang)

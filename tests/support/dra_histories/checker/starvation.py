@@ -20,7 +20,7 @@ def lasting_pods(books: Books, ask: Ask, running: list[Member]) -> list[Member] 
         return staying
     victims = [one for one in victims_of(books, ask, staying) if not books.is_spared(one.made.workload)]
     left = [one for one in staying if one not in victims]
-    return left if victims and can_start(books, ask, left) else None
+    return left if victims and not books.has_yielded(ask.job) and can_start(books, ask, left) else None
 
 
 def awaits_long_job(books: Books, ask: Ask, lasting: list[Member], waiting: Mapping[Gang, Ask | None]) -> bool:
@@ -39,7 +39,7 @@ def awaits_long_job(books: Books, ask: Ask, lasting: list[Member], waiting: Mapp
         others = (one for one in ending if in_queues and books.share_a_queue(gang.workload, one.gang.workload))
         there = [one for one in ending if one.node in nodes]
         # Small jobs may use the room until a declared end.
-        if any(one.gang.workload.declared for one in (*there, *others)):
+        if any(books.has_estimate(one.gang.workload) for one in (*there, *others)):
             return True
         if there and not can_start(books, holder, lasting, dict.fromkeys(books.nodes.keys() - nodes, inf)):
             return True

@@ -50,4 +50,5 @@ class UserTurns:
         held = [one.gang.workload.user for one in pods if one not in waiting]
         own = sum(one.gang.workload.user == job.user and one.bound_at < books.now for one in pods)
         held += [user for time, user in self._ended if time > since]
+        waiting = [one for one in waiting if one.gang.workload.declared == job.declared]
         return [one for one in waiting if one.created_at < since and held.count(one.gang.workload.user) < own]

@@ -114,7 +114,7 @@ class Verdicts:
         books = self._books
         if not may_start(books, ask, ask.gang.running):
             return Verdict(RIGHT, "it is too large for the cluster or its queue")
-        if not self._right_to(ask, staying, closed, is_sure=False):
+        if books.has_yielded(ask.job) or not self._right_to(ask, staying, closed, is_sure=False):
             if ask.is_fraction and may_start(books, ask, staying):
                 return Verdict(UNJUDGED, "its fractions might fit")
             return Verdict(RIGHT, "it has neither room nor victims")

@@ -51,6 +51,7 @@ from dra_scheduling.model.metadata.revocations import (
     with_pod_version,
     with_term,
 )
+from dra_scheduling.model.metadata.run_limit import with_run_limit
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import scheduler_of
 from dra_scheduling.queues.amounts import DeviceResource
@@ -204,6 +205,7 @@ class BindRequestWriter(QueuedWriter, OldBindRequestWriter):
             if writes.is_incomplete:
                 return WriteResult.DROPPED
             wanted = bind_request(assignment, self.backoff_limit, writes.gang_id, self.gpu)
+            wanted = with_run_limit(wanted, assignment.run_limit)
             wanted = with_term(with_kept_queue(wanted, assignment.queue), self.term())
             wanted = with_pod_version(wanted, (self.cache.get(Pod, pod.key) or pod).metadata.resource_version)
             try:

@@ -27,6 +27,7 @@ from dra_scheduling.model.metadata.revocations import (
     with_term,
     withdrawn,
 )
+from dra_scheduling.model.metadata.run_limit import run_limit, with_run_limit
 from dra_scheduling.wire import write
 from dra_scheduling.wire.carried_fields import with_carried_decision
 
@@ -188,4 +189,5 @@ def _successor(found: BindRequest, wanted: BindRequest) -> BindRequest:
         owner_references=wanted.metadata.owner_references,
     )
     successor = with_kept_queue(BindRequest(metadata=metadata, spec=spec), kept_queue(wanted))
+    successor = with_run_limit(successor, run_limit(wanted))
     return with_term(with_pod_version(successor, pod_version(wanted)), term_of(wanted))
