@@ -129,6 +129,10 @@ def eviction_obstacle(cluster: Cluster, eviction: Eviction, settings: EvictionSe
         return next(_of_drained(cluster, eviction, settings), "")
     if isinstance(eviction, Stranded):
         return next(_of_stranded(cluster, eviction, settings, now), "")
+    return _obstacle_for_job(cluster, eviction, settings, now)
+
+
+def _obstacle_for_job(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, now: float) -> str:
     if missed_start(cluster, eviction.found, now):
         return "a maintenance would close the node before the victims are gone"
     with victims_staying(cluster, evicting_nominees(cluster, (one.pod for one in eviction.found.pods))):
