@@ -15,9 +15,11 @@ def _add_uninstall(command: argparse.ArgumentParser) -> None:
 UNINSTALL = Command(
     name="uninstall",
     summary="print what is installed, for kubectl delete",
-    description="Prints the operator and the CRDs that a cluster has. With the CRDs go all Queues and PodGroups.\n"
+    description="Prints the operator, the CRDs, and those of our PriorityClasses that no workload uses. With the\n"
+    "CRDs go all Queues, PodGroups and recorded GPU hours. It warns of workloads that still name this scheduler.\n"
     "It refuses while NodePools or NodeClaims are left, or a finalizer would hold a CRD. Nothing is changed.",
     examples=(
+        ("first read the warnings", "dra uninstall > installed.yaml"),
         ("remove everything", "dra uninstall | kubectl delete -f -"),
         ("but the CRDs that KAI Scheduler uses", "dra uninstall --without kai | kubectl delete -f -"),
     ),

@@ -3,14 +3,17 @@
 import argparse
 import asyncio
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from datetime import timedelta
 from functools import partial
 from http import HTTPStatus
 from urllib.parse import quote
 
 import yaml
 
+from dra_cli.commands.doctor.installation import installation_in
 from dra_cli.commands.install.run import KubectlDumper
+from dra_cli.commands.uninstall.dependent_workloads import WORKLOAD_PATHS, PodSource, pod_sources
 from dra_cli.manifests.shipped_files import DEFINITION, INSTALLED, other_owner, owner_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.live_cluster import LiveCluster
@@ -19,13 +22,13 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS, NODES, PODS
-from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION
-from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
+from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS, NODES
+from dra_operator.settings import Role
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
 from dra_scheduling.nodeclaims.conditions import OWN_GROUP
 from dra_scheduling.nodeclaims.leftover_marks import unmarking_patch
+from dra_scheduling.settings.setting import SettingsError
 
 COLLECTED = frozenset({"foregroundDeletion", "orphan"})
 """The finalizers that the garbage collector removes."""
@@ -41,6 +44,8 @@ BESIDE_KARPENTER = (
 )
 UNMARK = "Once the operator is gone, run `dra-operator --unmark-nodes`"
 RECREATE = "Once the admission policy is gone, make them anew: docs/start/trial.md#6-go-back"
+RENAME = "Remove their schedulerName, or their next pods will wait for ever"
+EXPORT = "Before you delete the CRDs, save them with `dra queues --usage -o csv`"
 FINALIZERS = "deleting the CRDs would wait for these finalizers. Delete the objects while their controller runs"
 
 
@@ -51,6 +56,8 @@ def run_uninstall(arguments: argparse.Namespace) -> int:
         objects = asyncio.run(_removable(cluster, frozenset(arguments.without)))
     except ApiError as error:
         raise UnusableInputError(InputProblem("cluster", cluster.live.server, "-", str(error))) from error
+    except SettingsError as error:
+        raise UnusableInputError(InputProblem("environment", "setting", "-", str(error))) from error
     yaml.dump_all(map(_reference, objects), sys.stdout, Dumper=KubectlDumper, explicit_start=True)
     return 0
 
@@ -73,33 +80,59 @@ async def _removable(cluster: ExaminedCluster, without: frozenset[str]) -> list[
     problems = _problems(contents, set(map(_name, machines)), advice)
     raise_if_any((*problems, *await _helm_problems(cluster, installed)))
     await _warn_of_marks(cluster)
-    await _warn_of_pending_pods(cluster)
-    return installed
-
-
-async def _warn_of_pending_pods(cluster: ExaminedCluster) -> None:
+    _warn_of_hours(contents)
     try:
-        unbound = await _items(cluster, PODS.path, fieldSelector="spec.nodeName=,status.phase=Pending")
+        workloads = [
+            one | {"kind": kind} for kind, path in WORKLOAD_PATHS.items() for one in await _items(cluster, path)
+        ]
     except ApiError as error:
-        sys.stderr.write(f"warning: could not check for pods that would wait for ever ({error}). {RECREATE}\n")
-        return
-    if names := [
-        _name(one | {"kind": "Pod"})
-        for one in unbound
-        if {GUEST_ANNOTATION, OPTED_IN_ANNOTATION}.intersection(one["metadata"].get("annotations") or ())
-        and one["spec"].get("schedulerName") != KUBE_SCHEDULER_NAME
-    ]:
-        sys.stderr.write(f"warning: pods that admission gave to us will wait for ever: {some_of(names)}. {RECREATE}\n")
+        _warn(f"could not check for pods that would wait for ever ({error}), so all PriorityClasses are kept")
+        return [one for one in installed if one["kind"] != "PriorityClass"]
+    own = set(map(_name, installed))
+    sources = [one for one in pod_sources(workloads) if one.workload not in own]
+    await _warn_of_workloads(cluster, sources)
+    return list(_without_used_classes(installed, sources))
+
+
+def _without_used_classes(installed: Iterable[Json], sources: Sequence[PodSource]) -> Iterator[Json]:
+    """Leave out the PriorityClasses in use: the API server refuses a pod that names a missing one."""
+    for value in installed:
+        among = sources if value["kind"] == "PriorityClass" else ()
+        if users := sorted({one.workload for one in among if one.priority_class == value["metadata"]["name"]}):
+            _warn(f"{_name(value)} is kept for {some_of(users)}")
+        else:
+            yield value
+
+
+async def _warn_of_workloads(cluster: ExaminedCluster, sources: Sequence[PodSource]) -> None:
+    waiting = [one for one in sources if one.scheduler not in {"", KUBE_SCHEDULER_NAME}]
+    if given := sorted({one.workload for one in waiting if one.is_by_admission}):
+        _warn(f"pods that admission gave to us will wait for ever: {some_of(given)}. {RECREATE}")
+    names = (await installation_in(cluster, None, is_expected=True)).settings_of(Role.SCHEDULER).scheduler_name
+    if naming := sorted({one.workload for one in waiting if one.scheduler in names and not one.is_by_admission}):
+        _warn(f"these workloads still name this scheduler. {RENAME}:")
+        sys.stderr.writelines(f"  {one}\n" for one in naming)
+
+
+def _warn_of_hours(contents: Iterable[Json]) -> None:
+    statuses = (one.get("status") or {} for one in contents if one["kind"] == "DeviceUsage")
+    entries = (entry for one in statuses for entry in one.get("entries") or ())
+    if sum(one.get("deviceSeconds", 0) for one in entries) >= timedelta(hours=1).total_seconds():
+        _warn(f"the recorded GPU hours are deleted too. {EXPORT}")
+
+
+def _warn(message: str) -> None:
+    sys.stderr.write(f"warning: {message}\n")
 
 
 async def _warn_of_marks(cluster: ExaminedCluster) -> None:
     try:
         marked = [one["metadata"]["name"] for one in await _items(cluster, NODES.path) if unmarking_patch(one)]
     except ApiError as error:
-        sys.stderr.write(f"warning: could not check the nodes for our marks ({error}). {UNMARK}\n")
+        _warn(f"could not check the nodes for our marks ({error}). {UNMARK}")
         return
     if marked:
-        sys.stderr.write(f"warning: our marks keep autoscalers or pods away from {some_of(marked)}. {UNMARK}\n")
+        _warn(f"our marks keep autoscalers or pods away from {some_of(marked)}. {UNMARK}")
 
 
 def _problems(contents: Iterable[Json], machines: set[str], advice: str) -> Iterator[InputProblem]:
