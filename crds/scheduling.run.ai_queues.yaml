@@ -24,6 +24,7 @@ spec:
         - {name: Parent, type: string, jsonPath: .spec.parentQueue}
         - {name: Priority, type: integer, jsonPath: .spec.priority}
         - {name: GPU-Quota, type: number, jsonPath: .spec.resources.gpu.quota}
+        - {name: GPU-Limit, type: number, jsonPath: .spec.resources.gpu.limit}
         - {name: Fair-Share, type: string, jsonPath: .status.gpus.fairShare}
         - {name: Allocated, type: string, jsonPath: .status.gpus.allocated}
         - {name: Requested, type: string, jsonPath: .status.gpus.requested}

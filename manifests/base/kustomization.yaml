@@ -11,4 +11,5 @@ resources:
   - flow-schema.yaml
   - fractions.yaml
   - opt-in.yaml
+  - queue-warnings.yaml
   - service.yaml

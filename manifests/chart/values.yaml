@@ -114,6 +114,10 @@ defaultQueue:
     cpu: {quota: -1, limit: -1, overQuotaWeight: 1}
     memory: {quota: -1, limit: -1, overQuotaWeight: 1}
 
+# An admission policy that warns of a Queue with an omitted limit, which means 0. It refuses nothing.
+queueWarnings:
+  enabled: true
+
 # KAI's PriorityClasses: train, build-preemptible, build and inference.
 priorityClasses:
   enabled: false

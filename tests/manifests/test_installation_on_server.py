@@ -263,3 +263,46 @@ def test_the_crds_alone_are_uninstalled_unless_a_finalizer_would_hold_them(admin
     # At once, while the server has no cache of the new kinds.
     admin.run(f"{install}\n{UNINSTALL}")
     assert not api.items(DEFINITIONS)
+
+
+def test_kubectl_warns_of_an_omitted_limit_and_the_sample_has_one(admin: Administrator) -> None:
+    admin.run("dra install --no-operator | kubectl apply -f -")
+    await_crds(admin.api)
+    sample = f"cat <<END\n{dra('install', '--sample', 'team-queue').out}END\n"
+    apply = f"({sample}) | grep -v limit: | kubectl apply --dry-run=server -f -"
+
+    wait_until(lambda: "spec.resources.gpu has no limit" in admin.attempt(apply).stderr, "the warning")
+
+    assert "created" in admin.run(apply)
+    admin.run(f"({sample}) | kubectl apply --warnings-as-errors -f -")
+    assert admin.run("kubectl get queues --no-headers").split()[:3] == ["my-team", "4", "-1"]
+
+
+def test_uninstalling_keeps_the_classes_in_use_and_names_what_is_lost(admin: Administrator) -> None:
+    api = admin.api
+    admin.run(f"helm install dra {CHART} -n dra --create-namespace --set priorityClasses.enabled=true")
+    await_crds(api)
+    admin.run("""
+        kubectl create deployment web --image=web --replicas=0
+        kubectl patch deployment web -p 'spec: {template: {spec: {schedulerName: dra-scheduler}}}'
+        kubectl patch deployment web -p 'spec: {template: {spec: {schedulerName: null, priorityClassName: inference}}}'
+        kubectl create cronjob rare --image=job --schedule=@yearly
+        kubectl patch cronjob rare -p 'spec: {jobTemplate: {spec: {template: {spec: {schedulerName: dra-scheduler}}}}}'
+    """)
+    owner = {"apiVersion": "ray.io/v1", "kind": "RayCluster", "name": "ray", "uid": "ray", "controller": True}
+    api.create(manifests.node("n"))
+    api.create(manifests.pod("", nodeName="n") | {"metadata": {"name": "head", "ownerReferences": [owner]}})
+    api.create(manifests.pod("bound", nodeName="n"))
+    api.create(manifests.pod("ended", priorityClassName="train"))
+    admin.run("kubectl patch pod ended --subresource=status -p 'status: {phase: Failed}'")
+    status = {"entries": [{"queue": "a", "namespace": "a", "resource": "gpu", "deviceSeconds": 7200}]}
+    usage = {"apiVersion": "dra-scheduler.dev/v1alpha1", "kind": "DeviceUsage", "metadata": {"name": "default"}}
+    api.create(usage | {"status": status})
+
+    admin.run("helm uninstall dra -n dra --no-hooks")
+    said = admin.attempt(UNINSTALL).stderr
+
+    assert admin.run(f"kubectl get priorityclasses {OURS} -o name") == "priorityclass.scheduling.k8s.io/inference\n"
+    assert "PriorityClass inference is kept for Deployment default/web\n" in said
+    assert "for ever:\n  CronJob default/rare\n  RayCluster default/ray\nwarning" in said
+    assert "GPU hours are deleted" in said

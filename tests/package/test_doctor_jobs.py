@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from dra_builders import manifests
-from dra_cases.command import findings
+from dra_cases.command import dra, findings
 from dra_cli.commands.check.podgroups import cluster_with_jobs
 from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.doctor.job_checks import (
@@ -21,6 +21,7 @@ from dra_cli.commands.doctor.job_checks import (
 from dra_cli.commands.doctor.shard_checks import shard_findings
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_operator.settings import Settings
+from dra_scheduling.model.namespaces import OPT_IN_LABEL
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.wire import read
 
@@ -95,6 +96,14 @@ QUEUES = {
     "a pod waits for it": ([queue("team"), pod("p")], "does not exist (1 pending pod: default/p)"),
     "the label of a Job": ([DEFAULT, *with_pods(job({"labels": {QUEUE: "typo"}}))], "typo does not exist (2 pending"),
     "a parent": ([DEFAULT, queue("team", parentQueue="default-queue"), pod("p")], "has child queues (team)"),
+    "no limit": (
+        [DEFAULT, queue("team", resources={"gpu": {"quota": 4}})],
+        "warning: queue team: spec.resources.gpu.l",
+    ),
+    "a misspelt class": (
+        [NVIDIA, queue("default-queue", deviceResources=[{"name": "big", "deviceClasses": ["gpu.nvida.com"]}])],
+        "does not exist; did you mean gpu.nvidia.com?",
+    ),
     "an orphan": ([DEFAULT, queue("team", parentQueue="gone")], "warning: queue team is invalid"),
 }
 
@@ -178,3 +187,70 @@ def test_check_finds_a_job_set_that_neither_ignores_evictions_nor_restarts(of_jo
 
     path = "$.spec.replicatedJobs[0].template.spec.podFailurePolicy"
     assert [one.partition(":")[0] for one in found] == [f"warning JobSet default/big {path}"] * is_found
+
+
+def said_by(command, *objects):
+    return " ".join(dra(*command.split(), "-o", "table", text="\n---\n".join(map(json.dumps, objects))).out.split())
+
+
+@pytest.mark.parametrize("command", ["check -", "explain job/big -f -", "explain pod/big-0 -f -"])
+def test_a_misspelt_scheduler_is_told_from_another_one(command) -> None:
+    typos, others = ["dra-sheduler", "dar-scheduler", "dra"], ["kai-scheduler", "default-scheduler", "volcano"]
+
+    assert [one for one in typos + others if "mean dra-scheduler?" in said_by(command, job({}, one))] == typos
+
+
+@pytest.mark.parametrize("command", ["check -", "explain pod/p -f -"])
+def test_a_misspelt_class_of_a_claim_gets_the_right_name(command) -> None:
+    template = manifests.template("gpu", manifests.request("gpu", "gpu.nvida.com"))
+    asking = manifests.pod("p", manifests.from_template("gpu", "gpu"))
+
+    assert "did you mean gpu.nvidia.com?" in said_by(command, NVIDIA, PLUGIN, template, asking)
+
+
+LABELLED = {"labels": {QUEUE: "team"}}
+FORGETFUL = job(LABELLED, "")
+SELECTED = {"selector": {"matchLabels": {"a": "b"}}}
+TEMPLATE = {"metadata": {"labels": {"a": "b"}}, "spec": pod("", schedulerName="")["spec"]}
+
+
+@pytest.mark.parametrize(
+    "workload",
+    [
+        pod("p", LABELLED, schedulerName=""),
+        FORGETFUL,
+        FORGETFUL | {"apiVersion": "apps/v1", "kind": "Deployment", "spec": SELECTED | {"template": TEMPLATE}},
+    ],
+    ids=lambda one: one["kind"],
+)
+def test_a_queue_without_our_scheduler_is_found_unless_the_namespace_has_opted_in(workload) -> None:
+    opted = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "default", "labels": {OPT_IN_LABEL: "true"}}}
+
+    assert said_by("check -", workload).count(f"in no queue, and ignore {QUEUE}") == 1
+    assert "0 errors, 0 warnings" in said_by("check -", workload, opted)
+
+
+@pytest.mark.parametrize(
+    ("resources", "said"),
+    [
+        ({"cpu": {"limit": 128}}, "only 128 millicores: for 128 CPUs, write 128000"),
+        ({"memory": {"limit": 1024}}, "only 1024 MB: for 1024 GB, write 1024000"),
+        ({"gpu": {"quota": 5, "limit": -1}}, "add up to 9, but the nodes of the input have 8"),
+        ({"cpu": {"quota": -1, "limit": 4000}, "memory": {"limit": 16000}}, "0 errors, 0 warnings"),
+    ],
+)
+def test_check_warns_of_unlikely_amounts(resources, said) -> None:
+    half = {"gpu": {"quota": 4, "limit": -1}}
+    queues = queue("a", resources=half | resources), queue("b", resources=half)
+
+    assert said in said_by("check -", PLUGIN, *queues, queue("c", parentQueue="b", resources=half))
+
+
+def test_simulate_points_to_explain_which_raises_an_omitted_limit_to_the_quota() -> None:
+    objects = PLUGIN, ASKING, queue("default-queue", resources={"gpu": {"quota": 4}})
+
+    flag = "--explain default/p"
+
+    assert flag in said_by("simulate -", *objects)
+    assert "gpu.limit of Queue default-queue to 4" in said_by(f"simulate - {flag}", *objects)
+    assert "--explain" not in said_by("simulate -", PLUGIN, ASKING)

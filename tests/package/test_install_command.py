@@ -76,7 +76,7 @@ def test_a_setting_reaches_every_role_once() -> None:
 @pytest.mark.tools
 def test_the_policies_for_fractions_follow_the_scheduler_names_as_in_the_chart() -> None:
     def policies(objects):
-        return [one for one in objects if "AdmissionPolicy" in one["kind"]]
+        return [one for one in objects if "AdmissionPolicy" in one["kind"] and "queues" not in one["metadata"]["name"]]
 
     chart = [one.body for one in render(WITHOUT_CRDS | {"settings": {"DRA_SCHEDULER_NAME": "a, b"}})]
     usual = printed("--no-crds")

@@ -5,6 +5,7 @@ import sys
 from collections.abc import Iterable
 
 from dra_cli.emulation.loaded_manifests import LoadedManifests, UnknownField
+from dra_cli.terminal.near_names import scheduler_hint
 from dra_cli.terminal.output import Block, counted
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.refusals import in_short
@@ -68,7 +69,8 @@ def left_to_others(cluster: Cluster, pods: Iterable[Pod]) -> str:
         return ""
     verb = "is" if len(names) == 1 else "are"
     which = f"{len(names)} of its pods" if names != every else "its pods" if names[1:] else "its pod"
-    return f"{which} {verb} left to {in_short(sorted(set(names)), SHOWN)}"
+    hint = max(scheduler_hint(one, cluster.scheduler_names) for one in set(names))
+    return f"{which} {verb} left to {in_short(sorted(set(names)), SHOWN)}{hint}"
 
 
 def other_schedulers(cluster: Cluster, namespace: str | None = None) -> list[Block]:

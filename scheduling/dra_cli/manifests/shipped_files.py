@@ -73,5 +73,6 @@ def crd_files(without: frozenset[str] = frozenset()) -> list[Path]:
 def samples() -> dict[str, list[Path]]:
     """Return the files of each sample by its name: a file without its suffix, or a folder."""
     places = [EXAMPLE.parent, *ROOT.glob("manifests/samples/*"), *ROOT.glob("manifests/overlays/queues/*.yaml")]
+    places.append(ROOT / "manifests/team-queue.yaml")
     found = {place.stem: sorted(place.glob("*.yaml")) if place.is_dir() else [place] for place in places}
     return {name: found[name] for name in sorted(found.keys() - {"kustomization"})}

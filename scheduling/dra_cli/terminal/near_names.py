@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable, Sequence
 from difflib import get_close_matches
 
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.model.ids import ObjectKey
 
 MOST = 3
@@ -41,6 +41,14 @@ def _where(key: ObjectKey) -> str:
 
 def _hint(similar: str) -> str:
     return f"; did you mean {similar}?" if similar else ""
+
+
+def scheduler_hint(name: str, ours: Collection[str]) -> str:
+    """Return "; did you mean ...?" for a misspelt schedulerName of ours, else nothing."""
+    # Most schedulers have this ending, so only what precedes it tells a typo from another scheduler.
+    stem = name.removesuffix("-scheduler")
+    alike = (one for one in ours if stem == name or did_you_mean(stem, [one.removesuffix("-scheduler")], 0.65))
+    return did_you_mean(name, alike, 0.85) or _hint(f"{name}-scheduler" if f"{name}-scheduler" in ours else "")
 
 
 def near_keys(wanted: ObjectKey, keys: Collection[ObjectKey]) -> list[ObjectKey]:

@@ -3,6 +3,7 @@
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from difflib import get_close_matches
 from enum import IntEnum, IntFlag, auto
 from functools import cache, reduce
 from typing import TypeVar
@@ -257,6 +258,11 @@ def in_short(texts: Sequence[str], most: int, separator: str = ", ") -> str:
     left = len(texts) - most
     rest = f"{separator.removeprefix(',')}and {left} more" if left > 0 else ""
     return separator.join(texts[:most]) + rest
+
+
+def did_you_mean(name: str, known: Iterable[str], similarity: float = 0.8) -> str:
+    """Return the end of a message with the known name that this one may be a misspelling of, else nothing."""
+    return "".join(f"; did you mean {one}?" for one in get_close_matches(name, known, 1, similarity))
 
 
 def _in_brackets(refusal: Refusal, short: dict[str, str]) -> str:

@@ -2,13 +2,18 @@
 
 from collections.abc import Collection, Iterator, Mapping
 
-from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.refusals import did_you_mean, in_short
+from dra_scheduling.basics.resources import CPU
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, figure
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, figure
 from dra_scheduling.queues.models import ModelGap
-from dra_scheduling.queues.queue_spec import QueueProblem, QueueTerms
+from dra_scheduling.queues.queue_spec import SPEC_UNITS, QueueProblem, QueueTerms
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.tree_repair import PARENT_PATH, SHOWN_NAMES
+from kube_cel.quantity import NANO_PER_UNIT
+
+UNIT_WORDS = {CPU: ("millicores", "CPUs"), MEMORY: ("MB", "GB")}
+"""The unit of a spec, and the one that people expect, which is 1,000 times as much."""
 
 
 def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tuple[QueueProblem, ...]:
@@ -19,6 +24,7 @@ def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tup
     return (
         *_about_move(tree, terms),
         *_about_limits(tree, terms),
+        *_about_units(terms),
         *_about_children(tree, terms),
         *_about_devices(tree, terms, classes),
         *_about_default(tree, terms),
@@ -111,6 +117,20 @@ def _about_limits(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
             yield QueueProblem("LimitAboveParent", f"{path}.limit", message)
 
 
+def _about_units(terms: QueueTerms) -> Iterator[QueueProblem]:
+    """Warn of less than one CPU or GB in all, or than half of one for each guaranteed GPU. Thousands are meant."""
+    gpus = terms.allowance(GPU).quota
+    least = max(1000, 500 * gpus // NANO_PER_UNIT if gpus < INFINITE else 0)
+    for resource, (unit, expected) in UNIT_WORDS.items():
+        for field, amount in zip(("quota", "limit"), terms.allowance(resource)[:2], strict=True):
+            if amount < INFINITE and 0 < (written := amount / SPEC_UNITS[resource]) < least and written % 1000:
+                message = (
+                    f"the {resource} {field} is only {written:g} {unit}: "
+                    f"for {written:g} {expected}, write {written * 1000:.0f}"
+                )
+                yield QueueProblem("AmountVerySmall", f"{terms.paths.get(resource, '$.spec')}.{field}", message)
+
+
 def _about_children(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
     promised: dict[str, int] = {}
     for child in tree.children(terms.name):
@@ -141,5 +161,5 @@ def _about_devices(tree: QueueTree, terms: QueueTerms, classes: Collection[str])
             message = f"an older queue defines {defined.name} differently, and its definition is used"
             yield QueueProblem("DeviceResourceConflict", path, message)
         elif classes and (unknown := [name for name in defined.device_classes if name not in classes]):
-            message = f"DeviceClass {unknown[0]} of {defined.name} does not exist"
+            message = f"DeviceClass {unknown[0]} of {defined.name} does not exist{did_you_mean(unknown[0], classes)}"
             yield QueueProblem("DeviceClassNotFound", f"{path}.deviceClasses", message)

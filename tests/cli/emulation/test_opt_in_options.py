@@ -32,8 +32,10 @@ def test_guests_are_simulated_one_by_one_and_without_a_queue():
     assert dra("simulate", "-", "-o", "table", OPTIONS, text=INPUT).out.count("nvidia.com/gpu=1") == 1
 
 
-def test_check_misses_no_queue_for_a_guest():
-    assert json.loads(dra("check", "-", OPTIONS, text=INPUT).out) == []
+def test_check_misses_no_queue_for_a_guest_but_says_that_it_is_no_gang():
+    (found,) = json.loads(dra("check", "-", OPTIONS, text=INPUT).out)
+
+    assert "ignore kai.scheduler/batch-min-member" in found["message"]
 
 
 def test_explain_says_that_a_pod_is_a_guest():

@@ -253,7 +253,7 @@ def _install(plane: ControlPlane, screen: Screen) -> None:
         if is_at_least("1.36"):
             await_fraction_policies(api)
     policies = sorted({one["metadata"]["name"] for one in applied if one["kind"].endswith("AdmissionPolicy")})
-    screen.say(f"  admission policies: {', '.join(policies) or 'none on this version of Kubernetes'}")
+    screen.say(f"  admission policies: {', '.join(policies)}")
 
 
 def _program(plane: ControlPlane, account: str, settings: Mapping[str, str], *, keeps: bool) -> Operator:

@@ -92,6 +92,7 @@ def values_schema() -> Json:
             kubeconfigSecret=TEXT,
         ),
         defaultQueue=_object(enabled=FLAG, resources=_object(gpu=amounts, cpu=amounts, memory=amounts)),
+        queueWarnings=_object(enabled=FLAG),
         priorityClasses=_object(enabled=FLAG),
         soleScheduler=_object(enabled=FLAG, nodeName=TEXT, apiServerPort=PORT, httpPort=PORT),
         fractions=_object(enabled=FLAG),

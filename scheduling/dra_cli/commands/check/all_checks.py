@@ -12,6 +12,7 @@ from dra_cli.commands.check.job_metadata import (
     metadata_remarks,
     misplaced_share_remarks,
     priority_class_remarks,
+    scheduler_remarks,
     uncounted_share_remarks,
 )
 from dra_cli.commands.check.nodepools import NodeSupply
@@ -19,7 +20,7 @@ from dra_cli.commands.check.offered_devices import OfferedDevices
 from dra_cli.commands.check.partition_sizes import UNEQUAL_PARTITIONS, counter_advice, sharing_queues
 from dra_cli.commands.check.podgroups import GroupChecks
 from dra_cli.commands.check.pods import CONTAINERS, PodContext, pod_remarks
-from dra_cli.commands.check.queues import QueueChecks
+from dra_cli.commands.check.queues import QueueChecks, overbooking_remarks
 from dra_cli.commands.check.resource_claims import ClaimContext, claim_remarks
 from dra_cli.commands.check.resource_slices import pool_remarks, sharing_remarks, slice_remarks
 from dra_cli.commands.check.storage import StorageChecks
@@ -120,6 +121,9 @@ class _Checks:
         if advice := counter_advice(self._empty.cluster):
             first = self._empty.cluster.queues.objects[sharing_queues(self._empty.cluster)[0]]
             yield subject_of(first), warning("$.spec.resources.gpu", f"{UNEQUAL_PARTITIONS}; {advice}")
+        if not self._manifests.of(NodePool):
+            yield from ((subject_of(queue), remark) for queue, remark in overbooking_remarks(self._empty.cluster))
+        yield from self._of_other_schedulers()
         for workload in filter(self._is_ours, self._manifests.workloads):
             subject = ManifestSubject(workload.kind, workload.key)
             yield from ((subject, remark) for remark in metadata_remarks(workload.metadata, self._priority_classes))
@@ -133,11 +137,21 @@ class _Checks:
             if (subject := ManifestSubject("Job", key)) in self._manifests.files:
                 yield subject, warning("$.spec.podFailurePolicy", str(mistake))
 
+    def _of_other_schedulers(self) -> Iterator[tuple[ManifestSubject, Remark]]:
+        names = self._manifests.settings.scheduler_names
+        for workload in self._manifests.workloads:
+            subject, meta = ManifestSubject(workload.kind, workload.key), workload.metadata
+            for template in workload.templates:
+                if not self._makes_ours(workload, name := _scheduler_in(template.raw)):
+                    keys = (*meta.labels, *meta.annotations, *_part(_part(template.raw, "metadata"), "labels"))
+                    yield from ((subject, one) for one in scheduler_remarks(name, map(str, keys), template.path, names))
+
     def _is_ours(self, workload: Workload) -> bool:
-        specs = (one.raw.get("spec") for one in workload.templates)
-        names = {str(spec.get("schedulerName") or "") for spec in specs if isinstance(spec, Mapping)}
+        return any(self._makes_ours(workload, _scheduler_in(one.raw)) for one in workload.templates)
+
+    def _makes_ours(self, workload: Workload, scheduler: str) -> bool:
         meta = ObjectMeta(namespace=workload.key.namespace, owner_references=(workload.as_owner,))
-        return any(self._empty.cluster.opt_in.makes_ours(Pod(meta, PodSpec(scheduler_name=name))) for name in names)
+        return self._empty.cluster.opt_in.makes_ours(Pod(meta, PodSpec(scheduler_name=scheduler)))
 
     def _with_unknown_fields(self, value: KubernetesObject) -> Remarks:
         yield from (remarks := list(self._of(value)))
@@ -190,12 +204,15 @@ class _Checks:
         yield from (*of_devices, *self._storage.pod_remarks(pod), *self._topology.remarks(pod))
         yield from self._queues.pod_remarks(pod)
         yield from self._groups.pod_remarks(pod)
-        if pod.spec.scheduler_name in self._manifests.settings.scheduler_names:
+        if pod.spec.scheduler_name in (names := self._manifests.settings.scheduler_names):
             classes = self._priority_classes
             yield from metadata_remarks(pod.metadata, classes)
             yield from priority_class_remarks(pod.spec.priority_class_name, "$.spec.priorityClassName", classes)
             if has_uncounted_fraction(self._groups.jobs, pod):
                 yield warning("$.metadata.annotations", UNCOUNTED_FRACTION)
+        elif pod.metadata.controller is None:
+            keys = (*pod.metadata.labels, *pod.metadata.annotations)
+            yield from scheduler_remarks(pod.spec.scheduler_name, keys, "$.spec", names)
         pending = [one for one in replicas if not (one.spec.node_name or one.is_finished or one.metadata.is_deleting)]
         if pending and not of_devices:
             yield from self._on_empty_cluster(pending)
@@ -233,6 +250,14 @@ class _Checks:
         is_plain = any(remark.severity is Severity.ERROR or ".exactly" in remark.path for remark in remarks)
         if wanting and not is_plain and not any(claim_faults(spec, path)):
             yield from self._fitting.remarks(wanting, spec, f"{path}.devices")
+
+
+def _scheduler_in(template: Mapping[str, object]) -> str:
+    return str(_part(template, "spec").get("schedulerName") or "")
+
+
+def _part(raw: Mapping[str, object], key: str) -> Mapping[str, object]:
+    return part if isinstance(part := raw.get(key), Mapping) else {}
 
 
 def _by_template(pods: Iterable[Pod]) -> dict[ObjectKey, list[Pod]]:

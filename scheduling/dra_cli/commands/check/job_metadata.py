@@ -8,7 +8,8 @@ from collections.abc import Collection, Iterable, Mapping
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.names_and_uids import annotations_of
-from dra_cli.manifests.scheduling_keys import FIELDS, PLACES, meant_by
+from dra_cli.manifests.scheduling_keys import FIELDS, PLACES, PREFIXES, meant_by
+from dra_cli.terminal.near_names import scheduler_hint
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import duration_of
@@ -20,6 +21,7 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.kueue import QUEUE_NAME_LABEL
 from dra_scheduling.model.metadata.fractions import FRACTION_ANNOTATIONS, is_gpu_request
+from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
 
 SHOWN = 5
 
@@ -35,6 +37,16 @@ def metadata_remarks(meta: ObjectMeta, classes: Collection[str]) -> Remarks:
             elif (meant := meant_by(key)) and meant not in written[PLACES[meant]]:
                 yield warning(path, f"the scheduler ignores this: it reads the {PLACES[meant][:-1]} {meant}")
     yield from time_remarks(meta)
+
+
+def scheduler_remarks(name: str, keys: Iterable[str], path: str, ours: Collection[str]) -> Remarks:
+    """Yield a warning if the pod spec at `path` was meant for us, by the `name` or the `keys` of its metadata."""
+    if name not in {"", KUBE_SCHEDULER_NAME}:
+        if hint := scheduler_hint(name, ours):
+            yield warning(f"{path}.schedulerName", f"pods wait for a scheduler called {name}{hint}")
+    elif ignored := sorted({key for key in keys if key in PLACES and key.startswith(PREFIXES)}):
+        message = f"pods of {KUBE_SCHEDULER_NAME} are in no queue, and ignore {in_short(ignored, SHOWN)}"
+        yield warning(f"{path}.schedulerName", f"{message}: write {min(ours)}, unless the namespace has opted in")
 
 
 def misplaced_share_remarks(meta: ObjectMeta, templates: Iterable[Mapping[str, object]]) -> Remarks:

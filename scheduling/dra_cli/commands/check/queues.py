@@ -1,8 +1,8 @@
 """Queues that cannot work or are probably not meant, and pods whose queue does not take them."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 
-from dra_cli.commands.check.findings import Remarks, error, warning
+from dra_cli.commands.check.findings import Remark, Remarks, error, warning
 from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
@@ -13,9 +13,11 @@ from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
+from dra_scheduling.queues.amounts import GPU, INFINITE, figure
 from dra_scheduling.queues.models import ModelGap
 from dra_scheduling.queues.queue_tree import NO_QUEUE, QueueTree
 from dra_scheduling.queues.queue_warnings import model_warnings, parent_warning, queue_warnings
+from dra_scheduling.queues.tree_repair import ROOT
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -63,6 +65,22 @@ class QueueChecks:
             manifests = self._manifests
             self._scopes[shard] = ShardScope(Shard(shard), manifests.settings.scheduler_names, manifests.objects)
         return self._scopes[shard]
+
+
+def overbooking_remarks(cluster: Cluster) -> Iterator[tuple[Queue, Remark]]:
+    """Yield the devices of which the top queues are promised more than the nodes have, at the largest quota."""
+    tree = cluster.queues
+    for resource in (GPU, *tree.device_resources) if tree else ():
+        terms = {name: tree.terms(name).allowance(resource) for name in tree.children(ROOT) if name in tree.objects}
+        quotas = {name: min(one.quota, one.limit) for name, one in terms.items() if one.quota < INFINITE}
+        promised, present = sum(quotas.values()), cluster.charges.total().get(resource, 0)
+        if 0 < present < promised:
+            largest = max(sorted(quotas), key=quotas.__getitem__)
+            message = (
+                f"the {resource} quotas of the top queues add up to {figure(resource, promised)}, but the nodes "
+                f"of the input have {figure(resource, present)}, so not all of them can be guaranteed"
+            )
+            yield tree.objects[largest], warning(tree.terms(largest).paths.get(resource, "$.spec"), message)
 
 
 def _refused(path: str, tree: QueueTree, queue: str) -> Remarks:

@@ -6,6 +6,7 @@ from typing import NamedTuple
 from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.offered_devices import NamedSelection, OfferedDevices, match_remarks, selected
 from dra_cli.manifests.api_validation.claim_fields import RequestOrAlternative, requests_with_paths
+from dra_scheduling.basics.refusals import did_you_mean
 from dra_scheduling.model.claims import ALL_DEVICES, MAX_DEVICES_PER_CLAIM, DeviceRequest, ResourceClaimSpec
 from dra_scheduling.model.slices import DeviceClass
 
@@ -34,6 +35,7 @@ def _request_remarks(request: RequestOrAlternative, path: str, given: ClaimConte
     device_class = given.classes.get(request.device_class_name)
     if device_class is None:
         wanted = f"expected a DeviceClass of the input, got {request.device_class_name or 'none'}"
+        wanted += did_you_mean(request.device_class_name, given.classes)
         # Applications rarely bring the classes along; where there are some, a missing one is most likely a typo.
         yield (error if given.classes else warning)(f"{path}.deviceClassName", wanted)
         return

@@ -30,19 +30,22 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import Shard
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob, OwnerObject
-from dra_scheduling.queues.queue_warnings import parent_warning
+from dra_scheduling.queues.queue_tree import QueueTree
+from dra_scheduling.queues.queue_warnings import parent_warning, queue_warnings
 from dra_scheduling.wire import KubernetesObject
 
 JOB_KINDS = (Pod, *get_args(JobObject | OwnerObject))
 
 
 async def check_queues(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
-    """Return the queues that are missing or take no pods; nothing before installing, or without any Queue."""
+    """Return the queues that are missing, invalid or suspicious; nothing before installing, or without any Queue."""
     if not installation.is_expected or not cluster.objects(Queue):
         return []
     shards = await shards_of(cluster, installation)
     names, shard = _names(installation), next(iter(shards), None)
-    return queue_findings(cluster.objects(Queue, *JOB_KINDS), names, shard, cluster.derived(_live_state, names))
+    return queue_findings(
+        cluster.objects(Queue, DeviceClass, *JOB_KINDS), names, shard, cluster.derived(_live_state, names)
+    )
 
 
 def queue_findings(
@@ -65,6 +68,7 @@ def queue_findings(
         for name in sorted(tree.objects)
         for error in tree.errors(name)
     ]
+    found += _suspicious_queues(objects, shard)
     for name in sorted({DEFAULT_QUEUE, *waiting} - {""}):
         pods = waiting.get(name, ())
         if name not in tree.objects:
@@ -72,6 +76,18 @@ def queue_findings(
         elif pods and (text := parent_warning(tree, name)):
             found.append(Diagnosis(Health.WARNING, text, f"name one of its children: {some_of(tree.children(name))}"))
     return found or [Diagnosis(Health.OK, f"{counted(len(tree.objects), 'Queue')}, and no pod waits for a missing one")]
+
+
+def _suspicious_queues(objects: Sequence[KubernetesObject], shard: Shard | None) -> Iterator[Diagnosis]:
+    classes = {one.name for one in objects if isinstance(one, DeviceClass)}
+    queues = (one for one in objects if isinstance(one, Queue))
+    for of_shard in grouped_by(queues, lambda one: shard.named_in(one.metadata.labels) if shard else "").values():
+        tree = QueueTree()
+        for queue in of_shard:
+            tree.apply(queue)
+        for name in sorted(tree.objects):
+            for problem in queue_warnings(tree, name, classes):
+                yield Diagnosis(Health.WARNING, f"queue {name}: {problem}", "correct the Queue, unless that is meant")
 
 
 async def check_resources(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:

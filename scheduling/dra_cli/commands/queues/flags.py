@@ -33,6 +33,7 @@ QUEUES = Command(
         ("the whole tree", "dra queues"),
         ("one queue and its descendants, with all waiting jobs", "dra queues default-queue -o wide"),
         ("GPU hours by queue and namespace, for a spreadsheet", "dra queues --usage -o csv"),
+        ("a Queue to start from", "dra install --sample team-queue"),
     ),
     notes=READ_ONLY,
     run="dra_cli.commands.queues.run:run_queues",

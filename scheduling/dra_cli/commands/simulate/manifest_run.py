@@ -49,7 +49,7 @@ def print_simulation(loaded: RawManifests, arguments: argparse.Namespace) -> boo
         nodes = Nodes.LAUNCHED if arguments.launch else Nodes.PLANNED
         simulation = simulate(manifests, whose, watchers, nodes=nodes, seconds=simulated_seconds(arguments))
     result = result_of(simulation)
-    blocks = simulation_blocks(simulation, is_wide=arguments.output == "wide")
+    blocks = simulation_blocks(simulation, is_wide=arguments.output == "wide", with_hint=listener is None)
     blocks += ignored_blocks(manifests, simulation.cluster)
     total, used = plugin_totals(simulation.cluster)
     if total:

@@ -28,7 +28,7 @@ from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, Amounts, figure
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, Amounts, figure
 from dra_scheduling.queues.queue_spec import SPEC_UNITS
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
@@ -101,7 +101,10 @@ def _limits_for(trial: JobTrial, demand: Amounts) -> Iterator[Proposal]:
         path = cluster.queues.written_terms(one.queue).paths.get(one.resource, "")
         if one.is_exceeded_by(demand) and path.startswith("$.spec."):
             unit, field = SPEC_UNITS.get(one.resource, NANO_PER_UNIT), "limit" if one.reason == OVER_LIMIT else "quota"
-            value = -(-(one.used + demand[one.resource]) // unit)
+            quota, limit, _ = cluster.queues.written_terms(one.queue).allowance(one.resource)
+            # Whoever has omitted the limit wants at least the quota.
+            least = quota if not limit and quota < INFINITE else 0
+            value = -(-max(least, one.used + demand[one.resource]) // unit)
             queues[one.queue] = _raised(queues.get(one.queue) or cluster.queues.objects[one.queue], one, field, value)
             texts.append(f"{path.removeprefix('$.')}.{field} of Queue {one.queue} to {value}")
     if queues:

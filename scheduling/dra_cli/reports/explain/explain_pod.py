@@ -22,6 +22,7 @@ from dra_cli.reports.instance_type_views import ProvisioningExplanation, explain
 from dra_cli.reports.queue_tables import QueueReport, queue_report
 from dra_cli.reports.simulation_result import Simulation
 from dra_cli.reports.volume_claims import VolumeRow, volume_rows
+from dra_cli.terminal.near_names import scheduler_hint
 from dra_scheduling.basics.old_wording import OldExplanation
 from dra_scheduling.basics.refusals import FoldedReason, Refusal, fold
 from dra_scheduling.basics.times import seconds_of
@@ -283,7 +284,8 @@ def state_text(cluster: Cluster, pod: Pod) -> str:
         return "is being deleted"
     if pod.spec.scheduler_name not in cluster.scheduler_names:
         missed = ": its namespace has opted in, but the pod is older, or the policy is missing (see dra doctor)"
-        return f"is left to its scheduler {pod.spec.scheduler_name}{missed if cluster.opt_in.makes_ours(pod) else ''}"
+        hint = scheduler_hint(pod.spec.scheduler_name, cluster.scheduler_names)
+        return f"is left to its scheduler {pod.spec.scheduler_name}{missed if cluster.opt_in.makes_ours(pod) else hint}"
     waits = [one.status.reason for one in cluster.placements.living(pod) if one.phase in {PENDING, PREPARED}]
     return ": ".join(["has a BindRequest that is being carried out", *waits[:1]])
 

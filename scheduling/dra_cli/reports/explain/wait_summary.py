@@ -41,8 +41,10 @@ from dra_cli.reports.explain.workload_pods import ignored_keys
 from dra_cli.reports.instance_type_tables import reasons_text
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
-from dra_scheduling.basics.refusals import Refusal, in_short
+from dra_scheduling.allocation.claims.validation import CLASS_MISSING
+from dra_scheduling.basics.refusals import Refusal, did_you_mean, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.attempts.lost_room import written_loss
@@ -353,13 +355,22 @@ def _mistake(
     return missing_queue(cluster, pod) or missing_template(cluster, pod) or next(unserved, None)
 
 
+def _class_hint(cluster: Cluster, found: Explanation) -> str:
+    if not any(one.reason == CLASS_MISSING for one in found.reasons):
+        return ""
+    requests = (one for claim in cluster.claims.of_pod(found.pod) for one in claim.spec.devices.requests)
+    names = (one.device_class_name for request in requests for _, one in alternatives_of(request))
+    known = cluster.classes.classes
+    return next((did_you_mean(name, known) for name in names if name not in known), "")
+
+
 def _cause(
     trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], placement: JobPlacement, *, is_hopeless: bool
 ) -> str:
     cluster, pod, refusal = trial.cluster, found.pod, placement.refusal
     fitting = next((one.view for one in groups if one.fits), None)
     if found.reasons:
-        own = reasons_text(found.reasons)
+        own = reasons_text(found.reasons) + _class_hint(cluster, found)
         return f"{nodes_cause(cluster, pod, groups, _who(trial))}. Besides, {own}" if is_hopeless else own
     is_of_pod = refusal and fitting is None and refusal.reasons and not refusal.reasons[0].nodes
     if refusal is not None and (is_of_pod or not isinstance(refusal, Refused)):
