@@ -370,6 +370,8 @@ class ClusterCharges:
         """Return the entries as the cluster is now, None if it has no Queues."""
         if self._tree_revision != self.sources.tree.revision:
             self._follow_tree()
+        if (planned := self.sources.maintenance) and planned.touched_gangs and not self._journal.is_open:
+            self._touch_pods(planned.take_changed_members())
         if self.pauses.policies or self.sources.tree.paused:
             self.pauses.settle()
         book = self._book

@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from math import inf
 
 from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.jobs.system_pods import is_agent
@@ -41,6 +42,10 @@ class PlannedMaintenance:
         self._objects: dict[str, Node] = {}
         self._starts: tuple[float, ...] = ()
         self._is_move = False
+        self._was_short: dict[JobKey, set[bool]] = {}
+        """By gang, the answers of `_is_short` that are in the tolerations of its members."""
+        self.touched_gangs: set[JobKey] = set()
+        jobs.group_watchers.append(self._touch_gang)
 
     def set_node(self, name: str, node: Node | None) -> bool:
         """Follow a node, None if it is gone; return whether that adds or removes one of the `windows`."""
@@ -87,11 +92,14 @@ class PlannedMaintenance:
         if self._is_move:
             soon = self.now + self.lead_seconds + MOVE_SECONDS
             return sorted([one for one in self.windows if one.start <= soon and self.now < one.end])
-        return sorted({one for time in self._starts or (self.now,) for one in self._closed(pod, self.windows, time)})
+        # Once the missing members are placed, the surplus must not follow them.
+        is_whole = (job := self._jobs.job_of(pod)).is_gang and not self._is_short(job, with_unbound=True)
+        closed = self._refusing if is_whole else self._closed
+        return sorted({one for time in self._starts or (self.now,) for one in closed(pod, self.windows, time)})
 
     def last_resort_of(self, pod: Pod) -> list[MaintenanceWindow]:
         """Return the windows in which the pod may still run, if it passes them for the sake of its gang."""
-        return self._refusing(pod, self.restricting(), self.now) if self._completes_running_gang(pod) else []
+        return self._refusing(pod, self.restricting(), self.now) if self._is_short(self._jobs.job_of(pod)) else []
 
     def refuses(self, node: str, pod: Pod, time: float) -> bool:
         """Whether the node would refuse the pod at that time."""
@@ -110,8 +118,22 @@ class PlannedMaintenance:
         """Return a toleration for each `barrier_on` a node that a pending pod passes."""
         if not self.windows:
             return ()
-        refusing = self._refusing(pod, windows := self.restricting(), self.now)
+        refusing = self._closed(pod, windows := self.restricting(), self.now)
+        if windows and (job := self._jobs.job_of(pod)).is_gang:
+            self._was_short.setdefault(job.key, set()).add(self._is_short(job))
         return tuple([Toleration(key=MAINTENANCE_AT, value=str(one)) for one in windows if one not in refusing])
+
+    def take_changed_members(self) -> Iterator[Pod]:
+        """Yield the pods whose `tolerations_of` may differ, since their gang has lost or regained its minimum."""
+        while self.touched_gangs:
+            job = self._jobs.get(key := self.touched_gangs.pop())
+            if job is None or self._was_short[key] != {self._is_short(job)}:
+                del self._was_short[key]
+                yield from self._jobs.members(Job(key=key))
+
+    def _touch_gang(self, key: JobKey) -> None:
+        if key in self._was_short:
+            self.touched_gangs.add(key)
 
     def _phase(self, window: MaintenanceWindow, time: float) -> int:
         return self._restricts(window, time) + (window.start <= time < window.end)
@@ -121,7 +143,9 @@ class PlannedMaintenance:
 
     def _closed(self, pod: Pod, windows: Iterable[MaintenanceWindow], time: float) -> list[MaintenanceWindow]:
         found = self._refusing(pod, windows, time)
-        return [one for one in found if one.start <= time] if found and self._completes_running_gang(pod) else found
+        return (
+            [one for one in found if one.start <= time] if found and self._is_short(self._jobs.job_of(pod)) else found
+        )
 
     def _refusing(self, pod: Pod, windows: Iterable[MaintenanceWindow], time: float) -> list[MaintenanceWindow]:
         near = [one for one in windows if self._restricts(one, time)]
@@ -130,9 +154,10 @@ class PlannedMaintenance:
         end = run_time_of(self._jobs, pod).end(counted_start(time))
         return [one for one in near if end is None or one.start < end.time or one.start <= time]
 
-    def _completes_running_gang(self, pod: Pod) -> bool:
-        job = self._jobs.job_of(pod)
+    def _is_short(self, job: Job, *, with_unbound: bool = False) -> bool:
+        """Whether it is a running gang whose bound members, or all placed ones, are below its minimum."""
         if not job.is_gang or not (tally := self._jobs.tally(job)).bound:
             return False
-        # The answer must stay the same while the missing members are placed one by one.
-        return not self._jobs.whole(job).root.is_satisfied(tally.counts - tally.unbound)
+        return not self._jobs.whole(job).root.is_satisfied(
+            tally.counts if with_unbound else tally.counts - tally.unbound
+        )

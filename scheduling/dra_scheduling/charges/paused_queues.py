@@ -17,13 +17,12 @@ from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.kept_queues import is_loose
-from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.jobs.system_pods import is_agent
 from dra_scheduling.model.crds.holds import PAUSED_SIZE, Hold, hold_key
 from dra_scheduling.model.crds.queues import HOLD
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.queue_spec import QueueTerms
-from dra_scheduling.state.node_state import DAEMON_SET
 
 QUEUE_PAUSED = "QueuePaused"
 
@@ -35,6 +34,7 @@ class PausedPod(NamedTuple):
     gang: JobKey | None
     is_placed: bool
     is_needed: bool
+    drivers: frozenset[ObjectKey]
 
 
 @dataclass
@@ -60,6 +60,7 @@ class PausedQueues:
         self.watchers: list[Callable[[set[ObjectKey], set[str]], object]] = []
         """Each is called with the pods and workloads that were judged again."""
         self._touched, self._resized, self._revision = set[ObjectKey](), set[str](), 0
+        self._by_driver: dict[ObjectKey, set[ObjectKey]] = {}
         if sources.holds is not None:
             sources.holds.watchers.append(self._touch_hold)
 
@@ -67,8 +68,7 @@ class PausedQueues:
         """Return the queue whose `stopPolicy` applies to the pod. No node could do without its daemons."""
         if not self._tree.paused or pod.spec.scheduler_name not in self._sources.scheduler_names:
             return None
-        is_daemon = (owner := pod.metadata.controller) is not None and owner.kind == DAEMON_SET
-        return None if is_daemon or is_system_pod(pod) else self._tree.paused.get(self._jobs.job_of(pod).charged_queue)
+        return None if is_agent(pod) else self._tree.paused.get(self._jobs.job_of(pod).charged_queue)
 
     def refusal(self, pod: Pod) -> Refusal | None:
         """Return why the pod may not start, or for a placed one, why its replacement may not."""
@@ -111,6 +111,7 @@ class PausedQueues:
             self.policies = {name: (one.stop_policy, one.name) for name, one in self._tree.paused.items()}
             self._touched.update(() if before == self.policies else self._placements.pods)
         touched, self._touched = self._touched, set()
+        touched.update([key for driver in touched for key in self._by_driver.get(driver, ())])
         pods = set(filter(self._read, touched))
         names, self._resized = self._resized - {""}, set()
         for name in self.workloads.keys() & names:
@@ -153,8 +154,15 @@ class PausedQueues:
         if pod is not None and not (pod.is_finished or pod.metadata.is_deleting) and (terms := self.paused_by(pod)):
             job, name = self._jobs.job_of(pod), self._workload_of(pod) if terms.stop_policy == HOLD else ""
             is_needed = terms.stop_policy == HOLD and self._is_needed(pod)
-            now = PausedPod(name, job.key if job.is_gang else None, self._placements.is_committed(key), is_needed)
+            drivers = frozenset(() if pod.spec.node_name else self._jobs.drivers.possible_drivers(pod))
+            now = PausedPod(
+                name, job.key if job.is_gang else None, self._placements.is_committed(key), is_needed, drivers
+            )
         before = exchange(self.pods, key, now)
+        for driver in before.drivers if before else ():
+            move_member(self._by_driver, key, driver, None)
+        for driver in now.drivers if now else ():
+            move_member(self._by_driver, key, None, driver)
         if before and before.workload:
             workload = self.workloads[before.workload]
             (workload.placed if before.is_placed else workload.pending).remove(key)

@@ -64,6 +64,7 @@ def learn_mix(loop: Wiring, _: Cycle) -> None:
 def check_run_times(loop: Wiring, cycle: Cycle) -> None:
     """Report the jobs that have outrun their queue's maximum, and wake those that may take their room."""
     loop.wake(loop.overruns.check(cycle.now), cycle.now)
+    loop.pods.retry_regrouped(cycle.now)
 
 
 @_step(lambda loop, cycle: loop.faults is not None and loop.faults.is_due(cycle.now))

@@ -43,15 +43,19 @@ class DriverIndex:
         """Return the executors of a pod that `is_driver`, placed or not."""
         return self.executors.get(self._roles[driver.key][0], ())
 
-    def driver_of(self, pod: Pod) -> Pod | None:
-        """Return the running pod that has asked for this one: its application's driver, or an owner."""
+    def possible_drivers(self, pod: Pod) -> list[ObjectKey]:
+        """Return the drivers of the pod's application and the pods that own it, whether they run or not."""
         keys: list[ObjectKey] = []
         if self.drivers and (role := self._roles.get(pod.key)) and not role[1]:
             keys += sorted(self.drivers.get(role[0], ()))
         for owner in pod.metadata.owner_references:
             if owner.kind == "Pod" and owner.api_version == "v1":
                 keys += (ObjectKey(pod.metadata.namespace, owner.name),)
-        for one in filter(None, map(self._pods.get, keys)):
+        return keys
+
+    def driver_of(self, pod: Pod) -> Pod | None:
+        """Return the running pod that has asked for this one."""
+        for one in filter(None, map(self._pods.get, self.possible_drivers(pod))):
             if one.spec.node_name and not (one.is_finished or one.metadata.is_deleting):
                 return one
         return None

@@ -5,10 +5,21 @@ from functools import cached_property
 from math import inf
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.model.crds.queues import NO_STOP, STOP_POLICIES, USAGE_NAME, FairSharing, Queue, QueueUsage
+from dra_scheduling.model.crds.queues import (
+    HOLD,
+    HOLD_AND_DRAIN,
+    NO_STOP,
+    STOP_POLICIES,
+    USAGE_NAME,
+    FairSharing,
+    Queue,
+    QueueUsage,
+)
 from dra_scheduling.model.shards import OWN_USAGE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, OWN_PODS, DeviceResource
 from dra_scheduling.queues.models import Models
@@ -228,7 +239,7 @@ class QueueTree:
         if all(one.stop_policy == NO_STOP for one in (*self._terms.values(), *self._kept.values())):
             return {}
         return {
-            name: strictest
+            name: strictest if self._is_drain_written(name) else replace(strictest, stop_policy=HOLD)
             for name in self._links.all_paths
             if (strictest := max(self._upwards(name), key=_strictness)).stop_policy != NO_STOP
         }
@@ -259,6 +270,13 @@ class QueueTree:
             return {}
         found = ((name, self.default_run_time(name), self.max_run_time(name)) for name in self.attached)
         return {name: QueueRunTimes(own or inf, *(most or (inf, ""))) for name, own, most in found if own or most}
+
+    def _is_drain_written(self, queue: str) -> bool:
+        """Whether the Queues as they are written drain it. A kept spec protects pods, and must evict none."""
+        for _ in range(DEEPEST):
+            if (terms := self.written_terms(queue)).stop_policy == HOLD_AND_DRAIN or not (queue := terms.parent):
+                break
+        return terms.stop_policy == HOLD_AND_DRAIN
 
     def _upwards(self, queue: str) -> Iterable[QueueTerms]:
         return map(self.terms, self.path(queue))

@@ -233,6 +233,13 @@ class EvictOverruns(Rights):
         """Always: the waiting job need not be urgent."""
         return True
 
+    def protection(self, unit: Unit) -> str:
+        """Spare the job that the waiting pod works for. Of a submitter's job only the namespace is known."""
+        jobs, pod = self._cluster.jobs, self._preemptor.pods[0]
+        may_be_served = jobs.serves_running_job(pod) and unit.job.key.namespace == pod.metadata.namespace
+        drivers = jobs.drivers.possible_drivers(pod)
+        return "the pod may work for them" if may_be_served or any(one.key in drivers for one in unit.pods) else ""
+
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         if self._job.manager or self._job.priority < min(attributes.priority, 0):
             return "not evicted for a placeholder or a job without a queue"

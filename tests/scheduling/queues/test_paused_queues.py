@@ -7,6 +7,7 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.crds.holds import PAUSED_SIZE
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -134,3 +135,37 @@ def test_without_eviction_a_drain_says_once_why_the_pod_stays(mode: EvictionMode
     site = Site.of({"old": POD | {"runs": "n"}}, mode).stop(DRAIN).add(budgets={"any": 1})
 
     assert (site.stranded, len(site.notices)) == ([], 1)
+
+
+UNDOINGS = {
+    "moved": lambda site: site.add(quotas={"poor": 0}).add(quotas={"team": {"quota": 4, "parent": "poor"}}),
+    "deleted": lambda site: site.remove(site.find(Queue, "lab")),
+    "misspelled": lambda site: site.stop("none"),
+}
+
+
+@pytest.mark.parametrize("how", UNDOINGS)
+def test_a_drain_that_is_no_longer_written_only_holds(how: str) -> None:
+    site = Site.of({"old": POD | {"runs": "n", "budget": "b"}, "new": POD}, budgets={"b": 0}).stop(DRAIN)
+
+    UNDOINGS[how](site)
+
+    assert (site.add(budgets={"b": 1}).stranded, site.placed) == ([], {})
+
+
+def test_a_worker_that_is_seen_before_its_running_driver_starts() -> None:
+    site = Site.of({"driver": {"queue": "team", "runs": "n"}}).stop(HOLD)
+    driver, worker = site.find(Pod, "driver"), POD | site.child_of("driver")
+    site.remove(driver)
+
+    site.add(pods={"worker": worker}).put(driver)
+
+    assert set(site.add().placed) == {"worker"}
+
+
+def test_a_worker_whose_driver_has_ended_waits() -> None:
+    site = Site.of({"driver": POD | {"runs": "n"}}).stop(HOLD)
+
+    site.add(pods={"worker": POD | {"gpus": 8} | site.child_of("driver")}).ends("driver")
+
+    assert (site.add().placed, site.says["worker"]) == ({}, PAUSED)

@@ -244,3 +244,13 @@ def test_recreated_pods_evict_nobody_and_their_record_ends_with_them(is_record_l
 def test_explain_names_the_overrun_as_the_victim():
     world = world_of({"long": running(3), "job": OTHER})
     assert explain_with_supply(world.cluster, world.find(Pod, "job"), time_of(NOW)).job.victims.reason == "Overrun"
+
+
+@pytest.mark.parametrize("is_submitter", [False, True])
+def test_an_overrun_does_not_yield_to_a_pod_that_works_for_it(is_submitter):
+    world = world_of({"long": running(3)})
+    ray_job = {"apiVersion": "ray.io/v1", "kind": "RayJob", "name": "r", "uid": "r", "controller": True}
+    owned = {"metadata": {"ownerReferences": [ray_job]}} if is_submitter else world.child_of("long")
+    world.put(*objects({"pods": {"worker": OWN | owned}}))
+    world.run()
+    assert (world.victims, "the pod may work for them" in world.says["worker"]) == ([], True)

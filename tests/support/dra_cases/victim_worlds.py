@@ -96,6 +96,11 @@ class VictimWorld(Loop):
         for name in names:
             self.api.delete(self.find(Pod, name))
 
+    def child_of(self, name: str) -> Json:
+        """Return the words of a pod that this pod owns."""
+        owner = {"apiVersion": "v1", "kind": "Pod", "name": name, "uid": self.find(Pod, name).metadata.uid}
+        return {"metadata": {"ownerReferences": [owner | {"controller": True}]}}
+
     def finish_releases(self) -> None:
         """Take PodGroups out of their claims as the scheduler has asked, and let it decide."""
         while self.releases:

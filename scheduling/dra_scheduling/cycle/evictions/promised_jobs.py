@@ -145,8 +145,9 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             self._pods.queue.retry_at(one.assignment.pod.metadata.uid, now)
 
     def _retry_refused(self, pods: Sequence[Pod]) -> None:
-        for pod in filter(self._cluster.policy_refusal, (one.assignment.pod for one in self.held_by(pods))):
-            self._pods.queue.retry_at(pod.metadata.uid, 0.0)
+        for one in self.held_by(pods):
+            if self._cluster.policy_refusal(one.assignment.pod) or has_lost_node(self._cluster, one):
+                self._pods.queue.retry_at(one.assignment.pod.metadata.uid, 0.0)
 
     def _service_changed(self, _: object) -> None:
         self._are_moves_checked = False

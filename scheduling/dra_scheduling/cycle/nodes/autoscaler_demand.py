@@ -11,6 +11,7 @@ from math import inf
 
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.charges.demand import ChargeRange
+from dra_scheduling.charges.paused_queues import QUEUE_PAUSED
 from dra_scheduling.charges.queue_limits import CLAIM_OF_ANOTHER_QUEUE, OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.charges.queue_sums import ChargeEntry, Payer, QueueSums, Stage
 from dra_scheduling.cluster import Cluster
@@ -25,7 +26,7 @@ from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED
 from dra_scheduling.state.assignments import Nominated, Refused, Waiting
 
 OF_QUEUES = frozenset(
-    {OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE, TOO_LONG, "QueuePaused", "QueueDoesNotExist", "QueueInvalid"}
+    {OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE, TOO_LONG, QUEUE_PAUSED, "QueueDoesNotExist", "QueueInvalid"}
 )
 COUNTED_SECONDS = 900.0
 """The length of a turn. A pod that got no node in this time may never get one, and must let the others ask."""

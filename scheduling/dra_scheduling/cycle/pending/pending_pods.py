@@ -121,11 +121,15 @@ class PendingPods(LoopPart, OldPendingPods):
     def after_other_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Retry the pods whose job has changed."""
         if self._regrouped:
-            self.queue.retry(self._regrouped, change.now)
-            self._regrouped.clear()
+            self.retry_regrouped(change.now)
         while self._rolled_out:
             jobs, (service, _) = self._cluster.jobs, self._rolled_out.popitem()
             self.queue.retry_alike(jobs.rollouts.pods(sorted(jobs.services.unbound.get(service, ()))), change.now)
+
+    def retry_regrouped(self, now: float) -> None:
+        """Retry the pods whose job or run time has changed since the last call."""
+        self.queue.retry(self._regrouped, now)
+        self._regrouped.clear()
 
     def follow_sharing(self, now: float) -> None:
         """Sort in again the pods of the queues whose `fairSharing` has changed."""

@@ -166,3 +166,46 @@ def test_a_replay_waits_for_the_end_of_a_long_window():
     (job,) = play([JobRow(name="j", submit=0, duration=60, gpus=1)], there, options=ReplayOptions(now=NOW)).jobs
 
     assert job.start == pytest.approx(72 * HOUR, abs=5)
+
+
+def test_the_surplus_of_a_gang_does_not_follow_its_replacements():
+    pods = {"old": GPU | {"group": "g", "runs": "n"}, "new": GPU | {"group": "g", "count": 5}}
+
+    assert len(settled({"n": {"gpus": 8, **maintenance(3)}}, pods, groups={"g": {"min": 3}}).started) == 2
+
+
+def test_a_running_gang_reclaims_there_for_a_lost_member():
+    member, nodes = GPU | {"group": "g"}, {"n": {"gpus": 2, **maintenance(3)}, "m": GPU | maintenance(-1)}
+    pods = {"a": member | {"runs": "n"}, "b": member | {"runs": "m"}, "c": member}
+    pods["borrower"] = GPU | {"runs": "n", "queue": "other"}
+    loop = settled(nodes, pods, groups={"g": {"min": 2, "queue": "own"}}, quotas={"own": 2, "other": 0})
+
+    loop.end("b")
+    loop.settle(100)
+
+    assert (loop.started, loop.stranded) == (["c"], [])
+
+
+def with_default(run_time):
+    return {"quotas": {"own": {"quota": 1, "spec": {"defaultRunTime": run_time}}, "other": 0}}
+
+
+def test_a_shorter_default_run_time_starts_a_waiting_pod():
+    loop = settled({"n": GPU | maintenance(3)}, {"p": GPU | {"queue": "own"}}, **with_default("9h"))
+
+    loop.put(*objects(with_default("1h")))
+    loop.settle()
+
+    assert loop.started == ["p"]
+
+
+def test_a_longer_default_run_time_ends_a_promise():
+    pods = {"borrower": GPU | {"runs": "n", "queue": "other"}, "p": GPU | {"queue": "own"}}
+    loop = Backlog(timed({"nodes": {"n": GPU | maintenance(3)}, "pods": pods, **with_default("1h")}))
+    loop.run()
+    assert loop.requests
+
+    loop.put(*objects(with_default("9h")))
+    loop.run(5)
+
+    assert not loop.requests
