@@ -45,7 +45,7 @@ BESIDE_KARPENTER = (
 UNMARK = "Once the operator is gone, run `dra-operator --unmark-nodes`"
 RECREATE = "Once the admission policy is gone, make them anew: docs/start/trial.md#6-go-back"
 RENAME = "Remove their schedulerName, or their next pods will wait for ever"
-EXPORT = "Before you delete the CRDs, save them with `dra queues --usage -o csv`"
+EXPORT = "Before you delete the CRDs, save them with"
 FINALIZERS = "deleting the CRDs would wait for these finalizers. Delete the objects while their controller runs"
 
 
@@ -114,11 +114,13 @@ async def _warn_of_workloads(cluster: ExaminedCluster, sources: Sequence[PodSour
         sys.stderr.writelines(f"  {one}\n" for one in naming)
 
 
-def _warn_of_hours(contents: Iterable[Json]) -> None:
+def _warn_of_hours(contents: Sequence[Json]) -> None:
     statuses = (one.get("status") or {} for one in contents if one["kind"] == "DeviceUsage")
     entries = (entry for one in statuses for entry in one.get("entries") or ())
     if sum(one.get("deviceSeconds", 0) for one in entries) >= timedelta(hours=1).total_seconds():
-        _warn(f"the recorded GPU hours are deleted too. {EXPORT}")
+        _warn(f"the recorded GPU hours are deleted too. {EXPORT} `dra queues --usage -o csv`")
+    if any(one["kind"] == "DailyUsage" for one in contents):
+        _warn(f"the daily totals are deleted too. {EXPORT} `dra usage --since DATE -o csv`")
 
 
 def _warn(message: str) -> None:
