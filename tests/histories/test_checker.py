@@ -241,12 +241,12 @@ def rolling(queue=A, gpus=2):
     return [queue, *service(2, queue="a", priority=100), ev.Rolls("s", 1, gpus), replica(2, 1)[0]]
 
 
-def behind_surge(gpus):
+def behind_surge(gpus, *later, others=()):
     """A job waits beside the room of a new replica, which awaits a pod. Beside the old one it has to borrow."""
     old = service(queue="a", priority=100, is_service=True)
     new = [ev.Rolls("s", 1, gpus), ev.Created("s1", "s", "s1", gpus, revision=1)]
-    others = [*running("v", gpus=2, queue="b"), *pending("p", queue="b")]
-    return [A, B, *old, *others, *new, reserved("s1"), 400, LATER]
+    others = others or [*running("v", gpus=2, queue="b"), *pending("p", queue="b")]
+    return [A, B, *old, *others, *new, *later, reserved("s1"), 400, LATER]
 
 
 def moved(*pods):
@@ -287,6 +287,11 @@ SERVICE_CASES = {
     "a rollout has no idle room": ("", [*rolling(), *GANG, 400, ev.Stopped()]),
     "room is kept for a surge": ("", behind_surge(2)),
     "it is kept for one that alone exceeds the quota": ("waste", behind_surge(3)),
+    "a surge cannot reclaim the room that it would lend": ("", behind_surge(2, B._replace(quota=0))),
+    "a later revision overtakes the surge": ("", behind_surge(2, ev.Rolls("s", 2, 2))),
+    "it overtakes one that exceeds the quota": ("waste", behind_surge(3, ev.Rolls("s", 2, 2))),
+    "a child waits for a surge that fits beside its driver": ("", behind_surge(2, others=running("v") + driver("d"))),
+    "the surge needs the driver's GPUs": ("deadlock", behind_surge(2, others=driver("d", 2))),
     "the surge of a stuck rollout is reclaimed": ("", [*SURGED, *reclaimed("s2")]),
     "a ready replica is reclaimed in its place": ("right", [*SURGED, *reclaimed("s0")]),
     "a stuck rollout keeps another queue's quota": (

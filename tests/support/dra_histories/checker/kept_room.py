@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping
 from math import ceil, inf
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.asks import Ask, fits, is_allowed, is_in_quota, is_new_replica, may_start, min_runtime
+from dra_histories.checker.asks import Ask, fits, is_allowed, is_in_quota, may_start, min_runtime
 from dra_histories.checker.books import Books, Member, gpus
 from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.room import contested_nodes
@@ -27,7 +27,7 @@ class KeptRoom:
         if self._ask.driver is None:
             return None
         staying = [self._ask.driver, *filter(self._books.is_endless, self._staying)]
-        return next((one for one in self._holders.values() if not may_start(self._books, one, staying)), None)
+        return next((one for one in self._holders.values() if not self._may_start(one, staying)), None)
 
     def is_in_vain(self, closed: Mapping[str, float]) -> bool:
         """Whether the job fits beside all that the holders need whom it could delay."""
@@ -50,15 +50,14 @@ class KeptRoom:
             return False
         staying = [one for one in self._staying if one.runs and (books.is_endless(one) or self._outlasts(one))]
         staying = [one for one in staying if not self._may_lose(one, holder)]
-        return may_start(books, holder._replace(is_borrowing=self._surges(holder, staying)), staying)
+        return self._may_start(holder, staying)
 
-    def _surges(self, holder: Ask, staying: list[Member]) -> bool:
-        """Whether the holder is a rollout's new replica that fits the quota without the old ones, and so may borrow."""
-        books, job = self._books, holder.job
-        if not (may_surge(books, job) and is_new_replica(books, holder.gang)):
-            return False
-        others = [one for one in staying if one.gang.workload is not job or is_new_replica(books, one.gang)]
-        return is_allowed(books, holder, others)
+    def _may_start(self, holder: Ask, staying: list[Member]) -> bool:
+        """In a rollout any revision may be the one that stays. Each may borrow if it fits the quota by itself."""
+        books, job, own = self._books, holder.job, {one.made.revision for one in holder.gang.members}
+        others = [one for one in staying if one.gang.workload is not job or one.made.revision in own]
+        surges = may_surge(books, job) and is_allowed(books, holder, others)
+        return may_start(books, holder._replace(is_borrowing=surges), staying)
 
     def _stays_reclaimable(self, holder: Ask) -> bool:
         """Whether the holder can reclaim from the job, whichever other pods end meanwhile."""
@@ -66,7 +65,7 @@ class KeptRoom:
         side = [one for one in books.path(ask.job.queue) if one not in books.path(holder.job.queue)]
         if not side or not self._may_reclaim(holder, ask.job) or any(one.quota >= min(ask.sizes) for one in side):
             return False
-        return is_in_quota(books, holder, [one for one in self._staying if may_start(books, holder, [one])])
+        return is_in_quota(books, holder, [one for one in self._staying if self._may_start(holder, [one])])
 
     def _outlasts(self, pod: Member) -> bool:
         """Whether the pod declares that it ends well after the job would, if that started now."""
