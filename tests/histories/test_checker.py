@@ -253,6 +253,13 @@ def moved(*pods):
     return [*pending("p", gpus=4), *evicted(*pods, reason=ev.MOVED)]
 
 
+def second_turn(name):
+    """Ann runs a pod. Her next one and Bob's first wait for the last GPU, until one of them gets it."""
+    full = [*running("x", gpus=2), *running("y"), *running("v", queue="a", user="ann")]
+    both = [*pending("ann", queue="a", user="ann"), *pending("bob", queue="a", user="bob")]
+    return [A._replace(fair_by="user"), *full, *both, 100, ev.Gone("y0"), *bound(name, 0), 200, LATER]
+
+
 UNNAMED = {"queue": "a", "names_priority": False}
 LOADING = [*service(), *replica(1, is_ready=False)]
 SURGED = [B, *rolling(), ev.Bound("s2", "n")]
@@ -302,7 +309,18 @@ SERVICE_CASES = {
     "a semi-preemptible gang loses its minimum": ("right", [*SEMI_GANG, *preempted("v0", "v1", "v2", queue="a")]),
     "a job of Kueue preempts a placeholder": ("", [*running("v", priority=-1), *preempted("v0", is_kueues=True)]),
 }
+HELD, CLOSING = A._replace(stop_policy=ev.HOLD), NODE._replace(maintenance=(600, 900))
+LIMITED = [A._replace(max_run_time=100), B, *running("v", gpus=4, queue="a"), *pending("p", gpus=4, queue="a")]
 CASES = SERVICE_CASES | {
+    "a job runs on in a paused queue": ("", [A, *GANG, HELD, 100, LATER]),
+    "it does so in a drained one": ("pause", [A, *GANG, A._replace(stop_policy=ev.DRAIN), 100, LATER]),
+    "a job starts in a paused queue": ("pause", [HELD, 100, *GANG]),
+    "the user who has least goes first": ("", second_turn("bob")),
+    "the other user does": ("turn", second_turn("ann")),
+    "a job ends before a maintenance": ("", [CLOSING, 10, *running("v", declared=500)]),
+    "it runs into it": ("maintenance", [CLOSING, 10, *running("v", declared=600)]),
+    "a job yields after its maximum run time": ("", [*LIMITED, 100, *evicted("v0", reason=ev.OVERRUN)]),
+    "it yields before that": ("right", [*LIMITED, 50, *evicted("v0", reason=ev.OVERRUN)]),
     "a higher priority preempts": ("", [*running("v"), *preempted("v0")]),
     "an equal priority preempts": ("right", [*running("v"), *preempted("v0", priority=0)]),
     "a non-preemptible job is preempted": (

@@ -87,3 +87,15 @@ def test_the_played_controllers_replace_a_replica_when_the_last_one_is_ready(wis
     times = [{time // 10 * 10 for time, one in history if isinstance(one, kind)} for kind in (ev.Created, ev.Deleted)]
     assert times == [created, deleted]
     assert sum(isinstance(one, ev.Rolled) for _, one in history) == 1
+
+
+@pytest.mark.parametrize(
+    ("wish", "label", "reasons"), [(GROUPS, "", set()), (GROUPS, "false", {ev.OVERRUN}), (CHAT, "false", set())]
+)
+def test_a_maximum_run_time_holds_for_groups_that_do_not_serve(wish, label, reasons):
+    limit = Step(1, "edit", "a", fields=(("max_run_time", 60),))
+    whole = plan(wish._replace(serves_label=label), Wish("next", "Gang", "a", "low", gpus=4, size=2), steps=(limit,))
+    history, found = judged(whole._replace(nodes=(ev.NodeSet("n0", 8),)))
+
+    assert found == []
+    assert {one.reason for _, one in history if isinstance(one, ev.Evicted)} == reasons

@@ -131,7 +131,7 @@ class Submitted(NamedTuple):
     is_semi: bool = False
     """It is labelled `semi-preemptible`."""
     never_ends: bool = False
-    """It is of a kind that serves, whatever its label says. No run time of its queue applies."""
+    """Its pods are no gang, and of a kind that serves. Whatever its label says, no run time of its queue applies."""
     user: str = ""
     """The label `user` of its pod. All workloads that have one are equal lone pods of one queue."""
 

@@ -68,7 +68,7 @@ class Workload:
                 cpus=wish.cpus,
                 user=wish.user,
                 serves=self.serves,
-                never_ends=wish.kind in SERVICES,
+                never_ends=wish.kind in SERVICES - GANGS,
                 names_priority=bool(wish.priority),
                 is_semi=wish.is_semi and wish.source not in {KUEUE, GUEST},
             )
