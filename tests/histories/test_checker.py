@@ -253,11 +253,11 @@ def moved(*pods):
     return [*pending("p", gpus=4), *evicted(*pods, reason=ev.MOVED)]
 
 
-def second_turn(name):
+def second_turn(name, **how):
     """Ann runs a pod. Her next one and Bob's first wait for the last GPU, until one of them gets it."""
     full = [*running("x", gpus=2), *running("y"), *running("v", queue="a", user="ann")]
     both = [*pending("ann", queue="a", user="ann"), *pending("bob", queue="a", user="bob")]
-    return [A._replace(fair_by="user"), *full, *both, 100, ev.Gone("y0"), *bound(name, 0), 200, LATER]
+    return [A._replace(fair_by="user"), *full, *both, 100, ev.Gone("y0"), ev.Bound(f"{name}0", "n", **how), 200, LATER]
 
 
 UNNAMED = {"queue": "a", "names_priority": False}
@@ -317,6 +317,7 @@ CASES = SERVICE_CASES | {
     "a job starts in a paused queue": ("pause", [HELD, 100, *GANG]),
     "the user who has least goes first": ("", second_turn("bob")),
     "the other user does": ("turn", second_turn("ann")),
+    "that pod has had its turn in a plan for a node": ("", second_turn("ann", was_planned=True)),
     "a job ends before a maintenance": ("", [CLOSING, 10, *running("v", declared=500)]),
     "it runs into it": ("maintenance", [CLOSING, 10, *running("v", declared=600)]),
     "a job yields after its maximum run time": ("", [*LIMITED, 100, *evicted("v0", reason=ev.OVERRUN)]),

@@ -14,9 +14,11 @@ from dra_histories.failed_starts import FailedStarts
 from dra_histories.manifests import RACK, START, classes, node_objects
 from dra_histories.stage import RESERVATIONS, Stage
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.inventory.nominations import nominees_of
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, PodCondition
@@ -51,6 +53,8 @@ class World:
         self.machine: ev.NodeSet | None = None
         """What the nodes of the NodePool are like."""
         self._dead: set[str] = set()
+        self._planned: set[str] = set()
+        """The UIDs of the pods that a NodeClaim has named."""
         self._held = ev.Held()
         self.history: ev.History = []
         self.pods: dict[str, LivePod] = {}
@@ -229,6 +233,8 @@ class World:
         if isinstance(value, Node) and value.spec.provider_id and value.name not in self.racks:
             self.racks[value.name] = value.metadata.labels[RACK]
             self.note(self.machine._replace(name=value.name))
+        elif isinstance(value, NodeClaim):
+            self._planned.update(one.uid for one in nominees_of(value))
         elif isinstance(value, EvictionRecord) and value.spec.spared_until:
             until = seconds_of(value.spec.spared_until) - START
             if (braked := ev.Braked(until, value.spec.job.name)) not in self._braked:
@@ -260,7 +266,7 @@ class World:
             pod.is_ready = not (wish.warm_up or pod.made.is_broken or is_struck)
             allocations = filter(None, (one.status.allocation for one in self.stage.api.claims_of(value)))
             devices = tuple(result.device for one in allocations for result in one.devices.results)
-            self.note(ev.Bound(pod.made.pod, pod.node, devices, pod.is_ready))
+            self.note(ev.Bound(pod.made.pod, pod.node, devices, pod.is_ready, value.metadata.uid in self._planned))
             if is_struck:
                 bound = PodCondition("PodScheduled", "True", last_transition_time=value.status.start_time)
                 value = replace(

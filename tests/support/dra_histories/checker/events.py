@@ -174,6 +174,8 @@ class Bound(NamedTuple):
     node: str
     devices: tuple[str, ...] = ()
     is_ready: bool = False
+    was_planned: bool = False
+    """A NodeClaim was made for it, whichever node it gets."""
 
 
 class Ready(NamedTuple):

@@ -32,17 +32,16 @@ class UserTurns:
             if isinstance(event, ev.Bound | ev.Nominated):
                 self._passed = [one for one in self._passed if one[2].gang.workload.user != user]
             if isinstance(event, ev.Bound):
-                self._passed += [(books.now, event.pod, one) for one in self._passed_by(pod, events)]
+                # A promise or a new node was decided earlier.
+                if not event.was_planned and pod.nomination[0] == -inf:
+                    self._passed += [(books.now, event.pod, one) for one in self._passed_by(pod, events)]
             elif pod.runs or pod.is_nominated:
                 self._ended.append((books.now, user))
 
     def _passed_by(self, pod: Member, binds: list) -> list[Member]:
         books, job = self._books, pod.gang.workload
         since = books.now - SETTLE_SECONDS
-        # A promise or a new node was decided earlier.
-        if books.queues[job.queue].fair_by != "user" or pod.nomination[0] > -inf:
-            return []
-        if max(self._edited_at, books.down_until) > since:
+        if books.queues[job.queue].fair_by != "user" or max(self._edited_at, books.down_until) > since:
             return []
         pods = [one for one in books.pods.values() if one.gang.workload.user and not one.is_leaving]
         bound = {one.pod for one in binds}
