@@ -49,6 +49,13 @@ class UserShares:
         """Return the user's share if it held so much `more`, and the resource that decides it."""
         return dominant_use(plus(self.held(user), more), self.average(user), self._total)
 
+    def has_more(self, pod: Pod, other: Pod) -> bool:
+        """Whether both pods have a user, and that of the first has the larger share."""
+        if not ((own := self.user_of(pod)) and (rival := self.user_of(other))):
+            return False
+        self.refresh()
+        return self.dominant(own)[0] > self.dominant(rival)[0]
+
     def in_turns(self, pods: Sequence[Pod], first: Container[JobKey] = ()) -> Sequence[Pod]:
         """Return sorted pending pods as their users would take turns if each started, behind the jobs that are `first`.
 

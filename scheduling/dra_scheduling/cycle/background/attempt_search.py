@@ -218,6 +218,7 @@ class BackgroundAttempts:
             (found, steps), missed = attempts.decide(pods, budget, now, None), ClusterEvent.NOTHING
         refused = [one for one in found if isinstance(one, Refused)]
         self.searches.end(key, is_in_vain=bool(refused))
+        self.searches.sort_by_turns()
         if any(one.wake & missed for one in refused):
             self.retries[refused[0].pod.metadata.uid] = now + RETRY_INTERVAL
         return found, steps
@@ -290,7 +291,8 @@ def would_overtake(
         elif cluster.queues and job.queue != other.queue and other.priority <= REPAIR_PRIORITY // 2:
             is_behind = cluster.reservations.rank_of(job, pod) > other.rank
         else:
-            is_behind = job.priority < other.priority
+            peers = queue.pods_of(other.uids[:1]) if job.priority == other.priority else ()
+            is_behind = job.priority < other.priority or any(cluster.users.has_more(pod, one) for one in peers)
         members = queue.pods_of(other.uids) if is_behind and uid not in other.uids else ()
         if not members or isinstance(wanted := present_class(cluster, members[-1]), Refusal):
             continue

@@ -242,6 +242,17 @@ class BackgroundSearches(LoopPart):
         behind, self._behind = self._behind, {}
         self._queue.activate(behind)
 
+    def sort_by_turns(self) -> None:
+        """Let the users of a queue take turns at the searches that wait. Repeated ones and floods keep their places."""
+        if not self._cluster.queues.sharing:
+            return
+        queue, floods = self._queue, self._queue.rate_limiter.floods
+        new = (key for key, one in self.by_key.items() if not (one.number or one.is_repeated or floods(one.tenant)))
+        keys = {uid: key for key in new if (uid := self.by_key[key].uids[0]) in queue}
+        turns = (keys[pod.metadata.uid] for pod in self._cluster.users.in_turns(queue.pods_of(keys)))
+        swapped = dict(zip(keys.values(), turns, strict=True))
+        self.by_key = {key: self.by_key[key] for key in (swapped.get(one, one) for one in self.by_key)}
+
     def _stop(self, key: str) -> None:
         if self._running.pop(key, None) and key != PLAN:
             self.early.clear()

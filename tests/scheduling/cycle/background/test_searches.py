@@ -104,6 +104,32 @@ def test_a_lower_priority_waits_only_for_devices_that_the_gang_could_use() -> No
     assert (len(world.gang()), list(world.says)) == (8, ["low"])
 
 
+BY_USER = {"quotas": {"default-queue": {"spec": {"fairSharing": {"by": "Label", "label": "user"}}}}}
+ANN, BOB = ({"gpus": 1, "labels": {"user": user}, "priority": 9} for user in ("ann", "bob"))
+
+
+def test_users_take_turns_at_long_searches() -> None:
+    pods = {"low": {"gpus": 1, "runs": "n", "count": 2}, "a": ANN | {"count": 3}, "b": BOB}
+    world = BackgroundWorld({"nodes": {"n": {"gpus": 2}}, "pods": pods} | BY_USER, readings=0)
+    world.run()
+    world.finish()
+    world.finish()
+
+    promised = [one for one in world.pods if world.cluster.placements.promise_of(one.metadata.uid)]
+    assert sorted(one.key.name[0] for one in promised) == ["a", "b"]
+
+
+@pytest.mark.parametrize(("user", "passes"), [(ANN, False), (BOB, True)])
+def test_a_user_who_has_more_does_not_pass_a_search(user: dict, *, passes: bool) -> None:
+    pods = {"old": ANN | {"runs": "n"}, "low": {"gpus": 1, "runs": "n"}, "b": BOB | {"gpus": 2}}
+    world = BackgroundWorld({"nodes": {"n": {"gpus": 3}}, "pods": pods} | BY_USER, readings=0)
+    world.run()
+    world.ports["deadlines"].readings = 1_000
+    world.add(late=user)
+
+    assert ("late" in world.placed) == passes
+
+
 def test_a_queue_above_its_share_does_not_pass_one_within_its_quota() -> None:
     said = tight_gang() | {"quotas": {"own": 32, "other": 0}}
     said["groups"]["g"]["queue"] = "own"
