@@ -25,7 +25,7 @@ from dra_scheduling.fit.backfill import ReservedNodes
 from dra_scheduling.fit.rules import NODE_RULES, BareNode, BarePod, first_refusal, prepare
 from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.priority_classes import preempts_all_lower
+from dra_scheduling.jobs.priority_classes import has_default_class
 from dra_scheduling.jobs.run_times import start_of
 from dra_scheduling.model.crds.holds import ReservationTerms
 from dra_scheduling.model.pods import Pod
@@ -149,8 +149,9 @@ class DriverAdmission:
             priority=job.priority,
             demand=dict(own),
             takes_back=self._reserved.may_evict
-            and preempts_all_lower(job, has_queues=bool(self._reserved.sources.tree))
+            and not job.admitted_by
             and "Never" not in {job.preemption_policy, pod.spec.preemption_policy},
+            spares_unnamed=not self._reserved.sources.tree and has_default_class(job),
             may_reclaim=self._reserved.fits_quota(job.queue, plus(own, own), ()),
         )
 

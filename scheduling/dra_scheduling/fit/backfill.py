@@ -289,7 +289,7 @@ class ReservedNodes(OldReservedNodes):
         if tree and job.queue != terms.queue:
             has_right = terms.may_reclaim and not job.is_guest and self._exceeds_quota(pod, job.queue, terms)
         else:
-            has_right = job.priority < terms.priority
+            has_right = job.priority < terms.priority and (job.names_priority or not terms.spares_unnamed)
         if not has_right or is_system_pod(pod) or self.is_protected(pod, self.now):
             return inf
         safe_until = start_of(pod, self.now) + (tree.min_runtime(terms.queue, job.queue) if tree else 0)

@@ -32,11 +32,6 @@ def has_default_class(job: Job) -> bool:
     return job.priority_class in DEFAULT_CLASSES and job.priority > 0 and not job.names_priority
 
 
-def preempts_all_lower(job: Job, *, has_queues: bool) -> bool:
-    """Whether a lower priority is enough for the job to evict a pod, so that it can lend its room to such pods."""
-    return not job.admitted_by and (has_queues or not has_default_class(job))
-
-
 def with_priority(group: Job, of_members: Job, classes: Mapping[str, PriorityClass]) -> Job:
     """Return a group with the priority of its class, or if there is no such class, with that of its members."""
     if group.priority_class is None:

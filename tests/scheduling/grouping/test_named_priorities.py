@@ -76,11 +76,12 @@ def test_without_queues_a_gang_preempts_only_if_somebody_named_a_priority(restar
     assert site.victims == ({"web"} if goes else set())
 
 
-def test_without_queues_such_a_gang_lends_no_room_that_it_could_not_take_back():
+@pytest.mark.parametrize(("priority", "running"), [(0, {"web"}), (10, {"web", "late"})])
+def test_without_queues_such_a_gang_lends_only_room_that_it_could_take_back(priority, running):
     site = ForeignSite(2)
     site.pods("web")
     site.run()
     submit(site, GANG)
     site.run(1_000)
-    site.pods("late")
-    assert site.run().keys() == {"web"}
+    site.pods("late", priority=priority)
+    assert site.run().keys() == running

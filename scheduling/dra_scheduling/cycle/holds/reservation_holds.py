@@ -15,7 +15,7 @@ from dra_scheduling.cycle.holds.reservation_record import NO_NODES, JobClaims, R
 from dra_scheduling.fit.plugins.reservation import amount_left_over
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.priority_classes import preempts_all_lower
+from dra_scheduling.jobs.priority_classes import has_default_class
 from dra_scheduling.model.crds.holds import (
     QUOTA,
     RESERVATION,
@@ -41,8 +41,7 @@ def store_claims(
     former, before = reserved.terms.get(key), {hold.node: hold for hold in reserved.holds_of(key)}
     # No eviction frees the limits of a NodePool.
     lends = record.state is not ReservationState.NOT_LENDING and not any(one.node_claims for one in claims.node_pools)
-    takes_back = lends and reserved.may_evict and ineligible(preemptor, now) is None
-    takes_back = takes_back and preempts_all_lower(preemptor.job, has_queues=bool(cluster.queues))
+    takes_back = lends and reserved.may_evict and ineligible(preemptor, now) is None and not preemptor.job.admitted_by
     terms = replace(_terms(cluster, preemptor, claims), takes_back=takes_back)
     if (end := claims.reclaims_at) is not None:
         terms = replace(terms, lent_until=min(terms.lent_until or end, end) if terms.is_end_known else end)
@@ -80,6 +79,7 @@ def _terms(cluster: Cluster, preemptor: Preemptor, claims: JobClaims) -> Reserva
         priority=job.priority,
         demand=dict(demand),
         is_in_quota=claims.quota.is_in_quota or reserved.is_firm_without_devices(job, preemptor.pods[0]),
+        spares_unnamed=not cluster.queues and has_default_class(job),
         may_reclaim=reserved.fits_quota(job.queue, whole_amounts(dict(demand)), ending),
     )
     return lent_until_end_of(terms, awaited)
@@ -163,6 +163,7 @@ def is_more_open(terms: ReservationTerms, before: ReservationTerms) -> bool:
     """Whether a job that was kept out may pass now."""
     is_later = (terms.lent_until or 0.0) > (before.lent_until or 0.0)
     is_weaker = terms.is_end_known < before.is_end_known or terms.is_in_quota < before.is_in_quota
+    is_weaker |= terms.spares_unnamed < before.spares_unnamed
     if is_weaker or terms.takes_back > before.takes_back or terms.may_reclaim > before.may_reclaim:
         return True
     return is_later or (terms.priority, terms.queue, terms.demand) != (before.priority, before.queue, before.demand)

@@ -72,6 +72,8 @@ class ReservationTerms(Value, frozen=True, kw_only=True):
     """Whether the job is sure of its queue's quota when the nodes are free. Then no other queue passes."""
     may_reclaim: bool = False
     """Whether the job is within all its quotas once the awaited pods have ended."""
+    spares_unnamed: bool = False
+    """Whether the job evicts only pods that name a priority, as a default class does without Queues."""
 
 
 class ReservedRoom(Value, frozen=True, kw_only=True):
