@@ -7,8 +7,10 @@ import sys
 import pytest
 
 from dra_histories.checker import events as ev
+from dra_histories.day_two_plans import FIRST_DAY_TWO
 from dra_histories.failures import judged, shrunk, story
-from dra_histories.plans import Plan, Step, Wish
+from dra_histories.mixed_plans import plan_of
+from dra_histories.plans import TRAIN, Plan, Step, Wish
 from dra_histories.play import play
 from dra_histories.wording import LONGEST, check_text
 
@@ -18,6 +20,14 @@ NODES = (ev.NodeSet("n0", 2), ev.NodeSet("n1", 2, has_dra=True))
 def times_of(kind, wish, *steps):
     history = play(Plan(NODES, (), (wish,), (Step(0, "submit", wish.name), *steps)))
     return [round(time) for time, one in history if isinstance(one, kind)]
+
+
+def test_no_workload_names_the_default_class_where_that_is_missing():
+    plans = [one for seed in range(100) if TRAIN not in (one := plan_of(FIRST_DAY_TWO + seed)).optional_classes]
+    wishes = [wish for one in plans for wish in one.wishes]
+
+    assert any(one.user for one in wishes)
+    assert [one.name for one in wishes if one.priority == TRAIN] == []
 
 
 def test_a_seed_gives_the_same_history_in_every_process():

@@ -2,7 +2,7 @@
 
 from random import Random
 
-from dra_histories.plans import Plan, Step, Wish
+from dra_histories.plans import TRAIN, Plan, Step, Wish
 
 
 def with_users(plan: Plan, seed: int) -> Plan:
@@ -14,9 +14,10 @@ def with_users(plan: Plan, seed: int) -> Plan:
     if not queues or dice.random() < 0.5:
         return plan
     queue, time, wishes, steps = dice.choice(queues), dice.randrange(5, 200), [], []
+    priority = TRAIN if TRAIN in plan.optional_classes else ""
     for user, most in (("ann", 10), ("bob", 5), ("eve", 3)):
         for index in range(dice.randint(most // 2, most)):
-            wishes.append(Wish(f"{user}{index}", "Pod", queue, run_time=dice.randrange(60, 500), user=user))
+            wishes.append(Wish(f"{user}{index}", "Pod", queue, priority, run_time=dice.randrange(60, 500), user=user))
             steps.append(Step(time, "submit", wishes[-1].name))
         time += dice.choice((0, 0, 20, 100))
     by = {one.name: dice.choice(("", "Namespace", "app")) for one in plan.queues}
