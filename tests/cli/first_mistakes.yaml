@@ -24,7 +24,7 @@ the keys of another scheduler's workload:
   job:
     metadata: {labels: {kueue.x-k8s.io/priority-class: high}}
     spec: {template: {spec: {schedulerName: default-scheduler}}}
-  says: ^0 errors, 0 warnings
+  says: (?s)pods of default-scheduler are in no queue.*0 errors, 1 warning
 a preemptibility that does not exist:
   job: {metadata: {labels: {kai.scheduler/preemptibility: "false"}}}
   says: expected preemptible or non-preemptible

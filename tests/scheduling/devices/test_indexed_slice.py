@@ -97,9 +97,13 @@ def test_a_slice_without_devices_has_none() -> None:
         (raw(allNodes=True, nodeName="n1"), "expected exactly one of nodeName, nodeSelector"),
         (raw(allNodes=True, count=0), "resourceSliceCount is 0, expected at least 1"),
         (raw(allNodes=True, devices=[{"name": "d", "attributes": {"x": {}}}]), "expected exactly one of int, bool"),
-        (raw(allNodes=True, devices=[{"name": "d", "attributes": {"x": {"odd": 1}}}]), "expected exactly one of int"),
     ],
 )
 def test_a_slice_that_cannot_be_meant_is_refused_by_name(value: Json, problem: str) -> None:
     with pytest.raises(InvalidObjectError, match=problem):
         read(value)
+
+
+def test_an_attribute_of_an_unknown_type_is_an_unknown_field() -> None:
+    value = read(raw(allNodes=True, devices=[{"name": "d", "attributes": {"x": {"odd": 1}}}]))
+    assert value.spec.unknown_fields == ("ResourceSlice.spec.devices.attributes.odd",)

@@ -5,8 +5,6 @@ import subprocess
 from functools import cache
 from pathlib import Path
 
-import pytest
-
 from dra_controlplane.conda import NotInstalledError, install_package
 
 PACKAGES = {
@@ -40,6 +38,8 @@ def find(name: str) -> Path:
 
 def program(name: str) -> str:
     """The path of one of `PACKAGES`; skips the test where there is none."""
+    import pytest  # noqa: PLC0415 - the demo uses `find`, and has no pytest
+
     try:
         return str(find(name))
     except MissingProgramError as error:
