@@ -68,7 +68,7 @@ def _remaining(
     for key, pods in sorted(grouped_by(late, lambda pod: cluster.jobs.job_of(pod).key).items()):
         end, has_queue = max(_end(cluster, pod) for pod in pods), not cluster.is_bound_by_others(pods[0])
         yield RemainingJob(
-            job=str(key),
+            job=str(cluster.jobs.name_of(key)),
             queue=cluster.jobs.job_of(pods[0]).queue if has_queue and cluster.queues else "",
             pods=sorted(pod.metadata.name for pod in pods),
             nodes=sorted({cluster.placements.node_of(pod.key) for pod in pods}),

@@ -16,6 +16,7 @@ from dra_scheduling.cycle.status.group_status import INCOMPLETE, PENDING
 from dra_scheduling.devices.product_names import MODEL_ATTRIBUTES
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, is_stored_unserved
 from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
+from dra_scheduling.fit.plugins.node_unschedulable import stored_maintenance_reason
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED, is_stored_reservation
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, claim_keys
 from dra_scheduling.provisioning.who_provisions import NO_NEW_NODE, NOT_SCHEDULED, WAITING_FOR_NODE
@@ -141,6 +142,8 @@ def cause_of(
         if text and not explained and cause is not _NEW_NODE and unmatched[0][0] is _NO_MATCH:
             return _NO_MATCH, text
         found = explained or unmatched
+    elif not found and (closed := _closed_by_maintenance(clauses)):
+        found = closed
     elif unmatched and not found:
         # What keeps it from the nodes that have its devices, such as a taint.
         found = [(_NO_NODE, nodes, text) for nodes, text in clauses if _cause_on_nodes(text) is None]
@@ -170,6 +173,11 @@ def _shortage(text: str, every: Sequence[str], asked: Callable[[int], str]) -> s
     count, figures = counts[0], filter(None, map(refusals.stored_counts, every))
     free = [found for wanted, found in figures if wanted == count and found is not None]
     return shortage_text(asked(count) or refusals.devices(count), free_text(max(free)) if free else "", count)
+
+
+def _closed_by_maintenance(clauses: Sequence[tuple[int, str]]) -> list[tuple[PendingCause, int, str]]:
+    read = ((stored_maintenance_reason(text), nodes, text) for nodes, text in clauses)
+    return [(PendingCause(reason, reason_title(reason)), nodes, text) for reason, nodes, text in read if reason]
 
 
 def _cause_on_nodes(message: str) -> PendingCause | None:

@@ -10,6 +10,7 @@ from dra_cases.command import as_list, dra
 from dra_cases.stuck_jobs import NOW, QUEUE, manifest, pod_spec, queue, sound_job
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_cli.sources.snapshots import time_now
+from dra_scheduling.basics.times import seconds_of, time_of
 
 
 @pytest.fixture
@@ -72,14 +73,49 @@ def test_filters_select_rows(world, words, names):
 def test_a_mistyped_name_is_refused(world, words, meant):
     ended = jobs(world, *words.split())
 
-    assert (ended.code, meant in ended.err) == (2, True)
+    assert (ended.code, f'" not found; did you mean {meant}?' in ended.err) == (2, True)
+
+
+def test_the_gpus_of_paused_jobs_are_counted(world):
+    world.queues["top"]["spec"]["stopPolicy"] = "Hold"
+
+    assert [one["devices"] for one in json.loads(jobs(world, "array").out)] == [{"gpu": "6"}]
+
+
+def refused_pod(world, message):
+    """Add a pod, made just now, that needs the GPUs of the running one."""
+    condition = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message}
+    pod = manifest("v1", "Pod", "p", spec=deepcopy(world.spec), status={"conditions": [condition]})
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": "j", "controller": True}
+    pod["metadata"] |= {"creationTimestamp": NOW, "ownerReferences": [owner]}
+    world.job["metadata"] |= {"uid": "j", "creationTimestamp": "2025-12-31T15:00:00Z", "annotations": {}}
+    world.job["spec"]["parallelism"] = 1
+    world.others.append(pod)
+
+
+def test_a_new_pod_has_the_age_of_its_job_and_does_not_start_now_behind_an_overrun(world):
+    refused_pod(world, "0/1 nodes fit")
+    running = world.running["on-n0-0"][0]
+    running["metadata"]["annotations"] = {"dra-scheduler.dev/expected-run-time": "1h"}
+    running["status"]["startTime"] = time_of(seconds_of(NOW) - 3_610)
+
+    assert jobs(world, "job/job", "-o", "table").out.splitlines()[1].split()[6:9] == ["10h", "1", "soon"]
+
+
+@pytest.mark.parametrize(("name", "is_named"), [("hihgh", True), ("high", False)])
+def test_explain_names_the_missing_class_of_a_label(world, name, is_named):
+    world.job["metadata"]["labels"]["priorityClassName"] = name
+
+    said = dra("explain", "job/job", "-A", "-f", "-", "-o", "table", text=as_list(world.objects)).out
+
+    assert " ".join(said.split()).count(f'"{name}" is ignored: there is no such class; did you mean high?') == is_named
 
 
 def test_the_table_of_a_dump_has_starts_and_reasons():
     lines = [" ".join(one.split()) for one in dra("jobs", "-f", str(WEB_VIEW_EXAMPLE), "-o", "table").out.splitlines()]
 
     assert lines[1] == "language podgroup/llm-pretrain degraded language 5/5 40 7h - - Faulty device"
-    assert "vision podgroup/depth waiting vision 0/1 6 25m 1 in 4h Too few free devices" in lines
+    assert "vision podgroup/depth waiting vision 0/1 6 4h 1 in 4h Too few free devices" in lines
     assert "serving deployment/captions running serving 3/3 1.5 9h - - -" in lines
 
 

@@ -9,8 +9,11 @@ from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_builders.timed_worlds import HOUR, maintenance, timed
 from dra_cases.command import as_list, dra, findings
 from dra_cases.gpu_clusters import objects
+from dra_cases.stuck_jobs import sound_job
 from dra_cli.commands.doctor.run import CHECKS
+from dra_cli.reports.wait_causes import cause_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_scheduling.basics.refusals import FoldedReason, one_line
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_UNTIL
 
@@ -46,6 +49,25 @@ def test_the_jobs_that_will_still_run_are_listed():
 @pytest.mark.parametrize(("hours", "state"), [(-23, "Planned"), (-22, "Closing"), (2, "InProgress"), (3, "Over")])
 def test_a_window_has_a_state(hours, state):
     assert [one["state"] for one in json.loads(said("maintenance", "-o", "json", hours=hours))] == [state]
+
+
+def test_a_job_goes_by_the_name_of_its_workload():
+    world = sound_job(1, 2, 1, is_gang=True)
+    world.nodes[0]["metadata"]["annotations"] = {MAINTENANCE_AT: time_of(NOW)}
+    world.spec["nodeName"] = "n0"
+
+    (window,) = json.loads(dra("maintenance", "-f", "-", text=as_list(world.objects)).out)
+
+    assert [one["job"] for one in window["jobs"]] == ["Job default/job"]
+
+
+@pytest.mark.parametrize(("hours", "reason"), [(0, "MaintenanceAhead"), (2, "NodeInMaintenance")])
+def test_a_stored_condition_gives_back_the_maintenance(hours, reason):
+    (refusal,) = json.loads(said("explain", "pod", "new", "-o", "json", hours=hours))["nodes"][0]["reasons"]
+
+    cause, text = cause_of("Unschedulable", one_line((FoldedReason(**refusal),), 1), lambda: True)
+
+    assert (cause.reason, text) == (reason, f"on 1 node: {refusal['message']}")
 
 
 async def test_the_doctor_names_a_bad_time_once_for_all_its_nodes():

@@ -1,12 +1,15 @@
 """`dra jobs`: lists the jobs and services of a cluster or of files, and changes nothing."""
 
 import argparse
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+
+from msgspec.structs import replace
 
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.scheduler_absence import scheduler_absence
 from dra_cli.emulation.ignored_input import other_schedulers
+from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.reports.explain.workload_pods import job_selection
 from dra_cli.reports.gang_states import SHOWN
 from dra_cli.reports.job_list.workload_rows import (
@@ -22,13 +25,17 @@ from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import position_fields, positions_of, start_text
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import Named
-from dra_cli.terminal.near_names import not_found
+from dra_cli.terminal.near_names import missing, near_keys
 from dra_cli.terminal.output import Table
+from dra_cli.terminal.problems import UnusableInputError
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.status.group_status import PENDING
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QueuePosition
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE
 from dra_scheduling.wire import key_of
@@ -48,7 +55,8 @@ def _listing(snapshot: Snapshot) -> Listing:
     places = positions_of(snapshot).places if is_any_pending else {}
     with _counting(snapshot.cluster):
         devices = [devices_of(snapshot, one.parts) for one in rows]
-    records = [_item(snapshot, one, places, own) for one, own in zip(rows, devices, strict=True)]
+    created = _creation_times(snapshot, rows)
+    records = [_item(snapshot, places, *one) for one in zip(rows, devices, created, strict=True)]
     records.sort(key=lambda one: (STATES.index(one["state"]), one["queue"] or "", one["position"] or INFINITE))
     items: dict[str, Item] = {}
     for one in records:
@@ -68,10 +76,15 @@ def _listing(snapshot: Snapshot) -> Listing:
 
 @contextmanager
 def _counting(cluster: Cluster) -> Iterator[None]:
-    """Lend a Queue to a cluster without any, since only then are GPUs counted."""
+    """Lend a Queue to a cluster without any, and lift the pauses, since only then are all GPUs counted."""
+    paused = [one for one in cluster.queues.objects.values() if one.spec.stop_policy]
+    for one in paused:
+        cluster.apply(replace(one, spec=replace(one.spec, stop_policy="")))
     if lent := None if cluster.queues else Queue(metadata=ObjectMeta(name=DEFAULT_QUEUE)):
         cluster.apply(lent)
     yield
+    for one in paused:
+        cluster.apply(one)
     if lent:
         cluster.remove(Queue, key_of(lent))
 
@@ -81,20 +94,38 @@ def _wanted(snapshot: Snapshot) -> list[WorkloadRow]:
     if queue := arguments.queue:
         known = {*snapshot.cluster.queues.objects, *(one.queue for one in jobs if one.queue)}
         if queue not in known and not snapshot.is_partial:
-            raise not_found("jobs", f"Queue {queue}", "a queue", sorted(known), SHOWN)
+            raise _unknown("Queue", queue, known)
         is_in_queue = queue_test(snapshot, queue)
         jobs = [one for one in jobs if is_in_queue(one.queue)]
     jobs = [one for one in jobs if arguments.namespace in {None, one.key.namespace} and is_selected(one.key)]
     every, named = workload_rows(snapshot, jobs), Named(arguments.name)
     rows = [one for one in every if named.fits(one.whole.kind, one.whole.key.namespace, one.whole.name)]
     if arguments.name and not rows:
-        raise not_found("jobs", arguments.name, "a job or service", [one.whole.name for one in every], SHOWN)
+        raise _unknown("job or service", arguments.name, (one.whole.name for one in every))
     states = arguments.state or (("all",) if arguments.name else (WAITING, RUNNING))
     return [one for one in rows if "all" in states or any(map(one.is_in, states))]
 
 
+def _unknown(kind: str, name: str, known: Iterable[str]) -> UnusableInputError:
+    wanted, keys = ObjectKey("", name), sorted({ObjectKey("", one) for one in known})
+    return missing(kind, wanted, in_short([one.name for one in near_keys(wanted, keys) or keys], SHOWN))
+
+
+def _creation_times(snapshot: Snapshot, rows: Iterable[WorkloadRow]) -> Iterator[str]:
+    """Yield when each workload was created, or if its kind is not read, its oldest group or pod."""
+    times = {subject_of(one): one.metadata.creation_timestamp for one in snapshot.objects}
+    for whole, parts, _ in rows:
+        own = times.get(ManifestSubject(whole.kind, ObjectKey(whole.key.namespace, whole.name)))
+        groups = (job.created for one in parts if (job := snapshot.cluster.jobs.get(one.key)))
+        yield own or min(filter(None, (*groups, *(one.since for one in parts))), default="")
+
+
 def _item(
-    snapshot: Snapshot, row: WorkloadRow, places: Mapping[JobKey, QueuePosition], devices: Mapping[str, str]
+    snapshot: Snapshot,
+    places: Mapping[JobKey, QueuePosition],
+    row: WorkloadRow,
+    devices: Mapping[str, str],
+    created: str,
 ) -> Item:
     job, own = row.whole, (places[one.key] for one in row.parts if one.key in places)
     title, message = (job.cause.title, job.message) if job.cause else row.troubles[0] if row.troubles else ("", "")
@@ -108,6 +139,7 @@ def _item(
         "placed": job.placed,
         "pending": job.pending,
         "devices": devices,
+        "created": created or None,
         "since": job.since or None,
         **position_fields(min(own, key=lambda one: one.position, default=None)),
         "reason": job.cause.reason if job.cause else None,
@@ -117,11 +149,13 @@ def _item(
 
 
 def _cells(item: Item, now: str) -> tuple[str, ...]:
+    start = start_text(item["expectedStart"] or "", now, is_brief=True)
     cells = (
         *(item["namespace"], f"{item['kind'].lower()}/{item['name']}", item["state"], item["queue"]),
         *(f"{item['placed']}/{item['placed'] + item['pending']}", item["devices"].get(GPU)),
-        *(age_text(item["since"] or "", now), item["position"]),
-        start_text(item["expectedStart"] or "", now, is_brief=True),
+        *(age_text(item["created"] or "", now), item["position"]),
+        # The forecast takes a pod that has just overrun its run time for gone.
+        "soon" if start == "now" and item["reason"] != PENDING else start,
         *(item["summary"], item["priority"], item["message"]),
     )
     return tuple("-" if cell in {None, ""} else str(cell) for cell in cells)

@@ -1,4 +1,4 @@
-"""A pending pod's queue position, and the annotations about its run that are ignored."""
+"""A pending pod's queue position, and the labels and annotations about it that are ignored."""
 
 from collections.abc import Iterable
 from math import inf
@@ -9,15 +9,16 @@ from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.queue_positions import positions_in, start_text
 from dra_cli.sources.snapshots import Snapshot
 from dra_deprecated.old_members import old_arguments
-from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.queue_positions import SHOWN_NODES, QueuePositions, stored_position
 from dra_scheduling.cycle.status.waiting_jobs import ordering_queue
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION, time_problems
 from dra_scheduling.jobs.run_times import run_time_of
-from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.podgroups import QueuePosition
+from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.crds.podgroups import PriorityClass, QueuePosition
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, figure
 from dra_scheduling.queues.users import User
@@ -84,7 +85,7 @@ def written_position_row(cluster: Cluster, pod: Pod, now: str) -> PositionRow | 
 
 @old_arguments(line="row")
 def ignored_times(snapshot: Snapshot, cluster: Cluster, pod: Pod, row: PositionRow | None = None) -> tuple[str, ...]:
-    """Return each run time or checkpoint that cannot be read: of the pod, its group and its owners.
+    """Return each unreadable run time or checkpoint, and missing PriorityClass: of the pod, its group and its owners.
 
     If the `row` has no expected start, a few run times of running pods follow, since they may be the cause.
     """
@@ -99,11 +100,22 @@ def ignored_times(snapshot: Snapshot, cluster: Cluster, pod: Pod, row: PositionR
             if key != without
         )
 
-    own = problems([pod])
+    own = problems([pod]) | dict.fromkeys(_missing_classes(snapshot, cluster, index.metadata_around(pod).values()))
     if row is None or row.expected_start:
         return tuple(own)
     running = (one for one in snapshot.of(Pod) if one.spec.node_name and not one.is_finished)
     return (*own, *[one for one in problems(running, CHECKPOINT_ANNOTATION) if one not in own][:SHOWN_OF_OTHERS])
+
+
+def _missing_classes(snapshot: Snapshot, cluster: Cluster, around: Iterable[ObjectMeta]) -> list[str]:
+    known = cluster.jobs.priority_classes
+    # Files without any class say nothing about those of the cluster.
+    if PriorityClass in snapshot.unseen or not (known or snapshot.live):
+        return []
+    return [
+        f'The label that names PriorityClass "{name}" is ignored: there is no such class{did_you_mean(name, known)}'
+        for name in sorted({OwnerTerms.of(one).priority_class for one in around} - {"", *known})
+    ]
 
 
 def _row(place: QueuePosition, start: str, text: str, queue: str, length: int | None) -> PositionRow:

@@ -17,6 +17,7 @@ from dra_scheduling.state.maintenance_window import MaintenanceWindow
 from dra_scheduling.state.node_state import DAEMON_SET
 
 UNSCHEDULABLE = Taint(key=CORDON_TAINT, effect="NoSchedule")
+_DURING, _BEFORE = "in maintenance ", "not known to end before the maintenance at "
 _Closed = tuple[Mapping[str, MaintenanceWindow], Mapping[MaintenanceWindow, Refusal]]
 
 
@@ -106,8 +107,15 @@ class NodeMaintenance(Rule[_Closed]):
         return last_resort(lambda node: int(node.state.window in avoided))
 
 
+def stored_maintenance_reason(message: str) -> str:
+    """Return the reason of a stored refusal by a maintenance; empty for any other."""
+    if message.startswith(_DURING):
+        return "NodeInMaintenance"
+    return "MaintenanceAhead" if message.startswith(_BEFORE) else ""
+
+
 def _of_window(window: MaintenanceWindow, now: float) -> Refusal:
     if window.start <= now:
-        return refused("NodeInMaintenance", f"in maintenance {window}")
-    message = f"not known to end before the maintenance at {time_of(window.start)}"
+        return refused("NodeInMaintenance", f"{_DURING}{window}")
+    message = f"{_BEFORE}{time_of(window.start)}"
     return refused("MaintenanceAhead", message, f", which lasts until {time_of(window.end)}" * (window.end < inf))
