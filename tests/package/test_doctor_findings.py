@@ -13,10 +13,10 @@ from dra_apiserver.served_kinds import custom_kind
 from dra_builders import manifests
 from dra_cli.commands.doctor.crd_checks import check_crds
 from dra_cli.commands.doctor.driver_checks import gpu_operator_policies
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.doctor.operator_checks import check_operator
 from dra_cli.commands.doctor.race_checks import check_races, races_in
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_kube.errors import ApiError
 from dra_operator.api_resources import WATCHED
 from dra_operator.settings import Settings

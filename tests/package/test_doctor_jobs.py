@@ -10,7 +10,6 @@ import pytest
 from dra_builders import manifests
 from dra_cases.command import dra, findings
 from dra_cli.commands.check.podgroups import cluster_with_jobs
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.doctor.job_checks import (
     check_gangs,
     check_queues,
@@ -20,6 +19,7 @@ from dra_cli.commands.doctor.job_checks import (
 )
 from dra_cli.commands.doctor.shard_checks import shard_findings
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_operator.settings import Settings
 from dra_scheduling.model.namespaces import OPT_IN_LABEL
 from dra_scheduling.model.shards import SHARD_LABEL, Shard

@@ -34,7 +34,7 @@ def _by_period(_: Snapshot) -> dict[float, str]:
 
 
 def _may_run(live: "LiveCluster", shard: str) -> bool:
-    from dra_cli.commands.doctor.leader_checks import has_scheduler  # noqa: PLC0415  files need no HTTP client
+    from dra_cli.sources.leases import has_scheduler  # noqa: PLC0415  files need no HTTP client
 
     with suppress(ApiError, SettingsError):
         return asyncio.run(has_scheduler(live, shard))

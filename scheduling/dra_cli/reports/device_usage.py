@@ -74,8 +74,8 @@ def today_of(snapshot: Snapshot) -> date:
 
 def _present(snapshot: Snapshot) -> float:
     # The time of a backup is that of its youngest object, whose status is later.
-    ends = (seconds_of(one.status.until) - 1 for one in snapshot.by_key(DailyUsage).values())
-    return max([seconds_of(snapshot.now), *(() if snapshot.arguments.now else ends)])
+    ends = [seconds_of(one.status.until) - 1 for one in snapshot.by_key(DailyUsage).values()]
+    return max([seconds_of(snapshot.now), *([] if snapshot.arguments.now else ends)])
 
 
 class UsagePeriod:

@@ -224,10 +224,11 @@ class JobSummaries:
         placed = sum(cluster.placements.is_committed(pod.key) and not pod.is_finished for pod in pods)
         phase = WAITING if pending else RUNNING if placed else FINISHED if pods else WITHOUT_PODS
         since = min((pod.metadata.creation_timestamp for pod in pending), default=job.created)
-        known, why = cluster.jobs.name_of(key), self._why(key, pending) if pending else (None, "")
-        state = (phase, placed, len(pending), since, *why)
+        known = cluster.jobs.name_of(key)
+        cause, message = self._why(key, pending) if pending else (None, "")
+        state = (phase, placed, len(pending), since, cause, message)
         workload = _workload(cluster, known, pods)
-        return JobSummary(key, known.name, known.kind, job.charged_queue, job.priority, *state, workload)
+        return JobSummary(key, known.name, known.kind, job.charged_queue, job.priority, *state, workload=workload)
 
     def _why(self, key: JobKey, pending: Sequence[Pod]) -> tuple[PendingCause, str]:
         state, written = job_state(self._snapshot, key), written_reason(pending)

@@ -125,7 +125,8 @@ class RunLimits:
         running = list(filter(_runs, members))
         late = [pod for pod in running if pod.key in self._late]
         is_over = len(late) == len(running) if late else None
-        if bool(exchange(self._late_gangs, key, is_over)) == bool(is_over):
+        was_over = exchange(self._late_gangs, key, is_over)
+        if bool(was_over) == bool(is_over):
             return []
         self._jobs.retime(pod.key for pod in members)
         self._jobs.touch_group(key)

@@ -274,9 +274,11 @@ class QueueTree:
     def _is_drain_written(self, queue: str) -> bool:
         """Whether the Queues as they are written drain it. A kept spec protects pods, and must evict none."""
         for _ in range(DEEPEST):
-            if (terms := self.written_terms(queue)).stop_policy == HOLD_AND_DRAIN or not (queue := terms.parent):
+            if (terms := self.written_terms(queue)).stop_policy == HOLD_AND_DRAIN:
+                return True
+            if not (queue := terms.parent):
                 break
-        return terms.stop_policy == HOLD_AND_DRAIN
+        return False
 
     def _upwards(self, queue: str) -> Iterable[QueueTerms]:
         return map(self.terms, self.path(queue))

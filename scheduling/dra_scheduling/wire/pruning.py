@@ -46,13 +46,14 @@ class _Pruner:
         self._convert, self._is_stored = convert, is_stored
         self._found: list[str] = []
 
-    def with_notes(self, kind: type[msgspec.Struct], raw: object) -> object:
+    def with_notes(self, kind: type[Any], raw: object) -> object:
         """Return an object without its unknown fields, and with those of its spec noted there."""
         if not isinstance(raw, dict) or not isinstance(spec := raw.get("spec"), dict):
             return self.part(kind, raw, "")
         if kind is ResourceClaimTemplate:
             return {**raw, "spec": self.with_notes(ResourceClaim, spec)}
-        model, noted = _fields(kind).get("spec"), spec.get(UNKNOWN_FIELDS, [])
+        struct: type[msgspec.Struct] = kind
+        model, noted = _fields(struct).get("spec"), spec.get(UNKNOWN_FIELDS, [])
         if not is_struct(model) or UNKNOWN_FIELDS not in _fields(model) or not isinstance(noted, list):
             return self.part(kind, raw, "")
         spec = self._struct(model, spec, f"{KIND_OF[kind].name}.spec")

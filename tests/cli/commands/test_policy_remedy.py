@@ -2,7 +2,7 @@
 
 import pytest
 
-from dra_cli.commands.doctor.installation import Installation, OperatorDeployment
+from dra_cli.sources.installation import Installation, OperatorDeployment
 from dra_operator.settings import DEFAULT_NAMESPACE, Role, Settings
 
 USUAL = Settings(namespace=DEFAULT_NAMESPACE)

@@ -11,12 +11,12 @@ from dra_apiserver.server import VERSION
 from dra_cases import cases
 from dra_cases.command import dra
 from dra_cli.commands.doctor.diagnoses import Health
-from dra_cli.commands.doctor.installation import installation_in
 from dra_cli.commands.doctor.server_checks import check_gates
 from dra_cli.emulation.complete import complete
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.load import SERVER_VERSION, Manifest, RawManifests, load_text
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import installation_in
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_scheduling.basics.features import ON_BY_DEFAULT, features_named
 from dra_scheduling.cycle.recording.file_format import header_line, read_header

@@ -10,8 +10,8 @@ from dra_builders.shorthand import merged
 from dra_cases.command import as_list, dra
 from dra_cases.foreign_site import ForeignSite
 from dra_cli.commands.doctor.field_checks import check_fields
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_histories.checker.events import QueueSet
 from dra_histories.manifests import GPU, manifest
 from dra_operator.settings import Settings

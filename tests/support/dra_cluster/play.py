@@ -13,15 +13,17 @@ from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS
 from dra_cluster.operators import RunningOperator
 from dra_cluster.witness import named_special_claim
 from dra_cluster.world import REMOVED_FIRST, World
+from dra_controlplane.build import is_at_least
 from dra_controlplane.client import ApiError, Json
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.basics.pod_requests import taken_by_claims
 from dra_scheduling.cycle.allocate import bind_request
+from dra_scheduling.devices.node_allocatable_resources import by_container
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.kinds import REGISTRY
 from dra_scheduling.model.pods import Pod, PodStatus
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.wire import read_as
+from dra_scheduling.wire import read_as, write_value
 
 ORDER = tuple(kind.name for kind in REGISTRY)
 CONTROLLERS = ("ReplicaSet", "StatefulSet")
@@ -152,7 +154,7 @@ class Play:
             return _create_idle(world, body)
         made = wait_until(lambda: admitted(world, body), "the server to know what the object names")
         if body["kind"] == "Pod" and "status" in body:
-            world.patch_status(PODS, body["metadata"]["name"], body["status"])
+            world.patch_status(PODS, body["metadata"]["name"], _as_stored(body["status"]))
         return made
 
 
@@ -246,3 +248,11 @@ def admit(world: World, spec: Json) -> None:
         kind = {"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "handler": "any"}
         overhead = {"podFixed": spec["overhead"]}
         world.ensure({**kind, "metadata": {"name": spec["runtimeClassName"]}, "overhead": overhead})
+
+
+def _as_stored(status: Json) -> Json:
+    """A pod's status with what it takes of its node in the field of this server."""
+    if not is_at_least("1.38") or not (taken := read_as(PodStatus, status).taken_of_node):
+        return status
+    entries = [{"containerName": "", **write_value(one)} for one in by_container(taken)]
+    return status | {"extraNodeAllocatableResources": entries}

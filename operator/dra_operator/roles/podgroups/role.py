@@ -221,7 +221,7 @@ class PodGroupsRole:
     async def _send(self, wanted: PodGroup, stored: PodGroup | None, *, is_carried: bool) -> Json | None:
         if stored is None:
             path = POD_GROUPS.collection_path(wanted.key.namespace)
-            body = with_carried_minimums(write(wanted)) if is_carried else write(wanted)
+            body: Json = with_carried_minimums(write(wanted)) if is_carried else write(wanted)
             if not is_relay(wanted.metadata):
                 notes = body["metadata"].get("annotations", {})
                 body["metadata"]["annotations"] = notes | {NAMED_QUEUE_ANNOTATION: wanted.spec.queue}

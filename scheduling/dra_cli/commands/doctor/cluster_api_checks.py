@@ -8,8 +8,8 @@ from http import HTTPStatus
 import msgspec
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.terminal.output import some_of
 from dra_kube.api import Json

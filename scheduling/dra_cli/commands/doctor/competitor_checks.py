@@ -3,12 +3,12 @@
 import re
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation, is_ours
 from dra_cli.commands.doctor.karpenter_checks import running_karpenter
-from dra_cli.commands.doctor.leader_checks import live_holder
 from dra_cli.commands.install.target_cluster import DEFINITIONS
 from dra_cli.manifests.shipped_files import other_owner
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation, is_ours
+from dra_cli.sources.leases import live_holder
 from dra_cli.terminal.output import some_of
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import Json

@@ -3,11 +3,11 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.install.run import documents_of
 from dra_cli.commands.install.target_cluster import DEFINITIONS
 from dra_cli.manifests.shipped_files import OWNER_NAMES, crd_files, other_owner
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_cli.terminal.output import SHOWN, some_of
 from dra_kube.api import Json
 from dra_kube.errors import ApiError

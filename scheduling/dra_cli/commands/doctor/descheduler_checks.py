@@ -7,8 +7,8 @@ from contextlib import suppress
 import msgspec
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_scheduling.model.base import Value

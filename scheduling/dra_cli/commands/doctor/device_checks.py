@@ -6,8 +6,8 @@ from dra_cli.commands.check.offered_devices import OfferedDevices, selected
 from dra_cli.commands.check.partition_sizes import UNEQUAL_PARTITIONS, counter_advice
 from dra_cli.commands.check.resource_slices import SHARED_BY_DEFAULT, WHOLE_BY_DEFAULT, sharing_remarks
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
 from dra_scheduling.basics.features import Features

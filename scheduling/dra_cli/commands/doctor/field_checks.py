@@ -1,8 +1,8 @@
 """Fields that may decide placement, and that this release does not know."""
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_operator.settings import Role
 from dra_scheduling.basics.unknown_fields import field_text, is_preference, unknown_fields_in
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate

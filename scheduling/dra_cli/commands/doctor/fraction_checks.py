@@ -1,10 +1,10 @@
 """The admission policies that give a claim to a pod that asks for a fraction of a GPU."""
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.install.run import POLICY_NAME, scheduler_names_of
 from dra_cli.commands.install.target_cluster import serves_mutating_policies
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_cli.sources.opt_in_policy import POLICIES
 from dra_operator.settings import Role
 

@@ -7,10 +7,10 @@ from dra_cli.commands.check.failure_policies import counting_jobs
 from dra_cli.commands.check.podgroups import awaits_derived_group, cluster_with_jobs
 from dra_cli.commands.check.pods import offered_by
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.doctor.server_checks import EXTENDED_RESOURCE, may_lack_gate
 from dra_cli.commands.doctor.shard_checks import shards_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
 from dra_scheduling.basics.mappings import grouped_by

@@ -7,9 +7,9 @@ import msgspec
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.driver_checks import gpu_operator_policies, of_drivers
-from dra_cli.commands.doctor.installation import Installation, is_ours, variables_of
-from dra_cli.commands.doctor.leader_checks import live_holder
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation, is_ours, variables_of
+from dra_cli.sources.leases import live_holder
 from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
 from dra_operator.settings import Role, Settings

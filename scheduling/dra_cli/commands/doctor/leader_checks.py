@@ -1,21 +1,18 @@
 """Whether each role has a replica that leads, by its Lease."""
 
 import asyncio
-import time
 from http import HTTPStatus
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation, installation_in
 from dra_cli.sources.examined_cluster import ExaminedCluster
-from dra_cli.sources.live_cluster import LiveCluster
-from dra_kube.api import Json
+from dra_cli.sources.installation import Installation
+from dra_cli.sources.leases import live_holder
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import optional
-from dra_operator.api.leader_election import RETRY_PART, has_work, lease_name, leases_of_shards, leases_path
+from dra_operator.api.leader_election import has_work, lease_name, leases_of_shards, leases_path
 from dra_operator.settings import Role, Settings
-from dra_scheduling.basics.times import seconds_of
 
-LONGEST_WAIT_SECONDS = 5.0
 WITHOUT = {
     Role.SCHEDULER: "no pod is scheduled",
     Role.BINDER: "no pod with devices is bound",
@@ -39,31 +36,6 @@ async def check_leaders(cluster: ExaminedCluster, installation: Installation) ->
         (role, shard) for role in working for shard in (sorted(shards) if role is Role.SCHEDULER and shards else [""])
     ]
     return list(await asyncio.gather(*(_of_role(cluster, installation, *one) for one in leaders)))
-
-
-async def has_scheduler(live: LiveCluster, shard: str) -> bool:
-    """Whether a scheduler of the whole cluster or of this shard may be at work, in any namespace. Raises `ApiError`."""
-    cluster = ExaminedCluster(live)
-    for name in map(lease_name, (Role.SCHEDULER, f"{Role.SCHEDULER}-{shard}")):
-        for lease in await cluster.items("/apis/coordination.k8s.io/v1/leases", fieldSelector=f"metadata.name={name}"):
-            if await live_holder(cluster, lease["metadata"]["namespace"], name):
-                return True
-    found = await installation_in(cluster, None, is_expected=True)
-    is_unelected = any(one.ready and not one.settings.leader_elect for one in found.of_role(Role.SCHEDULER))
-    return is_unelected or found.unreadable is not None or not found.local.leader_elect
-
-
-async def live_holder(cluster: ExaminedCluster, namespace: str, name: str) -> str:
-    """Return who holds a Lease and renews it; empty if nobody does."""
-    path = f"{leases_path(namespace)}/{name}"
-    spec: Json = (await cluster.find(path) or {}).get("spec") or {}
-    holder, seconds = str(spec.get("holderIdentity") or ""), spec.get("leaseDurationSeconds") or 0
-    if not holder or abs(time.time() - seconds_of(spec.get("renewTime") or "")) <= seconds:
-        return holder
-    # The holder's clock may differ from ours, so it gets the time to renew once more.
-    await asyncio.sleep(min(2 * seconds * RETRY_PART, LONGEST_WAIT_SECONDS))
-    later: Json = (await cluster.find(path) or {}).get("spec") or {}
-    return str(later.get("holderIdentity") or "") if later != spec else ""
 
 
 async def leading_shards(cluster: ExaminedCluster, namespace: str) -> set[str]:
@@ -97,3 +69,6 @@ async def _of_role(cluster: ExaminedCluster, installation: Installation, role: R
     # A cluster without NodePools does without this role.
     status = Health.WARNING if role is Role.NODECLAIMS else Health.ERROR
     return Diagnosis(status, message, "install the role (`dra install`, or the chart), or run `dra-operator`")
+
+
+keep_old_names(__name__)

@@ -1,9 +1,9 @@
 """Nodes whose maintenance is ignored, because an annotation cannot be read."""
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.reports.maintenance_windows import invalid_windows
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.pods import Node
 

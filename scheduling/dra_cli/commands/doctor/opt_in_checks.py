@@ -1,10 +1,10 @@
 """The namespaces that have opted in by their label, the admission policy that this needs, and its options."""
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.install.run import opt_in_name_of
 from dra_cli.commands.install.target_cluster import serves_mutating_policies
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, POLICIES, setting_for, terms_in_force
 from dra_cli.terminal.output import some_of
 from dra_operator.settings import Role

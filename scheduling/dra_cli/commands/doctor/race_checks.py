@@ -4,10 +4,10 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.install.target_cluster import serves_mutating_policies
 from dra_cli.reports.explain.own_changes import NOT_TO_TOLERATE
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_cli.sources.opt_in_policy import terms_in_force
 from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role

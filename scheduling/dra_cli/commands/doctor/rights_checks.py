@@ -4,10 +4,10 @@ import asyncio
 from collections.abc import Iterable, Sequence
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation, OperatorDeployment
 from dra_cli.commands.install.run import documents_of
 from dra_cli.manifests.shipped_files import INSTALLED, OPERATOR
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation, OperatorDeployment
 from dra_cli.terminal.output import some_of
 from dra_kube.resources import Resource
 from dra_operator.api.discovery import optional

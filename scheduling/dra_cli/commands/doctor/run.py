@@ -17,7 +17,6 @@ from dra_cli.commands.doctor.device_checks import check_devices
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.field_checks import check_fields
 from dra_cli.commands.doctor.fraction_checks import check_fractions
-from dra_cli.commands.doctor.installation import Installation, installation_in
 from dra_cli.commands.doctor.job_checks import check_gangs, check_queues, check_resources
 from dra_cli.commands.doctor.karpenter_checks import check_karpenter
 from dra_cli.commands.doctor.leader_checks import check_leaders
@@ -29,6 +28,7 @@ from dra_cli.commands.doctor.rights_checks import check_rights
 from dra_cli.commands.doctor.server_checks import check_gates, check_version
 from dra_cli.commands.doctor.shard_checks import check_shards
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation, installation_in
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.terminal.output import Block, Table, counted, emit
 from dra_cli.terminal.problems import InputProblem, UnusableInputError

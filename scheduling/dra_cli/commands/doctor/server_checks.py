@@ -6,8 +6,8 @@ from http import HTTPStatus
 from typing import NamedTuple
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import server_version, too_old
 from dra_operator.settings import Role

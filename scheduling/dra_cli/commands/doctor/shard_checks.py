@@ -5,9 +5,10 @@ from typing import NamedTuple, TypeVar, get_args
 
 from dra_cli.commands.check.podgroups import cluster_with_jobs
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
-from dra_cli.commands.doctor.leader_checks import leading_shards, live_holder
+from dra_cli.commands.doctor.leader_checks import leading_shards
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
+from dra_cli.sources.leases import live_holder
 from dra_cli.terminal.output import counted, some_of
 from dra_operator.api.leader_election import lease_name
 from dra_operator.settings import Role

@@ -11,11 +11,11 @@ from urllib.parse import quote
 
 import yaml
 
-from dra_cli.commands.doctor.installation import installation_in
 from dra_cli.commands.install.run import KubectlDumper
 from dra_cli.commands.uninstall.dependent_workloads import WORKLOAD_PATHS, PodSource, pod_sources
 from dra_cli.manifests.shipped_files import DEFINITION, INSTALLED, other_owner, owner_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import installation_in
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.terminal.output import some_of
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any

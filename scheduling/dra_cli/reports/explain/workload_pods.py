@@ -1,7 +1,7 @@
 """The pods that somebody means by a workload, a group or labels, and the keys around a pod that are ignored."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.emulation.manifest_reader import CONTROLLERS
@@ -127,7 +127,7 @@ def ignored_keys(snapshot: Snapshot, pod: Pod) -> dict[str, IgnoredKey]:
     """Return the ignored keys of the pod, its controller and its top owner, by the key that was meant."""
     around = {"the pod": pod.metadata}
     for owner in filter(None, (pod.metadata.controller, snapshot.cluster.jobs.top_owner(pod))):
-        kinds = (one for one in (*CONTROLLERS, CronJob) if KIND_NAMES[one] == owner.kind)
+        kinds: list[type[Any]] = [one for one in (*CONTROLLERS, CronJob) if KIND_NAMES[one] == owner.kind]
         for one in filter(
             None, (snapshot.by_key(kind).get(ObjectKey(pod.key.namespace, owner.name)) for kind in kinds)
         ):

@@ -9,7 +9,7 @@ from dra_builders.gpu_worlds import GPU_NAME, gpu_classes, gpu_manifests
 from dra_cases.command import as_list, dra
 from dra_cases.model_worlds import model_world
 from dra_cli.commands.doctor.device_checks import check_devices
-from dra_cli.commands.doctor.installation import Installation
+from dra_cli.sources.installation import Installation
 from dra_operator.settings import Settings
 from dra_scheduling.wire import read
 

@@ -9,7 +9,7 @@ from dra_builders import manifests
 from dra_cases.command import as_list, dra
 from dra_cases.replays import GPU, gpu_class, gpu_node, objects_of, team
 from dra_cli.commands.doctor.device_checks import check_devices
-from dra_cli.commands.doctor.installation import Installation
+from dra_cli.sources.installation import Installation
 from dra_operator.settings import Settings
 
 TEAMS = [team("a", 1), team("b", 1)]
