@@ -6,3 +6,7 @@ and arguments, but not from Secrets. Without a Deployment the shell's `DRA_` var
 its Leases, so one without leader election counts as absent. KAI is recognized by the names and images of its
 Deployments, and Karpenter by its Deployment or its Lease.
 """
+
+from dra_deprecated.old_places import keep_old_modules
+
+keep_old_modules(__name__)
