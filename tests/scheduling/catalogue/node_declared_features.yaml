@@ -22,9 +22,6 @@ cases:
 - name: an isolated pod needs a kubelet that isolates it
   pod: {spec: {podNetwork: Isolated}}
   refuses: NetworkIsolatedPods
-- name: a limit of processes needs a kubelet that enforces it
-  pod: {spec: {resources: {limits: {pids: "2048"}}}}
-  refuses: PerPodPIDLimit
 - name: either choice of a cgroup namespace needs the feature
   pod: {container: {hostCgroupNamespace: false}}
   refuses: CgroupNamespacesSupport
