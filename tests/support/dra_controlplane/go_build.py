@@ -21,7 +21,9 @@ from dra_controlplane.toolchain import find_or_install_go
 
 PROGRESS_SECONDS = 15.0
 # No C compiler on a bare machine, and no other tool chain than the one that was found or that go.mod names.
-GO_ENVIRONMENT = {"CGO_ENABLED": "0", "GOTOOLCHAIN": "local", "GOWORK": "off", "GOFLAGS": ""}
+GO_ENVIRONMENT = {"CGO_ENABLED": "0", "GOTOOLCHAIN": "local", "GOWORK": "off"}
+# The linker strips debug information, so the compiler need not make it.
+GO_ENVIRONMENT["GOFLAGS"] = "-gcflags=all=-dwarf=false"
 FETCHES_TOOLCHAINS = (1, 21)
 
 Say = Callable[[str], None]
