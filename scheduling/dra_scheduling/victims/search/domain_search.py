@@ -9,7 +9,7 @@ affinity or spread an eviction can make a node worse, so a failure is then no pr
 
 import heapq
 from bisect import bisect_left
-from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -110,12 +110,7 @@ class DomainSearch:
 
     def pruned(self, units: Sequence[Unit]) -> list[Unit]:
         """Return those of the `released` units that the bounds need, after putting back the others."""
-        for unit in reversed(units):
-            if unit in self._counted:
-                self._restore((unit,))
-                if not self.is_met:
-                    self._release((unit,))
-        return [unit for unit in units if unit in self._counted]
+        return self._needed(units, lambda: self.is_met)
 
     def shrink(self, found: Solution) -> Solution:
         """Return the solution without the units that it does not need. The end of the steps does not stop this."""
@@ -255,17 +250,19 @@ class DomainSearch:
                 some.append(unit)
                 self._release((unit,))
                 if bound.slots > before:
-                    return self._of_one_slot(bound, some, before) if bound.gaps else some
+                    # Units on cards that did not become free are put back.
+                    return self._needed(some, lambda: bound.slots > before) if bound.gaps else some
         self._restore(some)
         return []
 
-    def _of_one_slot(self, bound: RoomBound, released: Sequence[Unit], before: int) -> list[Unit]:
-        """Put back the units on cards that did not become free, and return the others."""
-        for unit in reversed(released):
-            self._restore((unit,))
-            if bound.slots <= before:
-                self._release((unit,))
-        return [unit for unit in released if unit in self._counted]
+    def _needed(self, units: Sequence[Unit], is_enough: Callable[[], bool]) -> list[Unit]:
+        """Put back the released units without which there is enough room, the last first, and return the others."""
+        for unit in reversed(units):
+            if unit in self._counted:
+                self._restore((unit,))
+                if not is_enough():
+                    self._release((unit,))
+        return [unit for unit in units if unit in self._counted]
 
     def _may_spare(self, unit: Unit) -> bool:
         self._restore((unit,))

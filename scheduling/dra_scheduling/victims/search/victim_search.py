@@ -404,16 +404,16 @@ class VictimSearch:
         return None
 
     def _permitted(self, sets: Iterable[list[Unit]]) -> Iterator[list[Unit]]:
-        """Yield the sets without offenders. More victims of an offender's queue do not mend a set."""
+        """Yield the sets without offenders. More evictions in an offender's queue do not mend a set."""
         refused: list[tuple[set[Unit], set[str]]] = []
         for some in sets:
             units = set(some)
             if any(less < units and all(one.job.queue in queues for one in units - less) for less, queues in refused):
                 continue
-            if offenders := self._offenders(some):
-                refused.append((units, {one.job.queue for one in offenders}))
-            else:
+            if not (offenders := self._offenders(some)):
                 yield some
+            elif not self._rights.has_moves:
+                refused.append((units, {one.job.queue for one in offenders}))
 
     def _offenders(self, units: Sequence[Unit], placed: Sequence[Assignment] = ()) -> dict[Unit, str]:
         return self._offenders_under(self._rights_for(placed), units)
