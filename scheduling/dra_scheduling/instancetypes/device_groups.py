@@ -1,10 +1,11 @@
 """The devices of an InstanceType one by one, and the counter sets that they share."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import msgspec
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.model.crds.instancetypes import CounterSetGroup, DeviceGroup, InstanceDevices
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.slices import CounterSet, Device, DeviceAttribute
@@ -21,7 +22,7 @@ class DriverPool(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def pools_of(devices: InstanceDevices) -> tuple[DriverPool, ...]:
-    """Return one pool a driver, by name; devices in the order of their groups, attributes not known yet left out."""
+    """Return one pool a driver, by name, without the attributes that are not known yet."""
     found: dict[str, list[Device]] = {}
     for group in devices.groups:
         found.setdefault(group.driver, []).extend(devices_of(group))
@@ -29,9 +30,15 @@ def pools_of(devices: InstanceDevices) -> tuple[DriverPool, ...]:
     for declared in devices.shared_counters:
         sets.setdefault(declared.driver, []).extend(counter_sets_of(declared))
     return tuple(
-        DriverPool(driver=driver, devices=tuple(found[driver]), counter_sets=tuple(sets.get(driver, ())))
+        DriverPool(driver=driver, devices=_by_card(found[driver]), counter_sets=tuple(sets.get(driver, ())))
         for driver in sorted(found)
     )
+
+
+def _by_card(devices: Iterable[Device]) -> tuple[Device, ...]:
+    """Return the devices in their order, but a card's partitions together. Else a plan would cut into every card."""
+    cards = grouped((tuple(drawn.counter_set for drawn in one.consumes_counters) or one.name, one) for one in devices)
+    return tuple(one for card in cards.values() for one in card)
 
 
 def devices_of(group: DeviceGroup) -> Iterator[Device]:

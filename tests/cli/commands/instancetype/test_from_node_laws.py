@@ -1,10 +1,14 @@
 """A type that is made from nodes stands for them."""
 
+import json
+
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from dra_builders import manifests, nvidia
 from dra_builders.running_nodes import GPUS, NICS, ROOT, running_node
+from dra_builders.shorthand import request
 from dra_cases.command import as_list, dra
 from dra_cli.commands.instancetype.derived_type import TypeOptions, derived_type
 from dra_cli.commands.instancetype.folded_devices import folded_devices
@@ -131,3 +135,26 @@ def test_bindings_and_counters_decide_on_the_planned_node_as_on_the_running_one(
 
     assert is_served([*nodes[0], *pod]) is fits
     assert is_served([type_of(nodes), write(node_pool()), *pod], "--launch") is fits
+
+
+@pytest.mark.parametrize(
+    ("slices", "asked"),
+    [
+        (nvidia.partitioned, [nvidia.partition("1g.10gb")] * 7 + [nvidia.partition("7g.80gb")] * 7),
+        (nvidia.shared, [nvidia.share("10Gi")] * 7 + [nvidia.share("70Gi")] * 7),
+    ],
+    ids=["partitions", "fractions"],
+)
+def test_one_node_is_launched_for_the_parts_of_cards_that_one_of_nvidias_holds(slices, asked):
+    node, work = [running_node("n")[0], *slices("n")], nvidia.device_classes()
+    for number, one in enumerate(asked):
+        name = f"p{number:02}"
+        work += [manifests.template(name, request(one)), manifests.pod(name, manifests.from_template("gpu", name))]
+
+    def launched(*supply):
+        ended = dra("simulate", "-", "--fail-on-pending", "--launch", "-o", "json", text=as_list([*supply, *work]))
+        assert ended.code == 0, ended.err
+        return len(json.loads(ended.out)["nodeClaims"])
+
+    supply = type_of([node]), write(node_pool())
+    assert (launched(*supply, *node), launched(*supply)) == (0, 1)
