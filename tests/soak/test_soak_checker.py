@@ -183,6 +183,24 @@ def test_a_new_member_may_be_bound_alone_only_beside_the_earlier_minimum(*, is_d
     assert site.broken == broken
 
 
+@pytest.mark.parametrize("is_carried_out", [True, False])
+def test_a_withdrawn_request_counts_in_an_old_view_unless_it_was_only_a_promise(*, is_carried_out: bool) -> None:
+    site = Site()
+    gang = BatchJob(site.world, Wish("g", "Gang"))
+    gang.scale(2)
+    gang.sync()
+    spec = {"podName": "g-1-1", "podUID": site.stored.get("Pod", "default", "g-1-1")["metadata"]["uid"]}
+    spec |= {"selectedNode": "node", "promise": {"reason": "Preempt", "expires": "2030-01-01T00:00:00Z"}}
+    request = manifest("scheduling.run.ai/v1alpha2", "BindRequest", "g-1-1", {"namespace": "default"}, spec=spec)
+    site.stored.create(request)
+    if is_carried_out:
+        site.stored.patch(request, {"spec": {"promise": None}})
+    site.stored.delete(request)
+    site.bind("g-0-0", "gpu-0")
+
+    assert site.broken == ("" if is_carried_out else "part: g-0-0 is bound, though the minimum of g was never decided")
+
+
 def replaced_beside_a_failure(*, decided=(0, 1), lost=(0,), end="failed", has_fault=True, **spec) -> str:
     """The second member's request ends, and the first one's replacement is bound. Return what that breaks."""
     site = Site()

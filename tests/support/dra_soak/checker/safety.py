@@ -35,6 +35,8 @@ class Safety:
         """By a claim's UID, the pods whose Binding was refused while it was reserved for them, as it is still."""
         self._unreported: set[str] = set()
         """The pods whose bind has failed, until the scheduler shows that it knows."""
+        self._placed: set[str] = set()
+        """The pods that have had a BindRequest which was more than a promise."""
         world.evicted = self._evicted
         self.add({"Pod": self._pod, "ResourceClaim": self._claim, "NodeClaim": self._node_claim})
         self._stored.listen("BindRequest", self._request)
@@ -74,6 +76,8 @@ class Safety:
         holds = is_open and not spec.get("promise", {}).get("expires", "").startswith("1970-01-01T00:00:00")
         if pod and raw and not pod.node and pod.is_nominated != holds:
             self._world.note(ev.Nominated(spec["podName"], spec["selectedNode"] if holds else ""))
+        if "promise" not in spec:
+            self._placed.add(spec["podName"])
         has_failed = old and new and not has_ended(old) and not is_open and new["status"]["phase"] == "Failed"
         if new is None or is_open:
             self._unreported.discard(spec["podName"])
@@ -117,7 +121,7 @@ class Safety:
             self._counts["guests: binds"] += pod.gang.workload.is_guest
             yield from self._devices(pod, new)
             yield from excess_faults(self._books, pod)
-            if not any(_has_company(books, pod, self._unreported) for books in self._views()):
+            if not any(_has_company(books, pod, self._unreported, self._placed) for books in self._views()):
                 yield "part", f"{pod.made.pod} is bound, though the minimum of {pod.gang.name} was never decided"
 
     def _devices(self, pod: Member, raw: dict) -> Faults:
@@ -212,7 +216,7 @@ def _is_decided(pod: Member) -> bool:
     return pod.runs or (pod.is_nominated and not pod.node)
 
 
-def _has_company(books: Books, bound: Member, failed: set[str]) -> bool:
+def _has_company(books: Books, bound: Member, failed: set[str], placed: set[str]) -> bool:
     """Whether the pod's gang has its minimum in this view. A decision on an old view is newer than that view."""
     made, decided_now = bound.made, {one.made.pod for one in bound.gang.members if _is_decided(one)}
     if (gang := books.gangs.get(made.gang)) is None:
@@ -221,7 +225,8 @@ def _has_company(books: Books, bound: Member, failed: set[str]) -> bool:
         # A PodGroup can lag behind pods. Then a new pod is surplus, if the others have that minimum to this day.
         others = [one for one in gang.members if one.made.pod in decided_now]
         return has(others, gang.needs.minimum) or _lacks_only_failed_binds(bound.gang, gang, failed)
-    decided = [one for one in gang.members if one is pod or _is_decided(one) or one.made.pod in decided_now]
+    names = decided_now | {one.made.pod for one in gang.members if _is_decided(one) and one.made.pod in placed}
+    decided = [one for one in gang.members if one is pod or one.runs or one.made.pod in names]
     return has(
         decided, {part: n for part, n in gang.floor.items() if part == made.part or part not in gang.needs.later}
     )
