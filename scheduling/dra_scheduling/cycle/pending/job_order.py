@@ -31,6 +31,7 @@ class JobOrder:
 
     A pod that was refused often waits a moment before its next try. If pods that rank behind it are ready meanwhile,
     it is tried early: otherwise a queue that keeps submitting would get every device that becomes free.
+    Once one is refused, the others of its queue and user only go ahead of that queue's pods of lower priority.
     """
 
     def __init__(self, cluster: Cluster, queue: SchedulingQueue) -> None:
@@ -40,6 +41,7 @@ class JobOrder:
         self._positions = JobPositions(cluster)
         self._refused_early: dict[str, set[User | None]] = {}
         """By queue, the users with such a refusal; None for all of the queue."""
+        self._early_refusals = 0
         self._steady: set[int] = set()
         """The tickets of lone pods whose place was checked in this call: decisions about others do not move them."""
         self._touched = queue.touched_queues
@@ -65,6 +67,7 @@ class JobOrder:
             self._touched.clear()
             self._serving = None
         self._positions, self._refused_early = JobPositions(self._cluster, self._queue.arrival_or_zero), {}
+        self._early_refusals = 0
         self._steady.clear()
         self._sort_in(now)
         for sort_key, uid in self._heads_in_order(decided):
@@ -74,6 +77,7 @@ class JobOrder:
             self._positions.decided(entry.pod)
             self._sort_in(now)
             if is_early and self._cluster.is_pending(entry.pod):
+                self._early_refusals += 1
                 users = self._refused_early.setdefault(sort_key.queue, set())
                 users.add(self._cluster.users.user_of(entry.pod) if len(users) < EARLY_REFUSALS else None)
             else:
@@ -181,6 +185,10 @@ class JobOrder:
     def _next_of(self, queue: str, decided: Container[str]) -> _Head | None:
         ready = self._head(self._ready, queue, decided)
         refused = self._refused_early.get(queue, ())
+        if ready and refused and self._early_refusals < EARLY_REFUSALS:
+            first = self._head(self._delayed, queue, decided)
+            if first and first[0].negated_priority < ready[0].negated_priority:
+                return first
         if queue not in self._delayed or None in refused or len(self._refused_early) >= EARLY_REFUSALS:
             return ready
         delayed = self._head(self._delayed, queue, decided, refused)

@@ -12,8 +12,10 @@ from dra_builders.worlds import manifests
 from dra_cases.call_counts import calls_of
 from dra_cases.queue_tables import queue
 from dra_cases.sampling import sample_size
+from dra_cases.storage_worlds import using
 from dra_loop.loop import Loop
 from dra_scheduling.cycle.events import BindRequestWrite, ObjectChanged, WriteResult
+from dra_scheduling.cycle.pending.job_order import EARLY_REFUSALS
 from dra_scheduling.cycle.pending.scheduling_queue import PROMPT_TRIES
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
@@ -73,6 +75,32 @@ def test_a_pod_that_was_refused_often_does_not_lose_its_attempt_to_new_pods() ->
     loop.add(pods={"a3": pod("a")})
 
     assert loop.placed() == ["b1"]
+
+
+def behind_delayed_jobs(too_large: int, priority: int) -> tuple[list[str], int]:
+    """Free a GPU and add a pod. Return who gets it, and the refusals. Pods with volumes join no set of equal jobs."""
+    loop, patient = OneNode(2), pod("a", spec={"preemptionPolicy": "Never"}) | using("data")
+    waiting = {f"large{n}": patient | {"priority": 5, "asks": {GPU: 2}} for n in range(too_large)}
+    loop.add(storageClasses={"std": {}}, pvcs={"data": {"pv": "data"}}, pvs={"data": {"claim": "data"}})
+    loop.add(queue("a"), pods={name: pod("a", runs="n", priority=9) for name in ("a1", "a2")})
+    loop.add(pods=waiting | {"small": patient | {"priority": 5}})
+    for number in range(PROMPT_TRIES):
+        loop.add(nodes={f"useless-{number}": {}})
+        assert not any(one.assignments for one in loop.due())
+    loop.drop(Pod, "a1")
+    loop.add(pods={"new": pod("a", priority=priority)})
+    found = loop.decide()
+    return [one.pod.key.name for one in found.assignments], len(found.conditions)
+
+
+@pytest.mark.parametrize("too_large", [0, 1, EARLY_REFUSALS - 1])
+def test_a_new_pod_of_lower_priority_does_not_pass_a_delayed_job_behind_refused_ones(too_large: int) -> None:
+    assert behind_delayed_jobs(too_large, 1)[0] == ["small"]
+
+
+@pytest.mark.parametrize(("priority", "refusals"), [(1, EARLY_REFUSALS), (5, 1), (6, 0)])
+def test_a_new_pod_does_not_wait_for_a_whole_backlog_of_delayed_jobs(priority: int, refusals: int) -> None:
+    assert behind_delayed_jobs(2 * EARLY_REFUSALS, priority) == (["new"], refusals)
 
 
 def test_a_scheduler_made_from_the_state_goes_on_in_the_same_order() -> None:
