@@ -27,7 +27,8 @@ from dra_scheduling.model.crds.bindrequests import BindGang, BindRequest, BindRe
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import DeviceResource
-from dra_scheduling.state.assignments import Assignment, CycleResult, Outcome, Promise, Unschedulable
+from dra_scheduling.state.assignments import Assignment, CycleResult, Outcome, Promise, Refused, Unschedulable
+from dra_scheduling.volumes.matching import has_choice_of_access
 
 SETTLED = ClusterEvent.MEMBERS | ClusterEvent.ROOM
 """Binds and promises end with one of these, whether they succeed or not."""
@@ -55,7 +56,16 @@ class PlaceSearch:
         self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
     ) -> JobPlacement:
         """Return the places of a gang's next step, or the refusals. They need not be assumed in the `trial`."""
-        return place_job(cluster, trial, pods, budget, hints=hints)
+        found, book = place_job(cluster, trial, pods, budget, hints=hints), cluster.volumes
+        if not isinstance(found.refusal, Refused) or not any(has_choice_of_access(book, pod) for pod in pods[1:]):
+            return found
+        # Only in free room: a search for victims checks its places again pod by pod, with the smallest volumes.
+        book.is_widest_first = True
+        try:
+            wide = place_job(cluster, trial, pods, budget, hints=hints)
+        finally:
+            book.is_widest_first = False
+        return replace(wide if wide.assignments else found, steps=found.steps + wide.steps)
 
 
 TO_THE_END = PlaceSearch()

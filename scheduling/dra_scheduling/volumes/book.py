@@ -61,6 +61,8 @@ class VolumeBook:
         self.attachments = Attachments(self, changes, self._may_help)
         self.unbound_users: Mapping[ObjectKey, int] = {}
         """A live view of how many unbound pods name each claim."""
+        self.is_widest_first = False
+        """Set during a gang's second search, in which shared claims prefer wide access to a small size."""
         self._changes = changes
         self._wake = ClusterEvent.NOTHING
         self._drivers: dict[str, storage.CSIDriverSpec] = {}

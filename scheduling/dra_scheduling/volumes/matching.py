@@ -143,6 +143,13 @@ def find_bindings(book: VolumeBook, pod: Pod, node: str, labels: Labels) -> tupl
     return found if isinstance(found, Refusal) else bindings_of(book, pod, found)
 
 
+def has_choice_of_access(book: VolumeBook, pod: Pod) -> bool:
+    """Whether the pod shares an unbound claim whose class has storage for different sets of nodes."""
+    if not pod.has_storage or isinstance(claims := pod_volumes(book, pod), Refusal):
+        return False
+    return any(one.is_shared and len(book.supply(one.storage_class).segments) > 1 for one in claims.delayed)
+
+
 @lru_cache(KEPT_REFUSALS)
 def node_conflict(claim: BoundClaim, access: Access) -> Refusal:
     """Return the refusal of nodes that cannot access the volume of a bound claim."""
@@ -195,13 +202,16 @@ def _static_volume(
 ) -> OfferedVolume | ReservedVolume | None:
     if claim.reserved is not None:
         return claim.reserved if site.can_access(claim.reserved.access) else None
-    if claim.is_shared:
-        # Kubernetes leaves the choice among volumes of one size open, and the other pods may need other nodes.
-        offers = sorted(offers, key=lambda one: breadth(one.access), reverse=True)
-    matching = (
-        one for offer in offers for one in offer.volumes if claim.volume in one.matches and one.name not in taken
-    )
-    return min(matching, key=lambda one: one.size, default=None)
+    # Kubernetes leaves the choice among volumes of one size open, and the other pods may need other nodes.
+    widths = {
+        one: breadth(offer.access) if claim.is_shared else (0, 0)
+        for offer in offers
+        for one in offer.volumes
+        if claim.volume in one.matches and one.name not in taken
+    }
+    if claim.is_widest_first:
+        return max(widths, key=lambda one: (widths[one], -one.size), default=None)
+    return max(widths, key=lambda one: (-one.size, widths[one]), default=None)
 
 
 def _provision(claims: Sequence[DelayedClaim], offers: Sequence[SegmentOffer]) -> tuple[int, ...] | Refusal:

@@ -66,6 +66,7 @@ class DelayedClaim(NamedTuple):
     reserved: ReservedVolume | None = None
     is_shared: bool = False
     """Whether several pods wait for it, and may use it on several nodes."""
+    is_widest_first: bool = False
 
     def can_use(self, volume: PersistentVolume) -> bool:
         """Return whether the volume meets the conditions that even a reserved one must."""
@@ -221,6 +222,7 @@ def unbound_claim(book: VolumeBook, name: str, claim: PersistentVolumeClaim) -> 
         needs_capacity=STORAGE in spec.resources.requests and book.driver(storage_class.provisioner).storage_capacity,
         selected_node="" if hold.provisioning is None else hold.selected_node,
         is_shared=book.unbound_users.get(claim.key, 0) > 1 and not MULTI_NODE_MODES.isdisjoint(spec.access_modes),
+        is_widest_first=book.is_widest_first,
     )
     volume = next(filter(shape.can_use, assumed or book.reserved_for(claim)), None)
     if volume is None or shape.selected_node:

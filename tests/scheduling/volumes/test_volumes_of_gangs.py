@@ -5,11 +5,16 @@ from itertools import combinations, cycle
 
 import pytest
 
+from dra_builders.worlds import manifests
 from dra_cases.storage_worlds import using, with_objects, zoned_nodes
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import allocate_job, by_steps
 from dra_scheduling.gangs import gang_proofs
+from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.state.assignments import Assignment, Unschedulable
+from dra_scheduling.volumes.topology import breadth, one_of
+from dra_scheduling.wire import read
 
 pytestmark = pytest.mark.slow
 
@@ -151,3 +156,47 @@ def test_a_shared_claim_leaves_the_only_volume_of_another_claim():
     outcomes, _ = decided([None] * 2, [using("s", "a"), using("s")], 2, **storage)
 
     assert {one.claim_name: one.volume_name for pod in outcomes for one in pod.volumes} == {"s": "local", "a": "wide"}
+
+
+def beside_a_small_local_volume(cpu, **pods):
+    """Return a loop with a gang of two that shares a claim. Each node has a volume smaller than the wide one."""
+    many = {"modes": ["ReadWriteMany"]}
+    world = {
+        "nodes": {name: one | {"cpu": 4} for name, one in zoned_nodes(2).items()},
+        "storageClasses": {"std": {"static": True}},
+        "pvcs": {"s": many},
+        "pvs": {name: many | {"at": {"host": name}} for name in ("n0", "n1")}
+        | {"wide": many | {"size": "5Gi"}, "huge": many | {"size": "9Gi"}},
+        "groups": {"g": {"min": 2}},
+        "pods": {name: using("s") | {"group": "g", "cpu": cpu} for name in "pq"} | pods,
+    }
+    return VictimWorld(list(map(read, manifests(world))))
+
+
+def bound_volumes(world):
+    world.run()
+    return [world.requests[name].spec.volume_bindings[0].volume_name for name in world.placed]
+
+
+@pytest.mark.parametrize(("cpu", "volumes"), [(2, ["n0"] * 2), (3, ["wide"] * 2), (5, [])])
+def test_a_gang_takes_a_larger_volume_only_if_it_cannot_start_with_the_smallest(cpu, volumes):
+    world = beside_a_small_local_volume(cpu)
+
+    assert bound_volumes(world) == volumes
+    assert not world.cluster.volumes.is_widest_first
+
+
+def test_a_waiting_gang_takes_the_larger_volume_once_it_has_room():
+    world = beside_a_small_local_volume(3, other={"cpu": 3, "runs": "n1"})
+    assert bound_volumes(world) == []
+    world.ends("other")
+
+    assert bound_volumes(world) == ["wide"] * 2
+
+
+def test_access_is_wider_by_its_level_and_then_by_its_number_of_domains():
+    def of(key, *terms):
+        return breadth(tuple(NodeSelectorTerm((one_of(f"example.com/{key}", values),)) for values in terms))
+
+    assert of("hostname", "ab") == of("node", "ab") == of("nodename", "ab") < of("rack", "a") < of("zone", "a")
+    assert of("zone", "a") < of("zone", "ab") == of("zone", "a", "b") < of("region", "a") < of("arch", "a")
