@@ -12,7 +12,7 @@ from dra_scheduling.model.crds.queues import QueueStatus
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, Amounts
 from dra_scheduling.queues.queue_status import QueueFigures
-from dra_scheduling.queues.queue_tree import QueueTree
+from dra_scheduling.queues.queue_tree import QueueTree, guaranteed
 from kube_cel.quantity import Quantity
 
 
@@ -43,7 +43,7 @@ def written_figures(tree: QueueTree, computed: QueueFigures, status: QueueStatus
 
     return replace(
         computed,
-        deserved={name: min(terms.allowance(name)[:2]) for name in names},
+        deserved={name: guaranteed(terms.allowance(name)) for name in names},
         limit={name: terms.allowance(name).limit for name in names},
         fair_share=amounts(status.fair_share),
         allocated=amounts(status.allocated),

@@ -7,7 +7,7 @@ import msgspec
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.queues.amounts import INFINITE, Amounts, QueueCharges
-from dra_scheduling.queues.queue_tree import QueueTree
+from dra_scheduling.queues.queue_tree import QueueTree, guaranteed
 from dra_scheduling.queues.resource_shares import ResourceShares
 from dra_scheduling.queues.share_claims import ShareClaims, UsableCharges
 from kube_cel.quantity import NANO_PER_UNIT
@@ -34,10 +34,10 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         return {resource: shares.get(queue, 0) for resource, shares in self.shares.items()}
 
     def deserved(self, queue: str) -> Amounts:
-        """Return the queue's quota of every resource, cut to its limit."""
+        """Return the queue's `guaranteed` amount of every resource."""
         if queue not in self._deserved:
             terms = self.tree.terms(queue)
-            self._deserved[queue] = {resource: min(terms.allowance(resource)[:2]) for resource in self.shares}
+            self._deserved[queue] = {resource: guaranteed(terms.allowance(resource)) for resource in self.shares}
         return self._deserved[queue]
 
     def entitled(self, queue: str) -> Amounts:

@@ -23,7 +23,7 @@ from dra_scheduling.model.crds.queues import (
 from dra_scheduling.model.shards import OWN_USAGE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, OWN_PODS, DeviceResource
 from dra_scheduling.queues.models import Models
-from dra_scheduling.queues.queue_spec import BEST_EFFORT, QueueProblem, QueueTerms, terms_of
+from dra_scheduling.queues.queue_spec import BEST_EFFORT, QueueProblem, QueueTerms, ResourceTerms, terms_of
 from dra_scheduling.queues.tree_repair import DEEPEST, ROOT, RepairedTree
 
 NO_QUEUE, INVALID_QUEUE = "QueueDoesNotExist", "QueueInvalid"
@@ -68,11 +68,16 @@ class _Links:
             self.all_paths[leaf], self.ages[leaf] = (leaf, *self.paths[name]), self.ages[name]
 
 
+def guaranteed(terms: ResourceTerms) -> int:
+    """Return how much is safe from other queues. A limit only stops starts, but gives an unlimited quota its size."""
+    return terms.limit if terms.quota >= INFINITE and terms.limit else terms.quota
+
+
 def _left_by(parent: QueueTerms, children: Sequence[QueueTerms]) -> QueueTerms:
     """Return the terms of a parent's own pods: the quota that it has not given to its children."""
     allowances = {}
-    for resource, (quota, limit, _) in parent.allowances.items():
-        own, given = min(quota, limit), sum(one.allowance(resource).quota for one in children)
+    for resource, terms in parent.allowances.items():
+        own, given = guaranteed(terms), sum(one.allowance(resource).quota for one in children)
         allowances[resource] = BEST_EFFORT._replace(quota=max(own - given, 0) if own < INFINITE else own)
     priority = min(one.priority for one in children)
     return QueueTerms(name=parent.name + OWN_PODS, parent=parent.name, priority=priority, allowances=allowances)

@@ -7,7 +7,7 @@ from typing import Protocol
 from dra_scheduling.basics.mappings import add_amounts, exchange, grouped_by, plus
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, QueueCharges
 from dra_scheduling.queues.bottlenecks import Bottleneck, ByQueue, cuts_for
-from dra_scheduling.queues.queue_tree import QueueTree
+from dra_scheduling.queues.queue_tree import QueueTree, guaranteed
 from dra_scheduling.queues.resource_shares import ResourceShares
 
 
@@ -65,7 +65,8 @@ class ShareClaims:
         return is_changed
 
     def _quota(self, resource: str, queue: str) -> int:
-        return min(self._tree.terms(self._tree.leaf(queue)).allowance(resource)[:2])
+        terms = self._tree.terms(leaf := self._tree.leaf(queue)).allowance(resource)
+        return min(guaranteed(terms), max(terms.limit, self._charges.staying(leaf).get(resource, 0)))
 
     def _divide(self, resource: str, total: int, requests: ByQueue) -> ByQueue:
         tree = self._tree

@@ -53,6 +53,37 @@ def test_what_runs_keeps_its_quota_and_what_it_borrowed_is_reclaimed() -> None:
     assert (len(site.victims), site.scheduler.cluster.charges.staying("team")[GPU]) == (2, 4 * 10**9)
 
 
+@pytest.mark.parametrize("limit", [0, 2])
+@pytest.mark.parametrize("edited", ["lab", "team"])
+def test_a_limit_below_the_quota_costs_only_what_was_borrowed(edited: str, limit: int) -> None:
+    terms = {"quota": 4, "limit": limit, "parent": "lab" if edited == "team" else ""}
+    site = Site.of({"old": POD | {"runs": {"n": 6}}}).add(quotas={edited: terms})
+
+    site.add(pods={"other": RIVAL | {"count": 8}, "new": POD})
+
+    assert (len(site.victims), site.scheduler.cluster.shares.current().fair_share("rival")[GPU]) == (2, 4 * 10**9)
+    assert "would exceed its gpu limit" in site.says["new"]
+
+
+def test_the_own_pods_of_a_parent_keep_their_quota_under_a_limit_of_0() -> None:
+    site = Site.of({}).add(quotas={"lab": {"quota": 6, "limit": 0}})
+    cluster = site.scheduler.cluster
+
+    assert cluster.shares.current().deserved(cluster.queues.leaf("lab"))[GPU] == 2 * 10**9
+
+
+@pytest.mark.parametrize("quota", [8, -1])
+def test_a_gang_within_its_quota_outlives_a_limit_of_0_and_its_share_ends_with_it(quota: int) -> None:
+    site = Site.of({"g": MEMBER | {"gpus": 4, "runs": {"n": 2}}}, quotas={"team": quota, "rival": 4})
+
+    site.add(quotas={"team": {"quota": quota, "limit": 0}}, pods={"other": RIVAL | {"count": 8}, "new": POD})
+    assert not site.victims
+
+    site.ends("g-n-0")
+    site.ends("g-n-1")
+    assert site.add().scheduler.cluster.shares.current().fair_share("rival")[GPU] == 8 * 10**9
+
+
 @pytest.mark.parametrize("restarts", [False, True])
 @pytest.mark.parametrize("size", [1, 3])
 def test_a_service_gets_a_pod_for_a_lost_one_and_does_not_grow(size: int, *, restarts: bool) -> None:

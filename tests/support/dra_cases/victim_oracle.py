@@ -259,8 +259,7 @@ class VictimOracle:
         return parts
 
     def _quota(self, queue: str) -> int:
-        terms = self._cluster.quotas[queue]
-        return int(terms["quota"] if terms["limit"] < 0 else min(terms["quota"], terms["limit"]))
+        return int(self._cluster.quotas[queue]["quota"])
 
     def _freed(self, gone: Pods) -> int:
         return sum(len(claim["has"]) for claim in self._cluster.claims.values() if gone.issuperset(claim["users"]))

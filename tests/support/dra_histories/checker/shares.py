@@ -156,4 +156,7 @@ class _Division(NamedTuple):
     def _request(self, queue: ev.QueueSet) -> float:
         of_children = sum(map(self._request, self.books.children(queue.name)))
         own = gpus(one for one in self.pods if one.gang.workload.queue == queue.name)
-        return min(queue.limit, sum(queue.terms(one).limit for one in self.models), of_children + own)
+        limit = min(queue.limit, sum(queue.terms(one).limit for one in self.models))
+        # What runs within the quota keeps its share under a lowered limit.
+        running = gpus(self.books.below(queue, [one for one in self.pods if one.node]))
+        return min(max(limit, min(running, self.books.quota(queue, self.account))), of_children + own)
