@@ -226,6 +226,15 @@ class QueueLimits:
         demand = self._charges.demand(pods)
         return any(one.is_exceeded_by(demand) for one in self.ceilings(pods[0], demand))
 
+    def too_low_for(self, pods: Sequence[Pod]) -> Ceiling | None:
+        """Return a ceiling that these pending pods of one job exceed on any devices, even in an empty queue."""
+        if self.is_waived or not (pods and self._sources.tree and self.has_ceiling(pods[0])):
+            return None
+        least = self._charges.least_demand(pods)
+        return next(
+            (one._replace(used=0) for one in self.ceilings(pods[0], least) if least[one.resource] > one.bound), None
+        )
+
     def borrows_for_rollout(self, pods: Sequence[Pod]) -> bool:
         """Whether these pending pods of a non-preemptible service exceed a quota while its old replicas run."""
         book = self._charges.book() if pods and self._charges.protection.is_surge(pods[0]) else None

@@ -194,6 +194,10 @@ def _not_placed(
     if gang.refused and gang.obstacle_depth >= 0 and any(gang.refused[0] in kind.pods for kind in optional):
         # The minimum can do without that pod, so more room would help.
         gang.refused = None
+    needed = [pod for kind, count in gang.root.demand.items() for pod in kind.pods[:count]]
+    if not gang.refused and (ceiling := gang.cluster.limits.too_low_for(needed)):
+        # Full nodes have ended the search before it reached the ceiling.
+        gang.refused = needed[-1], ceiling.refusal(gang.cluster.charges.least_demand(needed))
     refusal: Unschedulable | OutOfBudget = _refusal(gang)
     if not gang.refused and (search.is_cut or _is_undecided(gang, nodes)):
         ended = "ran out of time" if budget.is_late() else f"found no placement in {budget.steps} steps"

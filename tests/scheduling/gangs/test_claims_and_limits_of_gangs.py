@@ -56,12 +56,12 @@ def test_a_gang_waits_whole_for_a_claim_with_too_many_consumers(users: int, pods
     assert results(cluster_of(racks("0 0"), FABRIC, {"claims": claims}, gang)) == [reason] * pods
 
 
-def limited_to_three(minimum: int, request: Json) -> Cluster:
+def limited_to_three(minimum: int, request: Json, nodes: str = "2 " * 30) -> Cluster:
     spec = {"resources": {"gpu": {"limit": 3}}}
     queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "q"}, "spec": spec}
     pods = {"p": members({"count": 4, "wants": [{"name": "r", "class": CHARGED, **request}]})}
     gang = {"groups": {"g": {"min": minimum, "queue": "q"}}, "pods": pods}
-    return cluster_of(racks("2 " * 30), {"classes": {CHARGED: {}}, "objects": {"q": queue}}, gang)
+    return cluster_of(racks(nodes), {"classes": {CHARGED: {}}, "objects": {"q": queue}}, gang)
 
 
 TWO_OR_ONE = {"first": [{"name": "two", "class": CHARGED, "count": 2}, {"name": "one", "class": CHARGED}]}
@@ -76,6 +76,12 @@ def test_a_limit_holds_for_the_gang_as_a_whole(minimum: int, wish: Json, placed:
 
     assert results(cluster) == [None] * placed + ["OverLimit"] * (4 - placed)
     assert_charges(cluster)
+
+
+@pytest.mark.parametrize("nodes", ["0", "2"])
+@pytest.mark.parametrize(("minimum", "reason"), [(3, "GangDoesNotFit"), (4, "OverLimit")])
+def test_a_lack_of_room_does_not_hide_a_limit_below_the_minimum(nodes: str, minimum: int, reason: str) -> None:
+    assert results(limited_to_three(minimum, {}, nodes)) == [reason] * 4
 
 
 def test_no_other_nodes_are_tried_for_a_gang_that_is_over_its_limit_anywhere() -> None:

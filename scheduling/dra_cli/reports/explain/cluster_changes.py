@@ -72,10 +72,9 @@ def old_replicas_first(trial: JobTrial) -> Iterator[Proposal]:
 def own_excess(trial: JobTrial) -> str:
     """Return in words a quota or limit that is too low for the gang even in an empty queue, else nothing."""
     cluster, job = trial.cluster, trial.cluster.jobs.job_of(trial.lead)
-    demand = cluster.charges.least_demand(trial.pods[: _needed(trial)]) if cluster.queues and job.is_gang else {}
-    ceilings = cluster.limits.ceilings(trial.lead, demand)
-    if (one := next((one for one in ceilings if demand.get(one.resource, 0) > one.bound), None)) is None:
+    if not job.is_gang or (one := cluster.limits.too_low_for(pods := trial.pods[: _needed(trial)])) is None:
         return ""
+    demand = cluster.charges.least_demand(pods)
     wanted, bound = (figure(one.resource, amount) for amount in (demand[one.resource], one.bound))
     text = f"it needs {wanted} {one.resource}, but queue {one.queue} has a"
     if one.reason == OVER_LIMIT:

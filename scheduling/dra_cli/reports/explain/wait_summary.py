@@ -279,17 +279,16 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
         start = _start_of(
             found, eviction, lambda: NOT_ON_THESE_NODES if is_hopeless else _never(cluster, found, effort)
         )
-        summary = _with_excess(WaitSummary(subject="", cause=cause, start=start, first_step=step), trial, placement)
+        summary = _with_excess(WaitSummary(subject="", cause=cause, start=start, first_step=step), trial)
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort)
 
 
-def _with_excess(summary: WaitSummary, trial: JobTrial, placement: JobPlacement) -> WaitSummary:
-    """Return the summary with the quota or limit that a gang exceeds by itself. Full nodes refuse it before that."""
-    reasons = placement.refusal.reasons if placement.refusal else ()
-    if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in reasons) or not (excess := own_excess(trial)):
+def _with_excess(summary: WaitSummary, trial: JobTrial) -> WaitSummary:
+    """Return the summary with the quota or limit that a gang exceeds by itself."""
+    if not (excess := own_excess(trial)):
         return summary
     step = summary.first_step or next((one.text for one in higher_limits(trial)), "")
-    return replace(summary, cause=f"{excess}. Besides, {summary.cause}", start=UNTIL_MENDED, first_step=step)
+    return replace(summary, cause=excess, start=UNTIL_MENDED, first_step=step)
 
 
 def _above_parallelism(cluster: Cluster, pod: Pod) -> str:

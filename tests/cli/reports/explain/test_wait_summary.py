@@ -393,6 +393,12 @@ def test_an_urgent_gang_above_its_quota_is_told_so_in_a_full_cluster():
     assert all(said(one)[2].startswith("Start: after the eviction of") for one in (raised, labelled))
 
 
+def test_the_pods_of_an_urgent_gang_name_the_quota_in_a_full_cluster():
+    out = dra("simulate", "-", "--evict", text=as_list(urgent_gang().objects)).out
+
+    assert "queue team would exceed its gpu quota for non-preemptible pods: 8 > 4" in out
+
+
 def test_without_victims_a_higher_quota_is_only_the_first_step():
     lines = said(urgent_gang(), "explain", "job", "job", "--eviction", "off")
 
