@@ -38,6 +38,7 @@ from dra_scheduling.provisioning import is_in_flight
 from dra_scheduling.queues.daily_hours import DAY, DailyMeter, ModelSample, date_of
 from dra_scheduling.queues.device_hours import DeviceTimeMeter
 from dra_scheduling.state.assignments import Assignment, Nominated, Waiting
+from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_showcase.hardware import Json, machines, policies
 from dra_showcase.submissions import SUBMISSIONS, manifests_of
@@ -66,7 +67,9 @@ class Morning:
     """The simulated cluster, from the first submission until noon."""
 
     def __init__(self) -> None:
-        self._played = SimulatedCluster((), SchedulerSettings(), (), INSTALLED)
+        # With the delay, the morning's last reclaim would still be ahead at noon.
+        settings = SchedulerSettings(eviction=EvictionSettings(reclaim_delay_seconds=0))
+        self._played = SimulatedCluster((), settings, (), INSTALLED)
         self._api, self._cluster = self._played.api, self._played.cluster
         self._create(machines())
 
