@@ -14,10 +14,13 @@ from dra_cli.ui.device_filters import STATES, DeviceFilter, model_figures
 from dra_cli.ui.map_cells import CellGrid, CellPart, cell_grid, most_parts
 from dra_cli.ui.page_contract import Paged, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_marks import QueueMarks, queue_marks_of
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node
+from dra_scheduling.state.maintenance_window import MaintenanceWindow
 
+IN_MAINTENANCE, MAINTENANCE_AHEAD = "in maintenance", "maintenance ahead"
 PARTS_A_PAGE = 1_200
 NODE_WEIGHT = 4
 """A node's name and frame are as long as so many cells."""
@@ -111,6 +114,12 @@ def why_closed(snapshot: Snapshot, name: str) -> str:
     return "" if state is None else closed_state(state.node)
 
 
+def maintenance_of(snapshot: Snapshot, name: str) -> MaintenanceWindow | None:
+    """Return the maintenance of the node of this name, unless it is over."""
+    window = snapshot.cluster.maintenance.by_node.get(name)
+    return window if window and seconds_of(snapshot.now) < window.end else None
+
+
 def node_notes(snapshot: Snapshot, name: str) -> Iterator[tuple[str, str]]:
     """Yield what keeps pods from the node's free devices, each with its tone."""
     cluster = snapshot.cluster
@@ -118,6 +127,8 @@ def node_notes(snapshot: Snapshot, name: str) -> Iterator[tuple[str, str]]:
         yield from [] if Node in snapshot.unseen else [("no Node", "bad")]
     elif closed := why_closed(snapshot, name):
         yield closed, "warn" if closed == CORDONED else "bad"
+    if window := maintenance_of(snapshot, name):
+        yield IN_MAINTENANCE if window.start <= seconds_of(snapshot.now) else MAINTENANCE_AHEAD, "warn"
     if any(one.reservation or one.is_whole_node for one in cluster.holds.on(name)):
         yield "reserved", "warn"
 

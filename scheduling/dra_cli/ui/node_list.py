@@ -7,7 +7,7 @@ from dra_cli.reports.device_racks import node_racks
 from dra_cli.reports.device_report import DevicesOfNode, device_report
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.device_filters import DeviceFilter
-from dra_cli.ui.device_map import node_notes
+from dra_cli.ui.device_map import IN_MAINTENANCE, MAINTENANCE_AHEAD, node_notes
 from dra_cli.ui.page_contract import PageRequest, Rendering, SortKeys
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.charges.restricted_nodes import has_capacity
@@ -16,7 +16,7 @@ from dra_scheduling.queues.amounts import MEMORY
 from dra_scheduling.state.node_state import NodeState
 
 READY = "ready"
-NODE_STATES = (READY, NOT_READY, CORDONED, "reserved", "tainted", "faulty devices")
+NODE_STATES = (READY, NOT_READY, CORDONED, IN_MAINTENANCE, MAINTENANCE_AHEAD, "reserved", "tainted", "faulty devices")
 NO_DEVICES = DevicesOfNode("", (), DeviceCounts(), {}, {}, "")
 
 
@@ -82,7 +82,7 @@ def taints_of(node: Node) -> str:
 
 def _line(snapshot: Snapshot, state: NodeState, rack: str, devices: DevicesOfNode) -> NodeLine:
     notes = dict(node_notes(snapshot, state.node.name))
-    if notes.keys().isdisjoint((NOT_READY, CORDONED)):
+    if notes.keys().isdisjoint((NOT_READY, CORDONED, IN_MAINTENANCE)):
         is_ready = has_capacity(state.node)
         notes = {READY if is_ready else NOT_READY: "good" if is_ready else "warn", **notes}
         notes |= {"tainted": "plain"} if state.node.spec.taints else {}

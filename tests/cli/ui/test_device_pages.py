@@ -208,6 +208,18 @@ def test_a_card_that_two_queues_share_is_in_use_once():
     assert f"A100 {DRIVER} 1 of 2 in use, 1 free 2 1 1 1 0 0 0 A100: 3g 2 2" in text(site, "/devices?queue=top")
 
 
+@pytest.mark.parametrize(("hour", "marks"), [(13, ["maintenance ahead"]), (12, ["in maintenance"]), (11, [])])
+def test_a_node_is_marked_until_its_maintenance_is_over(hour, marks):
+    node, devices = gpu_node("n")
+    start, end = (f"2026-01-01T{one}:00:00Z" for one in (hour, hour + 1))
+    window = {"dra-scheduler.dev/maintenance-at": start, "dra-scheduler.dev/maintenance-until": end}
+    site = site_of(replace(node, metadata=replace(node.metadata, annotations=window)), devices)
+
+    for page in ("/devices", "/nodes", "/nodes/n"):
+        assert re.findall(r">([a-z ]*maintenance[a-z ]*)</span>", site.get(page).html) == marks
+    assert ("Maintenance" in site.get("/nodes/n").html) == bool(marks)
+
+
 def test_the_idle_gpus_of_a_cordoned_node_are_not_free():
     plugin = make.node("plugin", allocatable={"nvidia.com/gpu": "2"})
     site = site_of(*gpu_node("n", 2), *running("p", "n", 0), cordoned(plugin), on_plugin("q", "plugin", 1))
