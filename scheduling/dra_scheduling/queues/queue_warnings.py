@@ -64,7 +64,10 @@ def listing_advice(resource: str) -> str:
     """Return how to make a DeviceClass count for the resource."""
     if resource == GPU:
         return "add it to DRA_GPU (--gpu)"
-    return "for a GPU model, write nodeSelector or selectors instead; else add it to the resource's deviceClasses"
+    return (
+        f"for a GPU model, replace the deviceClasses of {resource} with their selectors, or with a nodeSelector; "
+        "list this class too only if all its devices should count"
+    )
 
 
 def parent_warning(tree: QueueTree, queue: str) -> str:

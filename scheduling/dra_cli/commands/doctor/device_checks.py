@@ -13,13 +13,14 @@ from dra_operator.settings import Role
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.charges.gpu_setting import gpu_named
+from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import INCOMPLETE, PoolIndex
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.queues.queue_spec import terms_of
-from dra_scheduling.queues.queue_warnings import model_warnings
+from dra_scheduling.queues.queue_warnings import model_warnings, unlisted_warnings
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -33,16 +34,22 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
     ]
     found = [*unread, *diagnoses_of(objects, settings.feature_gates)]
     queues = [one for one in cluster.objects(Queue) if isinstance(one, Queue)]
-    has_models = any(resource.is_model for one in queues for resource in terms_of(one).defined)
-    if has_models or any(isinstance(one, ResourceSlice) and one.spec.shared_counters for one in objects):
+    defined = {resource.name for one in queues for resource in terms_of(one).defined}
+    if defined or any(isinstance(one, ResourceSlice) and one.spec.shared_counters for one in objects):
         state = Cluster(features=settings.feature_gates, gpu=gpu_named(settings.gpu))
         for value in (*objects, *cluster.objects(Node), *queues):
             state.apply(value)
         if advice := counter_advice(state):
             found.append(Diagnosis(Health.WARNING, UNEQUAL_PARTITIONS, advice))
         gaps = state.charges.model_gaps()
+        unlisted = unlisted_classes(
+            (one for one in state.charges.device_views() if one[0].name in defined), state.classes
+        )
         for name in sorted(state.queues.objects):
-            problems = model_warnings(state.queues, name, gaps)
+            problems = (
+                *model_warnings(state.queues, name, gaps),
+                *unlisted_warnings(state.queues.terms(name), unlisted),
+            )
             found += (
                 Diagnosis(Health.WARNING, f"Queue {name}: {one}", f"kubectl edit queue {name}") for one in problems
             )

@@ -5,9 +5,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from dra_builders.gpu_worlds import GPU_NAME, gpu_classes, gpu_manifests
+from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME, gpu_classes, gpu_manifests
+from dra_builders.worlds import made
 from dra_cases.command import as_list, dra
-from dra_cases.model_worlds import model_world
+from dra_cases.model_worlds import is_model, model_world
 from dra_cli.commands.doctor.device_checks import check_devices
 from dra_cli.sources.installation import Installation
 from dra_operator.settings import Settings
@@ -21,6 +22,15 @@ def limited(model="big", told="labels", **more):
     return [*gpu_classes(), *gpu_manifests(model_world(case, "name", told))]
 
 
+def limited_by_class():
+    objects = limited()
+    (queue,) = (one for one in objects if one["kind"] == "Queue")
+    queue["spec"]["deviceResources"] = [{"name": "big", "deviceClasses": ["big"], "limit": 0}]
+    spec = {"selectors": [{"cel": {"expression": is_model("big")}}]}
+    others = (one for one in objects if one["kind"] != "DeviceClass" or one["metadata"]["name"] == GPU_CLASS)
+    return [*others, made("resource.k8s.io/v1", "DeviceClass", "big", spec=spec)]
+
+
 @pytest.mark.parametrize(
     ("objects", "warnings"),
     [
@@ -28,8 +38,9 @@ def limited(model="big", told="labels", **more):
         (limited(told="cel"), []),
         (limited("bgi"), ["no ready node has a device of bgi"]),
         (limited(told="cel", nodes=PLUGIN), ["GPUs of device plugins never count as big"]),
+        (limited_by_class(), [f"claims for DeviceClass {GPU_CLASS} get big devices for free"]),
     ],
-    ids=["labels", "selectors", "typo", "plugin"],
+    ids=["labels", "selectors", "typo", "plugin", "class"],
 )
 async def test_doctor_warns_of_a_limit_that_misses_devices(objects, warnings):
     values = list(map(read, objects))
