@@ -279,7 +279,8 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
         start = _start_of(
             found, eviction, lambda: NOT_ON_THESE_NODES if is_hopeless else _never(cluster, found, effort)
         )
-        summary = _with_excess(WaitSummary(subject="", cause=cause, start=start, first_step=step), trial)
+        summary = WaitSummary(subject="", cause=cause, start=start, first_step=step)
+        summary = summary if is_hopeless else _with_excess(summary, trial)
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort)
 
 
