@@ -18,7 +18,8 @@ from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.sources.scheduler_flags import EVICTION_SETTINGS, TOPOLOGY_SETTINGS, add_setting_flags, given_settings
 from dra_cli.sources.snapshots import mention_gaps, snapshots
 from dra_cli.terminal.output import Block, show
-from dra_cli.terminal.problems import InputProblem
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.jobs.job import JobKey
@@ -29,6 +30,12 @@ from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import KubernetesObject, WireFault
 
 Record = dict[str, str | list[str]]
+
+
+def not_found(command: str, subject: str, expected: str, known: Sequence[str], most: int) -> UnusableInputError:
+    """Return the error for a name that matches nothing, with the first of the `known` names."""
+    message = f"expected {expected}: {in_short(known, most) or 'there is none'}"
+    return UnusableInputError(InputProblem(command, subject, "-", message))
 
 
 def fields_that_do_not_exist(

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import bare_name
-from dra_cli.terminal.near_names import not_found
+from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import some_of, span_text
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.crds.device_usage import (
@@ -63,7 +63,7 @@ def subtree_filter(snapshot: Snapshot, recorded: Iterable[str]) -> Callable[[str
         return lambda _queue: True
     top, tree = bare_name(snapshot.arguments.name, "Queue"), snapshot.cluster.queues
     if top not in (known := {*tree.objects, *recorded}):
-        raise not_found("queues", f"Queue {top}", "a Queue that exists or has device hours", sorted(known), 10)
+        raise unknown_name("Queue", top, known)
     return lambda queue: top in tree.attached.get(queue, (queue,))
 
 

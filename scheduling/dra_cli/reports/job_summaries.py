@@ -13,6 +13,7 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.basics.mappings import exchange, grouped, move_member
 from dra_scheduling.charges.charge_book import ChargeBook
+from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.cycle.status.group_status import PENDING, SCHEDULED
@@ -111,7 +112,7 @@ class JobSummaries:
         """Return the devices that a job holds and asks for, as Queues count them."""
         charges, pods = self._cluster.charges, self.pods_of(key)
         amounts = Counter[str]()
-        for name, amount in (*charges.held_by(pods).items(), *charges.demand(pods).items()):
+        for name, amount in sum_of((charges.held_by(pods), charges.demand(pods), charges.paused_demand(pods))).items():
             if amount and name not in NODE_RESOURCES and name not in self._cluster.queues.models.of_gpu:
                 amounts[name] += amount
         return amounts

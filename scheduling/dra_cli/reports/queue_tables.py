@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from dra_cli.reports.queue_states import QueueSummary, queue_states, tree_lines
-from dra_cli.terminal.near_names import not_found
+from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
@@ -76,7 +76,7 @@ def tree_labels(cluster: Cluster, top: str | None) -> dict[str, str]:
     ours = (pod for pod in pods if pod.spec.scheduler_name in cluster.scheduler_names and not pod.is_finished)
     names = {*tree.objects, *(job.queue for job in map(cluster.jobs.job_of, ours) if not job.manager)}
     if top is not None and top not in names:
-        raise not_found("queues", f"Queue {top}", "an existing Queue", sorted(tree.objects), 10)
+        raise unknown_name("Queue", top, tree.objects)
     return tree_lines(tree, names, top)
 
 

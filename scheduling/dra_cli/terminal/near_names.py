@@ -1,9 +1,10 @@
 """Names that match no object: the similar ones that may have been meant, and the error that lists the known ones."""
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable
 from difflib import get_close_matches
 
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.model.ids import ObjectKey
 
@@ -11,10 +12,10 @@ MOST = 3
 SIMILARITY = 0.7
 
 
-def not_found(command: str, subject: str, expected: str, known: Sequence[str], most: int) -> UnusableInputError:
-    """Return the error for a name that matches nothing, with the first of the `known` names."""
-    message = f"expected {expected}: {in_short(known, most) or 'there is none'}"
-    return UnusableInputError(InputProblem(command, subject, "-", message))
+def unknown_name(kind: str, name: str, known: Iterable[str], most: int = 10) -> UnusableInputError:
+    """Return the error for a name that matches nothing, with the near ones of the `known` names, or else the first."""
+    names = sorted(set(known))
+    return missing(kind, ObjectKey("", name), in_short(_near_names(name, names) or names, most))
 
 
 def missing(kind: str, wanted: ObjectKey, similar: str, asker: str = "") -> UnusableInputError:
@@ -74,3 +75,6 @@ def _near_names(name: str, names: Iterable[str]) -> list[str]:
     # Controllers name pods after their workload.
     longer = sorted(one for one in known if one.startswith(name))
     return longer[:MOST] or get_close_matches(name, known, MOST, SIMILARITY)
+
+
+keep_old_names(__name__)

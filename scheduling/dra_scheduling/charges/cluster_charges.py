@@ -294,6 +294,15 @@ class ClusterCharges:
         """Return what placing these pending pods adds on any host."""
         return sum_of(one.demand.least for one in self._entries_of(pods) if one.payer.stage is Stage.PENDING)
 
+    def paused_demand(self, pods: Iterable[Pod]) -> Amounts:
+        """Return what those of the pods ask for that a pause keeps out of all other figures."""
+        if (book := self.book()) is None or not self.pauses.policies:
+            return {}
+        entries = [one for pod in pods if pod.key not in book.pods and (one := book.reader.of_pod(pod.key))]
+        users = {key: user for one in entries for key, user in one.claims.items() if key not in book.claims}
+        claims = [one.own for key, user in users.items() if (one := book.reader.of_claim(key, (user,), None))]
+        return sum_of(one.demand.expected for one in [one.own for one in entries] + claims)
+
     def is_exact(self, pod: Pod) -> bool:
         """Whether the pod's charge is the same on every host."""
         return all(entry.demand.least == entry.demand.most for entry in self._entries_of((pod,)))

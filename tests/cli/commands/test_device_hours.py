@@ -55,7 +55,7 @@ def test_valid_names_and_small_numbers_stay_as_they_are():
 
 
 def test_what_cannot_be_answered_says_why():
-    assert "exists or has device hours" in usage("typo").err
+    assert 'queue "typo" not found' in usage("typo").err
     assert "deviceSeconds" in usage("-o", "csv", rows=[("a", "x", "many")]).err
     assert "expected --usage with -o csv" in dra("queues", "-o", "csv").err
     assert "No device hours are recorded" in usage("-o", "table", rows=[]).out

@@ -8,6 +8,7 @@ import pytest
 from dra_apiserver.http_front import HttpFront
 from dra_cases.command import as_list, dra
 from dra_cases.stuck_jobs import NOW, QUEUE, manifest, pod_spec, queue, sound_job
+from dra_cases.web_sites import site_of_files
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_cli.sources.snapshots import time_now
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -76,9 +77,11 @@ def test_a_mistyped_name_is_refused(world, words, meant):
     assert (ended.code, f'" not found; did you mean {meant}?' in ended.err) == (2, True)
 
 
-def test_the_gpus_of_paused_jobs_are_counted(world):
+def test_the_gpus_of_paused_jobs_are_counted(world, tmp_path):
     world.queues["top"]["spec"]["stopPolicy"] = "Hold"
+    (path := tmp_path / "world.json").write_text(as_list(world.objects))
 
+    assert "6 gpu" in site_of_files("-f", path).get("/jobs").html
     assert [one["devices"] for one in json.loads(jobs(world, "array").out)] == [{"gpu": "6"}]
 
 

@@ -145,7 +145,7 @@ def test_nominated_pods_that_have_gone_are_told_of() -> None:
 def test_a_name_that_no_node_claim_has_ends_with_2() -> None:
     ended = asked({"nodeclaims": {"c": {}}}, "d")
     assert (ended.code, ended.out) == (2, "")
-    assert ended.err == "nodeclaims: NodeClaim d: -: expected a NodeClaim that is there: c\n"
+    assert ended.err == 'nodeclaim "d" not found; did you mean c?\n'
 
 
 def test_what_cannot_be_read_is_told_after_what_can() -> None:

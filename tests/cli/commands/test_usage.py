@@ -86,7 +86,7 @@ def test_what_is_incomplete_is_said_in_every_format(days, note):
         ("--until 0001-01-01", "a date"),
         ("--since 2026-04-01", "2026-03-08 or earlier"),
         ("--by user", "queue,namespace,model,day"),
-        ("typo", "exists or has device hours"),
+        ("typo", 'queue "typo" not found'),
         ("--shard uncounted", "--set DRA_USAGE_DAYS=400"),
     ],
 )

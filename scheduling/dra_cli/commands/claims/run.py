@@ -9,15 +9,15 @@ from dra_cli.reports.claim_report import ClaimReport, claim_report
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import Named, means
-from dra_cli.terminal.near_names import not_found
+from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Block, Table
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
 
+SHOWN = 5
 HEADERS = ("CLAIM", "STATE", "DEVICES", "CONSUMERS", "AGE", "CLASSES", "NODE")
 REQUEST_HEADERS = ("CLAIM", "REQUEST", "CLASS", "COUNT", "SELECTORS", "DEVICES")
-SHOWN = 5
 
 
 def run_claims(arguments: argparse.Namespace) -> int:
@@ -60,7 +60,7 @@ def _selected(snapshot: Snapshot) -> list[ResourceClaim]:
     found = [claim for claim in claims if claim.key in of_pods or named.fits("ResourceClaim", *claim.key)]
     if not (found or pods):
         known = [str(claim.key) for claim in claims]
-        raise not_found("claims", f"ResourceClaim {arguments.name}", "a claim that is there, or pod/NAME", known, SHOWN)
+        raise unknown_name("claim", arguments.name, known, SHOWN)
     return found
 
 

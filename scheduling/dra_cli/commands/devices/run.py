@@ -10,7 +10,7 @@ from dra_cli.reports.device_report import device_report
 from dra_cli.reports.fault_rows import fault_records, faults_table
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import bare_name
-from dra_cli.terminal.near_names import not_found
+from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
@@ -102,7 +102,7 @@ def _selected(snapshot: Snapshot) -> list[DeviceEntry]:
     if arguments.name:
         node, known = bare_name(arguments.name, "Node"), {*cluster.nodes, *(one.node for one in entries)} - {""}
         if node not in known:
-            raise not_found("devices", f"Node {node}", "a node", sorted(known), SHOWN)
+            raise unknown_name("Node", node, known)
         entries = [one for one in entries if one.node == node]
     if arguments.selector.terms:
         names = {name for name, one in cluster.nodes.items() if arguments.selector.matches(one.node.metadata.labels)}

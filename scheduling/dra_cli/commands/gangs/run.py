@@ -19,7 +19,7 @@ from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position
 from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import Named
-from dra_cli.terminal.near_names import not_found
+from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Block, Table, chosen_format
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
@@ -63,7 +63,7 @@ def _listing(snapshot: Snapshot) -> Listing:
             if named.fits(key.kind, key.namespace, key.name) or named.fits(kind, key.namespace, owner):
                 found[str(key)] = one
     if arguments.name and not found:
-        raise not_found("gangs", f"PodGroup {arguments.name}", "a group or its owner", known, SHOWN)
+        raise unknown_name("group or owner", arguments.name, known)
 
     def blocks_of(names: Sequence[str]) -> list[Block]:
         gangs = [found[name] for name in names if not found[name].first_pod]

@@ -15,6 +15,7 @@ from dra_cli.sources.snapshots import Snapshot, snapshots
 from dra_cli.terminal.escaping import escaped
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.kubectl_yaml import write_yaml
+from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.instancetypes import Expanded, expand
@@ -66,11 +67,10 @@ def _manifest(made: InstanceType) -> dict[str, Any]:
 def _meant(snapshot: Snapshot) -> list[Node]:
     selector, nodes = snapshot.arguments.selector, {one.name: one for one in snapshot.of(Node)}
     names = dict.fromkeys(bare_name(word, "Node") for word in snapshot.arguments.nodes)
-    there = f"expected a node that is there: {in_short(list(nodes), MOST_NAMED) or 'there is none'}"
-    raise_if_any([InputProblem(snapshot.source, f"Node {name}", "-", there) for name in names if name not in nodes])
+    raise_if_any([one for name in names if name not in nodes for one in unknown_name("Node", name, nodes).problems])
     found = [nodes[name] for name in names or nodes if selector.matches(nodes[name].metadata.labels)]
     if not found:
-        raise UnusableInputError(InputProblem(snapshot.source, "Node", "-", f"expected a node with {selector.text}"))
+        raise UnusableInputError(InputProblem(snapshot.source, "", "", f"expected a node with {selector.text}"))
     return found
 
 

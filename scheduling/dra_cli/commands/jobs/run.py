@@ -4,14 +4,11 @@ import argparse
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 
-from msgspec.structs import replace
-
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.scheduler_absence import scheduler_absence
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.reports.explain.workload_pods import job_selection
-from dra_cli.reports.gang_states import SHOWN
 from dra_cli.reports.job_list.workload_rows import (
     STATES,
     WorkloadRow,
@@ -25,10 +22,8 @@ from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import position_fields, positions_of, start_text
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import Named
-from dra_cli.terminal.near_names import missing, near_keys
+from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Table
-from dra_cli.terminal.problems import UnusableInputError
-from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.group_status import PENDING
 from dra_scheduling.jobs.job import JobKey
@@ -76,15 +71,10 @@ def _listing(snapshot: Snapshot) -> Listing:
 
 @contextmanager
 def _counting(cluster: Cluster) -> Iterator[None]:
-    """Lend a Queue to a cluster without any, and lift the pauses, since only then are all GPUs counted."""
-    paused = [one for one in cluster.queues.objects.values() if one.spec.stop_policy]
-    for one in paused:
-        cluster.apply(replace(one, spec=replace(one.spec, stop_policy="")))
+    """Lend a Queue to a cluster without any, since only then are GPUs counted."""
     if lent := None if cluster.queues else Queue(metadata=ObjectMeta(name=DEFAULT_QUEUE)):
         cluster.apply(lent)
     yield
-    for one in paused:
-        cluster.apply(one)
     if lent:
         cluster.remove(Queue, key_of(lent))
 
@@ -94,21 +84,16 @@ def _wanted(snapshot: Snapshot) -> list[WorkloadRow]:
     if queue := arguments.queue:
         known = {*snapshot.cluster.queues.objects, *(one.queue for one in jobs if one.queue)}
         if queue not in known and not snapshot.is_partial:
-            raise _unknown("Queue", queue, known)
+            raise unknown_name("Queue", queue, known)
         is_in_queue = queue_test(snapshot, queue)
         jobs = [one for one in jobs if is_in_queue(one.queue)]
     jobs = [one for one in jobs if arguments.namespace in {None, one.key.namespace} and is_selected(one.key)]
     every, named = workload_rows(snapshot, jobs), Named(arguments.name)
     rows = [one for one in every if named.fits(one.whole.kind, one.whole.key.namespace, one.whole.name)]
     if arguments.name and not rows:
-        raise _unknown("job or service", arguments.name, (one.whole.name for one in every))
+        raise unknown_name("job or service", arguments.name, (one.whole.name for one in every))
     states = arguments.state or (("all",) if arguments.name else (WAITING, RUNNING))
     return [one for one in rows if "all" in states or any(map(one.is_in, states))]
-
-
-def _unknown(kind: str, name: str, known: Iterable[str]) -> UnusableInputError:
-    wanted, keys = ObjectKey("", name), sorted({ObjectKey("", one) for one in known})
-    return missing(kind, wanted, in_short([one.name for one in near_keys(wanted, keys) or keys], SHOWN))
 
 
 def _creation_times(snapshot: Snapshot, rows: Iterable[WorkloadRow]) -> Iterator[str]:

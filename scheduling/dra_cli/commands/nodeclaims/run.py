@@ -10,7 +10,7 @@ from dra_cli.reports.nodeclaim_progress import NodeClaimProgress, concerns, prog
 from dra_cli.reports.nominated_pods import Fate, fate_in_plain_values, fate_of, fate_rows
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import bare_name
-from dra_cli.terminal.near_names import not_found
+from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Block, Table, paragraph
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.inventory import nominees_of
@@ -37,7 +37,7 @@ def _listing(snapshot: Snapshot) -> Listing:
         return Listing(msgspec.to_builtins(found), lambda names: [_table([found[name] for name in names])])
     name, claims = bare_name(arguments.name, "NodeClaim"), cluster.inventory.claims
     if (claim := claims.get(name)) is None:
-        raise not_found("nodeclaims", f"NodeClaim {name}", "a NodeClaim that is there", sorted(claims), len(claims))
+        raise unknown_name("NodeClaim", name, claims)
     one = progress_of(snapshot, claim)
     fates = tuple(fate_of(cluster, claim, nominee, snapshot.now) for nominee in nominees_of(claim))
     plain = {**msgspec.to_builtins(one), "fits": [fate_in_plain_values(claim, fate) for fate in fates]}

@@ -146,7 +146,7 @@ SAME = "input: Node b: -: expected a node of the same type as a: it"
         (running_node("b", is_mig=True), f"{SAME} also has the devices {GPUS}/gpu-0-mig-1g-0"),
         (of_model("L4"), f"{SAME} has {GPUS}/gpu-0 with productName 'L4' instead of 'A30'"),
         (running_node("b")[:-1], f"input: Node b: -: the devices of {GPUS} cannot be told: pool b has 1 of 2 slices"),
-        ([], "input: Node b: -: expected a node that is there: a"),
+        ([], 'node "b" not found; did you mean a?'),
     ],
 )
 def test_nodes_that_give_no_single_type_are_refused(other, problem):
