@@ -15,7 +15,7 @@ SIMILARITY = 0.7
 def unknown_name(kind: str, name: str, known: Iterable[str], most: int = 10) -> UnusableInputError:
     """Return the error for a name that matches nothing, with the near ones of the `known` names, or else the first."""
     names = sorted(set(known))
-    return missing(kind, ObjectKey("", name), in_short(_near_names(name, names) or names, most))
+    return missing(kind, ObjectKey("", name), in_short(_near_names(name.rpartition("/")[2], names) or names, most))
 
 
 def missing(kind: str, wanted: ObjectKey, similar: str, asker: str = "") -> UnusableInputError:
