@@ -14,7 +14,7 @@ from dra_scheduling.basics.times import duration_of, seconds_of, time_of, writte
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.membership import has_completed
-from dra_scheduling.jobs.run_times import queue_run_times, too_long_refusal
+from dra_scheduling.jobs.run_times import overlong_seconds, queue_run_times, too_long_refusal
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.run_limit import SINCE, run_limit
 from dra_scheduling.model.pods import Pod
@@ -61,7 +61,7 @@ class RunLimits:
         return own._replace(seconds=max(own.seconds, longest)) if own and longest < inf else None
 
     def annotation_for(self, pod: Pod) -> str:
-        """Return the limit that a pending pod is bound with. A member takes over that of its running gang."""
+        """Return the limit that a pending pod is bound with. A member takes over that of its gang or sweep."""
         if (longest := queue_run_times(self._jobs, pod).longest) == inf:
             return ""
         if (job := self._jobs.job_of(pod)).is_one_run:
@@ -69,10 +69,14 @@ class RunLimits:
                 self._inherited = {job.key: self._of_members(job)}
             if (inherited := self._inherited[job.key]) is not None:
                 return inherited
-        return written_duration(longest)
+        else:
+            longest = max(longest, self._jobs.sweeps.longest(pod, job.queue))
+        return written_duration(longest) if longest < inf else ""
 
     def pod_changed(self, key: ObjectKey, pod: Pod | None) -> None:
         """Take note of a pod's new state, or with None of its removal."""
+        for sweep in self._jobs.sweeps.set_pod(key, pod):
+            self._follow_sweep(sweep)
         if pod is not None and run_limit(pod) and _runs(pod):
             self.pods.add(key)
             self._touched.add(key)
@@ -140,6 +144,13 @@ class RunLimits:
         elif key in self._begun:
             self._begun.remove(key)
             jobs.retime(pod.key for pod in jobs.members(Job(key=key)) if too_long_refusal(jobs, pod))
+
+    def _follow_sweep(self, key: ObjectKey) -> None:
+        """Have the pending pods judged again that depend on the terms of their Job."""
+        if (jobs := self._jobs).run_time_rules():
+            pending = filter(None, map(self._placements.unbound.get, jobs.pods_of_batch_job(key)))
+            if keys := [pod.key for pod in pending if overlong_seconds(jobs, pod)]:
+                jobs.retime(keys)
 
     def _follow_rules(self) -> None:
         before, rules = self._rules, self._jobs.run_time_rules()

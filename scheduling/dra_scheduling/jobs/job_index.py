@@ -49,6 +49,7 @@ from dra_scheduling.jobs.members.replicas import lifetime_of, replica_for, takes
 from dra_scheduling.jobs.members.rollouts import PodFacts, Rollouts
 from dra_scheduling.jobs.members.siblings import Siblings
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in, uid_prefix_for
+from dra_scheduling.jobs.members.sweep_limits import SweepLimits
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
 from dra_scheduling.jobs.owners.owner_kinds import application_of, is_vital, owner_kind
 from dra_scheduling.jobs.pod_replacements import (
@@ -125,7 +126,7 @@ class JobIndex:
         self.kept_queues, self._siblings = KeptQueues(), Siblings()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
         self.drivers = DriverIndex(placements.pods)
-        self.services = ServiceIndex()
+        self.services, self.sweeps = ServiceIndex(), SweepLimits()
         facts = PodFacts(
             lambda pod: self._owners.former_lineage(pod).kind,
             lambda pod: self._description(self.membership(pod)).is_spare,
@@ -232,6 +233,10 @@ class JobIndex:
     def batch_job_of(self, pod: Pod) -> BatchJob | None:
         """Return the Job that controls the pod, if there is one."""
         return batch_job_of(pod, self._lifecycles.batch_jobs)
+
+    def pods_of_batch_job(self, key: ObjectKey) -> list[ObjectKey]:
+        """Return the pods of a Job in any state."""
+        return self._owners.pods_below(BatchJob, key)
 
     def top_owner(self, pod: Pod) -> OwnerReference | None:
         """Return the topmost of the pod's owners that are known."""
@@ -604,7 +609,7 @@ class JobIndex:
 
     def _set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> None:
         if self.replacement_watchers and not replaces_alike(self._lifecycles.batch_jobs.get(key), job):
-            self._replaced_otherwise(self._owners.pods_below(BatchJob, key))
+            self._replaced_otherwise(self.pods_of_batch_job(key))
         self._follow_counts(self._lifecycles.set_batch_job(key, job), is_by_job=True)
         self._settle_each(self.kueue.set_batch_job(key, job))
         if job is None:

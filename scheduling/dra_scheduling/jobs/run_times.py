@@ -71,14 +71,21 @@ def declared_run_time(jobs: JobIndex, pod: Pod) -> RunTime:
     return RunTime(terms.estimate or math.inf, min(limit or math.inf, terms.limit), terms.deadline)
 
 
+def overlong_seconds(jobs: JobIndex, pod: Pod) -> float:
+    """Return the run time that a pod declares if it exceeds the maximum of its queue, else 0."""
+    if (longest := queue_run_times(jobs, pod).longest) == math.inf:
+        return 0.0
+    declared = declared_run_time(jobs, pod)
+    return seconds if longest < (seconds := min(declared.estimate, declared.limit)) < math.inf else 0.0
+
+
 def too_long_refusal(jobs: JobIndex, pod: Pod) -> Refusal | None:
     """Return why a pending pod does not start, if it declares more than the maximum. A job that has begun goes on."""
-    if (rule := queue_run_times(jobs, pod)).longest == math.inf:
+    if not (seconds := overlong_seconds(jobs, pod)):
         return None
-    declared, job = declared_run_time(jobs, pod), jobs.job_of(pod)
-    if not rule.longest < (seconds := min(declared.estimate, declared.limit)) < math.inf:
-        return None
-    if (job.is_one_run and jobs.tally(job).has_begun) or jobs.is_needed_by_running_job(pod):
+    rule, job = queue_run_times(jobs, pod), jobs.job_of(pod)
+    goes_on = jobs.tally(job).has_begun if job.is_one_run else seconds <= jobs.sweeps.longest(pod, job.queue)
+    if goes_on or jobs.is_needed_by_running_job(pod):
         return None
     longest = written_duration(rule.longest)
     message = (

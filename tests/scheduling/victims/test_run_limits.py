@@ -17,6 +17,7 @@ from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.metadata.kept_queue import KEPT_QUEUE
 from dra_scheduling.model.metadata.run_limit import RUN_LIMIT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
@@ -254,3 +255,33 @@ def test_an_overrun_does_not_yield_to_a_pod_that_works_for_it(is_submitter):
     world.put(*objects({"pods": {"worker": OWN | owned}}))
     world.run()
     assert (world.victims, "the pod may work for them" in world.says["worker"]) == ([], True)
+
+
+def sweep_of(old, new):
+    return world_of({"old": of_job("a", old), "new": of_job("a", OWN | new)}, objects=batch_jobs("a"))
+
+
+@pytest.mark.parametrize("phase", ["Running", "Succeeded"])
+@pytest.mark.parametrize(
+    ("limit", "length", "given"), [("", "8h", ""), ("9h", "8h", "9h"), ("1h", "2h", "2h"), ("4h", "8h", None)]
+)
+def test_the_later_pods_of_a_sweep_have_the_maximum_under_which_it_began(phase, limit, length, given):
+    world = sweep_of(running(1, limit, gpus=2, status={"phase": phase}), declaring(length) | {"gpus": 2})
+    assert limits(world).get("new") == given
+
+
+def test_a_sweep_loses_its_terms_and_its_share_when_it_has_stopped():
+    world = sweep_of(running(1, ""), declaring("8h"))
+    world.run()
+    world.ends("old")
+    world.run(20)
+    assert (share(world), world.placed) == (0, {})
+
+
+@pytest.mark.parametrize(("queue", "placed"), [("own", {"new": ""}), ("other", {})])
+def test_a_refused_pod_starts_once_its_sweep_is_seen_to_run_in_that_queue(queue, placed):
+    world = world_of({"new": of_job("a", OWN | declaring("8h") | {"gpus": 2})}, objects=batch_jobs("a"))
+    world.run()
+    old = running(1, gpus=2, metadata={"annotations": {KEPT_QUEUE: queue}})
+    world.put(*objects({"pods": {"old": of_job("a", old)}}))
+    assert limits(world) == placed
