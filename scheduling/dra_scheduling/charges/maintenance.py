@@ -34,7 +34,9 @@ class PlannedMaintenance:
     def __init__(self, jobs: JobIndex) -> None:
         self._jobs = jobs
         self.now, self.lead_seconds = -inf, DEFAULT_LEAD_SECONDS
+        self.announced: dict[str, MaintenanceWindow] = {}
         self.by_node: dict[str, MaintenanceWindow] = {}
+        """Those of the `announced` windows that are not over."""
         self.windows: dict[MaintenanceWindow, set[str]] = {}
         """The names of the nodes of each window."""
         self.outdated: set[str] = set()
@@ -50,9 +52,14 @@ class PlannedMaintenance:
     def set_node(self, name: str, node: Node | None) -> bool:
         """Follow a node, None if it is gone; return whether that adds or removes one of the `windows`."""
         window = None if node is None else window_of(node)
-        if window is None and name not in self.by_node:
+        if window is None and name not in self.announced:
             return False
         exchange(self._objects, name, node if window else None)
+        if exchange(self.announced, name, window) == window:
+            return False
+        return self._follow(name, window if window and self.now < window.end else None)
+
+    def _follow(self, name: str, window: MaintenanceWindow | None) -> bool:
         is_new, before = window is not None and window not in self.windows, exchange(self.by_node, name, window)
         move_member(self.windows, name, before, window)
         return is_new or (before is not None and before not in self.windows)
@@ -65,6 +72,8 @@ class PlannedMaintenance:
         for pod in pending if near and counted_start(before) != counted_start(now) else ():
             changed |= set(self._refusing(pod, near, before)).symmetric_difference(self._refusing(pod, near, now))
         self.outdated = {name for one in changed for name in self.windows[one]}
+        for name in [name for one, names in self.windows.items() if one.end <= now for name in names]:
+            self._follow(name, None)
         return [self._objects[name] for name in sorted(self.outdated)]
 
     def next_time(self, *, has_pending: bool) -> float | None:
@@ -91,7 +100,7 @@ class PlannedMaintenance:
         """Return the windows whose nodes refuse the pod, sorted."""
         if self._is_move:
             soon = self.now + self.lead_seconds + MOVE_SECONDS
-            return sorted([one for one in self.windows if one.start <= soon and self.now < one.end])
+            return sorted([one for one in self.windows if one.start <= soon])
         # Once the missing members are placed, the surplus must not follow them.
         is_whole = (job := self._jobs.job_of(pod)).is_gang and not self._is_short(job, with_unbound=True)
         closed = self._refusing if is_whole else self._closed

@@ -139,7 +139,7 @@ class JobReplay:
             self._usage.sample()
             if watch is not None:
                 watch(self)
-            reopens = (one.end for one in self.cluster.maintenance.windows if one.end < inf)
+            reopens = (one.end for one in self.cluster.maintenance.announced.values() if one.end < inf)
             is_stalled = not jobs.waiting or following > max([jobs.changed, *reopens]) + self._longest_stall
             if following == inf or (is_stalled and jobs.are_all_waiting):
                 return self._result()

@@ -117,6 +117,12 @@ class OverduePods:
             due = now + doubling_pause(one.pauses + 1, FIRST_PAUSE, LONGEST_PAUSE)
             self._set(replace(one, turn=None, due=due, pauses=one.pauses + 1, keeps_turn=False))
 
+    def end_pauses(self, now: float) -> None:
+        """Give the paused pods their place in the order back."""
+        for one in [one for one in self.pods.values() if one.pauses and one.turn is None]:
+            self._set(replace(one, due=now))
+        self.advance(now)
+
     def next_time(self) -> float | None:
         """Return when the next pod is overdue."""
         return self._timers.peek()[0] if self._timers else None

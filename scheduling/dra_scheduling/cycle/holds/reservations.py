@@ -44,6 +44,7 @@ from dra_scheduling.state.assignments import (
     Unschedulable,
     reclaim_delay_of,
 )
+from dra_scheduling.state.maintenance_window import window_of
 from dra_scheduling.victims.borrowers import is_protected
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
@@ -149,9 +150,12 @@ class Reservations(LoopPart):
         if not is_leading:
             self._jobs.clear()
 
-    @hears(Pod, foreign=False)
+    @hears(Pod, Node, foreign=False)
     def before_change(self, change: ObservedChange) -> None:
-        """Follow the pods on reserved nodes, and those that a queue's room awaits."""
+        """Follow the pods on reserved nodes, those that a queue's room awaits, and the nodes with a maintenance."""
+        if isinstance(change.value, Node) and self._may_reopen(change.value):
+            # Or younger jobs would fill the node before those that could not reserve it are reviewed.
+            self._overdue.end_pauses(change.now)
         pod = change.before
         if not self._jobs or not isinstance(pod, Pod) or not isinstance(change.value, Pod):
             return
@@ -189,6 +193,13 @@ class Reservations(LoopPart):
             self._due = 0.0
         if wake & ClusterEvent.SUPPLY and any(one.node_pools for one in self._reserved.quotas.values()):
             self._due = 0.0
+
+    def _may_reopen(self, node: Node) -> bool:
+        """Whether the change may end a maintenance, or a cordon that has outlasted it."""
+        if (state := self._cluster.nodes.get(node.name)) is None or state.window is None:
+            return False
+        is_uncordoned = state.node.spec.unschedulable and not node.spec.unschedulable
+        return is_uncordoned or state.window != window_of(node) or node.name in self._cluster.maintenance.outdated
 
     def note(self, outcome: Outcome | Nominated, now: float) -> None:
         """Follow a pod's outcome. Only a pod that gets neither a place, nor victims, nor a new node may reserve."""

@@ -16,7 +16,7 @@ class MaintenanceClock(LoopPart):
 
     def saved(self) -> Mapping[str, object]:
         """Return the time, without which a resumed loop would see the nodes change once more."""
-        return {"maintenance_time": self._planned.now} if self._planned.windows and self._planned.now > -inf else {}
+        return {"maintenance_time": self._planned.now} if self._planned.announced and self._planned.now > -inf else {}
 
     def advance(self, now: float) -> None:
         """Let time pass. An event that has waited for a plan does not turn it back."""

@@ -371,7 +371,7 @@ class ForecastAttempts:
         self._cluster = cluster
         self._kinds: dict[Hashable, tuple[int, str, Amounts]] = {}
         self._classes: set[PodClass] = set()
-        self._has_windows = any(cluster.maintenance.now < one.end for one in cluster.maintenance.windows)
+        self._has_windows = bool(cluster.maintenance.windows)
         """Whether classes change with the time."""
         self.steps = 0
         self.is_cut = False

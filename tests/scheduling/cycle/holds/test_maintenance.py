@@ -209,3 +209,30 @@ def test_a_longer_default_run_time_ends_a_promise():
     loop.run(5)
 
     assert not loop.requests
+
+
+@pytest.mark.parametrize("until", [2, None])
+def test_a_gang_that_needs_a_closed_node_reserves_before_younger_jobs_fill_it(until):
+    pods = {"old": GPU | {"runs": "m", "hours": 3}, "large": GPU | {"group": "g", "count": 2, "waited": 60}}
+    nodes = {"n": GPU | maintenance(1, until), "m": GPU}
+    loop = settled(nodes, pods | {"young": GPU | {"hours": 50}}, groups={"g": {"min": 2}})
+    loop.settle(2 * HOUR)
+    loop.put(*objects({"nodes": {"n": GPU}}))
+    loop.settle(HOUR)
+    assert not loop.started
+
+    loop.end("old")
+    loop.settle()
+
+    assert loop.started == ["large-00", "large-01"]
+
+
+def test_a_window_that_is_over_is_no_longer_followed():
+    nodes = {"n": maintenance(-2, -1), "m": maintenance(-1, 1)}
+    loop = settled(nodes, {})
+    assert [*loop.cluster.maintenance.by_node] == ["m"]
+
+    loop.settle(HOUR)
+    loop.put(*objects({"nodes": nodes}))
+
+    assert not loop.cluster.maintenance.windows
