@@ -508,8 +508,8 @@ def test_pod_and_group_both_name_the_shard_of_their_queue() -> None:
 def test_each_shard_counts_its_own_gpu_hours_through_a_crash_at_midnight() -> None:
     async def story(site):
         for one in site.replicas.values():
-            one.wall_offset = 86_400 - 60
             one.kill()
+        await sleep(86_400 - 60)
         for _, name in list(site.server.objects("dailyusages")):
             site.server.call("DELETE", f"/apis/dra-scheduler.dev/v1alpha1/dailyusages/{name}")
         await site.start()

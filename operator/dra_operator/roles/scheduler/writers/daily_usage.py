@@ -1,13 +1,17 @@
-"""Keeps a DailyUsage for each day, and deletes the old ones. They are not watched: only the latest one is ever read."""
+"""Keeps a DailyUsage for each day, and deletes the old ones. They are not watched."""
 
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress
 
+from msgspec.structs import replace
+
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
+from dra_operator.api.binder_ports import DRY_RUN
 from dra_operator.api.object_requests import delete_if_there, get_or_none
 from dra_operator.api_resources import DAILY_USAGES
+from dra_operator.logs import log
 from dra_operator.roles.scheduler.writers.device_usage import seconds_between_writes
 from dra_operator.roles.scheduler.writers.holds import LAST_SECONDS
 from dra_operator.watch.freshness import list_metadata
@@ -17,11 +21,13 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.device_usage import DailyUsage, DailyUsageStatus
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.queues.daily_hours import DAY, DailyMeter, ModelSample, date_of, record_and_date
+from dra_scheduling.queues.daily_hours import DAY, LONG_GAP_SECONDS, DailyMeter, ModelSample, date_of, record_and_date
 from dra_scheduling.wire import read_as, write
 
 IDLE_SECONDS = 300.0
 """An idle cluster is recorded too, so that a reader can tell it from one in which nobody counts."""
+
+_log = log("usage")
 
 
 class DailyUsageWriter(Writer):
@@ -36,7 +42,7 @@ class DailyUsageWriter(Writer):
         self._written = DailyUsageStatus()
         self._due = self._last_use = 0.0
         self._pruned_before = ""
-        self._term = 0
+        self._term, self._was_ahead = 0, False
 
     async def run(self) -> None:
         """Write until cancelled."""
@@ -79,10 +85,20 @@ class DailyUsageWriter(Writer):
             term = self._term
             if self._sample is None or not self._may_write():
                 return
-            first = date_of(self._sample[1] - self._days * DAY)
+            now = self._sample[1]
+            if await self._is_ahead(now):
+                if not self._was_ahead:
+                    _log.warning("no GPU hours are recorded by day while this clock is ahead of the API server's")
+                self._was_ahead = True
+                self._forget()
+            if not self._is_in(term):
+                return
+            first, self._was_ahead = date_of(now - self._days * DAY), False
             if self._meter is None:
                 last = max(await self._dates(), default="")
                 latest = (await self._get(last)).status if last >= first else DailyUsageStatus()
+                if latest.entries and now - seconds_of(latest.until) > LONG_GAP_SECONDS:
+                    latest = await self._without_taken_over(latest, last)
                 if not self._is_in(term):
                     return
                 self._meter = DailyMeter(latest, *self._sample)
@@ -91,6 +107,24 @@ class DailyUsageWriter(Writer):
                 for date in [one for one in await self._dates() if one < first]:
                     await delete_if_there(self._api, self._path(date))
                 self._pruned_before = first
+
+    async def _is_ahead(self, now: float) -> bool:
+        """Whether the server denies that much time has passed since the last write. A dry run shows its clock."""
+        if now - seconds_of(self._written.until) <= LONG_GAP_SECONDS:
+            return False
+        probe = write(DailyUsage(ObjectMeta(name=f"{self._record}.clock")))
+        answer = await self._api.request("POST", DAILY_USAGES.path + DRY_RUN, probe)
+        return now - seconds_of(answer["metadata"]["creationTimestamp"]) > LONG_GAP_SECONDS
+
+    async def _without_taken_over(self, latest: DailyUsageStatus, last: str) -> DailyUsageStatus:
+        """Return the day without the rows' present devices where another shard may have counted these since."""
+        taken: set[tuple[str, str]] = set()
+        for record, date in await self._names():
+            if record != self._record and date >= last:
+                other = (await self._get(date, record)).status
+                taken.update((one.queue, one.namespace) for one in other.entries if other.until > latest.until)
+        rows = (replace(one, devices=0.0) if (one.queue, one.namespace) in taken else one for one in latest.entries)
+        return replace(latest, entries=tuple(rows))
 
     async def _store(self, meter: DailyMeter, term: int) -> None:
         """Write the days in order: none exists before the previous one is complete."""
@@ -111,13 +145,15 @@ class DailyUsageWriter(Writer):
         if term == self._term:
             self._written = status
 
-    async def _dates(self) -> list[str]:
-        names = [record_and_date(one["metadata"]["name"]) async for one in list_metadata(self._api, DAILY_USAGES)]
-        return [date for record, date in names if record == self._record]
+    async def _names(self) -> list[tuple[str, str]]:
+        return [record_and_date(one["metadata"]["name"]) async for one in list_metadata(self._api, DAILY_USAGES)]
 
-    async def _get(self, date: str) -> DailyUsage:
-        answer = await get_or_none(self._api, self._path(date))
+    async def _dates(self) -> list[str]:
+        return [date for record, date in await self._names() if record == self._record]
+
+    async def _get(self, date: str, record: str = "") -> DailyUsage:
+        answer = await get_or_none(self._api, self._path(date, record))
         return DailyUsage(ObjectMeta(name=f"{self._record}.{date}")) if answer is None else read_as(DailyUsage, answer)
 
-    def _path(self, date: str) -> str:
-        return DAILY_USAGES.object_path(ObjectKey("", f"{self._record}.{date}"))
+    def _path(self, date: str, record: str = "") -> str:
+        return DAILY_USAGES.object_path(ObjectKey("", f"{record or self._record}.{date}"))

@@ -6,6 +6,7 @@ from itertools import pairwise
 import pytest
 
 from dra_apiserver.client import Fault, MemoryApi
+from dra_apiserver.server import MemoryServer
 from dra_kube.errors import UnclearError
 from dra_operating.loop import run_briefly
 from dra_operator.roles.scheduler.writers.daily_usage import DailyUsageWriter
@@ -95,4 +96,25 @@ async def test_the_end_of_use_is_written_and_then_only_a_sign_of_life():
     for now, gpus in ((0, 1), (4, 0), (10, 0), (100, 0), (200, 0), (310, 0), (400, 0)):
         await replica.sample(now, gpus)
 
-    assert (stored(api), api.verbs()) == ({"default.2026-03-01": 4}, ["create", "replace", "replace"])
+    assert (stored(api), api.verbs()) == ({"default.2026-03-01": 4}, ["create", "create", "replace", "replace"])
+    assert sum("dryRun" in path for _, path, _ in api.calls) == 1
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+async def test_a_clock_that_jumps_ahead_neither_deletes_nor_invents_days(restarts):
+    replica = Replica(api := MemoryApi(MemoryServer(lambda: MARCH)), days=2)
+    for now in (0, 20, 9 * DAY, 9 * DAY + 20, 60):
+        await (Replica(api, days=2) if restarts else replica).sample(now, 1)
+
+    assert stored(api) == {"default.2026-03-01": 60}
+
+
+@pytest.mark.parametrize("taken_over", [0, 1])
+async def test_the_absence_of_a_shard_counts_once(taken_over):
+    await Replica(api := MemoryApi(), "shard-a").sample(0, 1)
+    other = Replica(api)
+    for now in (0, 2 * DAY):
+        await other.sample(now, taken_over)
+    await Replica(api, "shard-a").sample(2 * DAY, 1)
+
+    assert sum(stored(api).values()) == 2 * DAY
