@@ -67,6 +67,11 @@ def subtree_filter(snapshot: Snapshot, recorded: Iterable[str]) -> Callable[[str
     return lambda queue: top in tree.attached.get(queue, (queue,))
 
 
+def hours_of(sums: Mapping[tuple[str, ...], float]) -> dict[tuple[str, ...], float]:
+    """Return sums of seconds in hours, sorted and without the empty ones."""
+    return {names: round(seconds / SECONDS_PER_HOUR, 6) for names, seconds in sorted(sums.items()) if seconds}
+
+
 def today_of(snapshot: Snapshot) -> date:
     """Return the present day in UTC."""
     return date.fromisoformat(date_of(_present(snapshot)))
@@ -97,7 +102,7 @@ class UsagePeriod:
             for day, status in self._within(days).items():
                 for one in filter(is_wanted, status.entries):
                     sums[tuple(day if field == "day" else getattr(one, field) for field in by)] += one.device_seconds
-        return {names: round(seconds / SECONDS_PER_HOUR, 6) for names, seconds in sorted(sums.items()) if seconds}
+        return hours_of(sums)
 
     def notes(self) -> Iterator[str]:
         """Yield a sentence for each way in which the hours may be incomplete."""

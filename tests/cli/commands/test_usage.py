@@ -6,6 +6,10 @@ import json
 import pytest
 
 from dra_cases.command import as_list, dra
+from dra_cli.commands.record.table_file import recorded_table
+from dra_cli.simulation.job_tables.observed_jobs import ObservedJob, ObservedState
+from dra_cli.simulation.job_tables.rows import JobPodSet
+from dra_scheduling.basics.times import seconds_of
 
 
 def day(number, *rows, record="default", **status):
@@ -87,6 +91,8 @@ def test_what_is_incomplete_is_said_in_every_format(days, note):
         ("--since 2026-04-01", "2026-03-08 or earlier"),
         ("--by user", "queue,namespace,model,day"),
         ("typo", 'queue "typo" not found'),
+        ("--jobs week.csv --by model", "queue,user,job"),
+        ("--jobs week.csv", "the whole table counts"),
         ("--shard uncounted", "--set DRA_USAGE_DAYS=400"),
     ],
 )
@@ -101,3 +107,26 @@ def test_dra_install_takes_the_setting_that_the_message_names():
     ended = dra("install", "--no-crds", "--image", "example.com/dra", "--set", "DRA_USAGE_DAYS=400")
 
     assert (ended.code, "DRA_USAGE_DAYS" in ended.out) == (0, True)
+
+
+@pytest.mark.parametrize(
+    ("words", "hours"),
+    [("--by job", {"ann/a": 40, "ann/b": 192, "bob/c": 16}), ("--by user --since 1d", {"ann": 24, "bob": 16})],
+)
+def test_a_recorded_table_gives_the_hours_of_jobs_and_users(tmp_path, words, hours):
+    def job(name, start, end=None):
+        times = {"submit": at(-40), "start": at(start), "end": at(end) if end else 0}
+        state = ObservedState.FINISHED if end else ObservedState.RUNNING
+        return ObservedJob(uid=name, name=name, state=state, pod_sets=(JobPodSet(2, 4, 0, 0),), **times)
+
+    def at(hour):
+        return seconds_of("2026-03-08T00:00:00Z") + 3600 * hour
+
+    with recorded_table(path := str(tmp_path / "week.csv")) as table:
+        assert not list(table.rows())
+        table.append([job("ann/b", -30, -6), job("ann/a", -2)], at(0))
+        table.append([job("ann/a", -2, 3), job("bob/c", 4)], at(6))
+
+    rows = json.loads(dra("usage", "--jobs", path, *words.split(), "-o", "json").out)
+
+    assert {one[words.split()[1]]: one["gpuHours"] for one in rows} == hours

@@ -10,6 +10,7 @@ from dra_cli.commands.shared_flags import FORMATS, add_now, add_output, add_sour
 from dra_cli.sources.scheduler_flags import add_shard
 
 COLUMNS = ("queue", "namespace", "model", "day")
+JOB_COLUMNS = ("queue", "user", "job")
 
 
 def _date(text: str, expected: str = "a date such as 2026-03-31") -> date:
@@ -26,10 +27,17 @@ def _since(text: str) -> date | int:
 
 
 def _columns(text: str) -> tuple[str, ...]:
-    found = tuple(dict.fromkeys(map(str.strip, text.split(","))))
-    if not set(found) <= set(COLUMNS):
-        raise argparse.ArgumentTypeError(f"expected some of {','.join(COLUMNS)}, got {text!r}")
-    return found
+    return tuple(dict.fromkeys(map(str.strip, text.split(","))))
+
+
+def _settle(arguments: argparse.Namespace) -> None:
+    settle_view(arguments)
+    arguments.by = arguments.by or (JOB_COLUMNS if arguments.jobs else COLUMNS[:-1])
+    if not set(arguments.by) <= set(JOB_COLUMNS if arguments.jobs else COLUMNS):
+        expected = f"some of {','.join(COLUMNS)}, or with --jobs TABLE of {','.join(JOB_COLUMNS)}"
+        raise ValueError(f"--by: expected {expected}, got {','.join(arguments.by)!r}")
+    if arguments.jobs and (arguments.name or arguments.namespace or arguments.paths or arguments.shard):
+        raise ValueError("expected --jobs without QUEUE, --namespace, --filename and --shard: the whole table counts")
 
 
 def _add_usage(usage: argparse.ArgumentParser) -> None:
@@ -38,7 +46,9 @@ def _add_usage(usage: argparse.ArgumentParser) -> None:
     usage.add_argument("--since", metavar="DATE|DAYS", type=_since, default=7, help=meaning)
     usage.add_argument("--until", metavar="DATE", type=_date, help="the last day, which is included (default: today)")
     meaning = f"sum up by some of {', '.join(COLUMNS)} (default: {','.join(COLUMNS[:-1])})"
-    usage.add_argument("--by", metavar="COLUMNS", type=_columns, default=COLUMNS[:-1], help=meaning)
+    usage.add_argument("--by", metavar="COLUMNS", type=_columns, help=meaning)
+    meaning = f"count the jobs in a table of dra record or sacct instead, by {', '.join(JOB_COLUMNS)}"
+    usage.add_argument("--jobs", metavar="TABLE", help=meaning)
     add_source(usage, "count only this namespace")
     add_output(usage, (*FORMATS, "csv"))
     add_now(usage, "now; for files that of the dump, or else that of the last record")
@@ -54,9 +64,10 @@ USAGE = Command(
     examples=(
         ("today and the six days before", "dra usage --since 7d"),
         ("a month, for a spreadsheet", "dra usage --since 2026-03-01 --until 2026-03-31 --by queue,model -o csv"),
+        ("the jobs that dra record has seen", "dra usage --jobs week.csv --by user,job"),
     ),
     notes=READ_ONLY,
     run="dra_cli.commands.usage.run:run_period",
     add_arguments=_add_usage,
-    settle=settle_view,
+    settle=_settle,
 )

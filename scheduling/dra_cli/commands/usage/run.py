@@ -1,42 +1,80 @@
-"""`dra usage`: sums up the DailyUsages of a cluster or of a dump, and changes nothing."""
+"""`dra usage`: sums up the DailyUsages of a cluster or of a dump, or a table of jobs, and changes nothing."""
 
 import argparse
 import sys
+from collections import defaultdict
 from datetime import date, timedelta
+from typing import NamedTuple
 
 from dra_cli.commands.command import DONE
-from dra_cli.reports.device_usage import UsagePeriod, subtree_filter, today_of
+from dra_cli.reports.device_usage import UsagePeriod, hours_of, subtree_filter, today_of
+from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.sources.snapshots import snapshots
 from dra_cli.terminal.output import Table, chosen_format, emit, write_csv
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.crds.device_usage import DailyUsage
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.queues.daily_hours import DAY, date_of
 
 NOT_COUNTED = (
     "no GPU hours are recorded by day. To count from now on and keep 13 months, give the scheduler DRA_USAGE_DAYS=400: "
     "add `--set DRA_USAGE_DAYS=400` to `dra install`, or `--set settings.DRA_USAGE_DAYS=400` to `helm upgrade`. "
     "If that is set, run `dra doctor`. `dra queues --usage` has the total so far"
 )
+_ASKED = "Each job counts with all its GPUs for its whole run time. Partitions and Slurm's shares count as whole GPUs."
 
 
-def run_period(arguments: argparse.Namespace) -> int:
-    """Print the GPU hours of the period. Raises `UnusableInputError`, also if nothing was ever counted."""
+class _Bill(NamedTuple):
+    first: date
+    last: date
+    hours: dict[tuple[str, ...], float]
+    notes: list[str]
+
+
+def _days(arguments: argparse.Namespace, today: date) -> tuple[date, date]:
+    last = arguments.until or today
+    first = arguments.since if isinstance(arguments.since, date) else last - timedelta(arguments.since - 1)
+    if first > last:
+        raise UnusableInputError(InputProblem("--since", "", "", f"expected {last} or earlier, got {first}"))
+    return first, last
+
+
+def _of_jobs(arguments: argparse.Namespace) -> _Bill:
+    table = read_job_table(arguments.jobs)
+    runs = [(one, one.submit if one.start is None else one.start) for one in table.rows]
+    now = seconds_of(arguments.now or "") or max(table.end, *(start + one.duration for one, start in runs))
+    first, last = _days(arguments, date.fromisoformat(date_of(now)))
+    since, until = ((one - date(1970, 1, 1)).total_seconds() for one in (first, last))
+    sums = defaultdict[tuple[str, ...], float](float)
+    for one, start in runs:
+        names = {"queue": one.queue, "user": one.user_or_namespace, "job": one.name}
+        seconds = min(start + one.duration, until + DAY) - max(start, since)
+        sums[tuple(names[field] for field in arguments.by)] += one.gpus * max(seconds, 0)
+    # The notes that name a flag are advice for a replay.
+    return _Bill(first, last, hours_of(sums), [_ASKED, *(one for one in table.notes if " --" not in one)])
+
+
+def _of_days(arguments: argparse.Namespace) -> _Bill:
     snapshot = next(snapshots(arguments, (DailyUsage, Queue) if arguments.name else (DailyUsage,)))
     raise_if_any(snapshot.problems)
-    last = arguments.until or today_of(snapshot)
-    first = arguments.since if isinstance(arguments.since, date) else last - timedelta(arguments.since - 1)
+    first, last = _days(arguments, today_of(snapshot))
     period = UsagePeriod(snapshot, first, last)
     if not period.records:
         raise UnusableInputError(InputProblem(snapshot.source, "", "", NOT_COUNTED))
-    if first > last:
-        raise UnusableInputError(InputProblem("--since", "", "", f"expected {last} or earlier, got {first}"))
     is_wanted = subtree_filter(snapshot, (one.queue for day in snapshot.of(DailyUsage) for one in day.status.entries))
     hours = period.hours(
         arguments.by, lambda one: arguments.namespace in {None, one.namespace} and is_wanted(one.queue)
     )
+    return _Bill(first, last, hours, list(period.notes()))
+
+
+def run_period(arguments: argparse.Namespace) -> int:
+    """Print the GPU hours of the period. Raises `UnusableInputError`, also if nothing was ever counted."""
+    first, last, hours, notes = (_of_jobs if arguments.jobs else _of_days)(arguments)
     columns = (*arguments.by, "gpuHours", "since", "until")
     rows: list[tuple[str | float, ...]] = [(*names, one, str(first), str(last)) for names, one in hours.items()]
-    notes, form = list(period.notes()), chosen_format(arguments.output, sys.stdout)
+    form = chosen_format(arguments.output, sys.stdout)
     if form == "csv":
         write_csv(columns, rows, sys.stdout)
     else:

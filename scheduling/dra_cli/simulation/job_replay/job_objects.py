@@ -73,7 +73,7 @@ class JobObjects:
                     template = self._template(key, device_class, size.gpus)
                     self._templates[key] = _narrowed(template, self._shapes.gpus_of(row).expression)
                     yield self._templates[key]
-        user = row.user or row.name.rpartition("/")[0]
+        user = row.user_or_namespace
         maker, pods = ClaimMaker({}, self._templates, {}), []
         for number, size in enumerate(sizes):
             meta = ObjectMeta(

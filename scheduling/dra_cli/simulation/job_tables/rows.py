@@ -72,6 +72,11 @@ class JobRow(msgspec.Struct, frozen=True, kw_only=True):
     user: str = ""
     """Who takes turns in a queue with `fairSharing`."""
 
+    @property
+    def user_or_namespace(self) -> str:
+        """The `user`, or else the namespace in the name of a recorded job."""
+        return self.user or self.name.rpartition("/")[0]
+
 
 class JobTable(msgspec.Struct, frozen=True, kw_only=True):
     """The jobs of one file, in the order of their arrival. `notes` say what was left out or assumed."""
