@@ -5,6 +5,7 @@ import pytest
 from dra_builders.manifests import HOSTNAME
 from dra_histories.checker.events import NodeSet, QueueSet
 from dra_histories.plans import Step, Wish
+from dra_scheduling.charges.user_shares import UserShares
 from dra_soak.plans import FIRST_MIXED, SoakPlan, Storm, soak_plan
 from dra_soak.planted import PLANTED
 from dra_soak.play import play
@@ -57,6 +58,16 @@ def test_a_planted_fault_breaks_an_invariant_that_holds_without_it(invariant: st
 
     assert violation is not None
     assert violation.invariant == invariant, violation
+
+
+def test_a_flood_that_goes_first_by_its_age_is_found(monkeypatch) -> None:
+    users = enumerate(["ann"] * 4 + ["bob"])
+    case = plan(*(Wish(f"p{index}", "Pod", "team", run_time=100 + 60 * index, user=user) for index, user in users))
+    case = case._replace(nodes=(NodeSet("n", 2, has_dra=True),), queues=(QueueSet("team", 2, fair_by="user"),))
+    assert play(case).violation is None
+
+    monkeypatch.setattr(UserShares, "dominant", lambda *_: (0.0, ""))
+    assert play(case).violation.invariant == "turn"
 
 
 def test_a_wait_counts_from_the_end_of_a_fault_and_its_aftermath() -> None:

@@ -3,6 +3,7 @@
 To the controllers of `dra_histories` it is what their own `World` is, and it writes the same history.
 """
 
+import json
 from collections.abc import Callable
 from random import Random
 
@@ -12,6 +13,7 @@ from dra_histories.checker.books import Books
 from dra_histories.manifests import DRIVER, RACK, classes, node_objects
 from dra_histories.plans import TRAIN
 from dra_histories.world import LivePod
+from dra_scheduling.inventory.nominations import NOMINATED_PODS
 from dra_soak.claim_controller import ClaimController
 from dra_soak.cluster_objects import MACHINE, fabric, shared_claim
 from dra_soak.fraction_policy import with_fraction_claim
@@ -54,6 +56,9 @@ class SoakWorld:
         """Those that exist and are no machines of the NodePool."""
         self._generations: dict[str, int] = {}
         self._without_driver: set[str] = set()
+        self._planned: set[str] = set()
+        """The UIDs of the pods that a NodeClaim has named."""
+        stored.listen("NodeClaim", self._claim_changed)
         stored.listen("Pod", self._pod_changed)
         stored.listen("Node", self._node_changed)
         ClaimController(stored, self.soon)
@@ -227,10 +232,15 @@ class SoakWorld:
                 self.note(ev.Ready(pod.made.pod))
             pod.owner.wake()
 
+    def _claim_changed(self, _: dict | None, new: dict | None) -> None:
+        named = new["metadata"].get("annotations", {}).get(NOMINATED_PODS) if new else None
+        self._planned.update(one.rpartition("/")[2] for one in json.loads(named or "[]"))
+
     def _bound(self, pod: LivePod, raw: dict) -> None:
         pod.node = raw["spec"]["nodeName"]
         devices = [one for claim in self.stored.claims_of(raw) if claim for one in devices_of(claim)]
-        self.note(ev.Bound(pod.made.pod, pod.node, tuple(name for driver, _, name in devices if driver == DRIVER)))
+        gpus = tuple(name for driver, _, name in devices if driver == DRIVER)
+        self.note(ev.Bound(pod.made.pod, pod.node, gpus, was_planned=raw["metadata"]["uid"] in self._planned))
         self.soon(self._run, pod, not pod.owner.wish.warm_up)
         if pod.owner.wish.warm_up:
             self.after(max(LAGS) + pod.owner.wish.warm_up, self._run, pod, True)  # noqa: FBT003  a timer's argument

@@ -215,6 +215,8 @@ class Nominated(NamedTuple):
 
     pod: str
     node: str = ""
+    is_promise: bool = True
+    """False for a bind that is merely under way, which only the soak shows."""
 
 
 class Evicted(NamedTuple):

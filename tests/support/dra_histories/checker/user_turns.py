@@ -15,6 +15,7 @@ class UserTurns:
 
     def __init__(self, books: Books) -> None:
         self._books, self._edited_at = books, -inf
+        self._promised: set[Member] = set()
         self._ended: list[tuple[float, str]] = []
         self._passed: list[tuple[float, str, Member]] = []
 
@@ -31,10 +32,16 @@ class UserTurns:
                 continue
             if isinstance(event, ev.Bound | ev.Nominated):
                 self._passed = [one for one in self._passed if one[2].gang.workload.user != user]
+            if isinstance(event, ev.Nominated) and event.is_promise:
+                self._promised.add(pod)
             if isinstance(event, ev.Bound):
-                # A promise or a new node was decided earlier.
-                if not event.was_planned and pod.nomination[0] == -inf:
-                    self._passed += [(books.now, event.pod, one) for one in self._passed_by(pod, events)]
+                # A promise, a new node or a bind that has awaited a volume was decided earlier.
+                is_slow = -inf < pod.nomination[0] < books.now - SETTLE_SECONDS
+                if not (event.was_planned or is_slow or pod in self._promised):
+                    able = (
+                        one for one in self._passed_by(pod, events) if books.can_mount(one.gang, 1, {event.node: 1})
+                    )
+                    self._passed += [(books.now, event.pod, one) for one in able]
             elif pod.runs or pod.is_nominated:
                 self._ended.append((books.now, user))
 

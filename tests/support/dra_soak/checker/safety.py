@@ -75,7 +75,7 @@ class Safety:
         # A withdrawn request holds as little as a deleted one.
         holds = is_open and not spec.get("promise", {}).get("expires", "").startswith("1970-01-01T00:00:00")
         if pod and raw and not pod.node and pod.is_nominated != holds:
-            self._world.note(ev.Nominated(spec["podName"], spec["selectedNode"] if holds else ""))
+            self._world.note(ev.Nominated(spec["podName"], spec["selectedNode"] if holds else "", "promise" in spec))
         if "promise" not in spec:
             self._placed.add(spec["podName"])
         has_failed = old and new and not has_ended(old) and not is_open and new["status"]["phase"] == "Failed"

@@ -40,7 +40,8 @@ INVARIANTS = {
     "start": "once the faults stop, every job that fits runs",
     "rest": "once the faults stop, the cluster comes to rest",
     **{
-        name: invariants.INVARIANTS[name] for name in (*PATIENCE, "failure", "launch", "outage", "pause", "maintenance")
+        name: invariants.INVARIANTS[name]
+        for name in (*PATIENCE, "failure", "launch", "outage", "pause", "maintenance", "turn")
     },
     "crash": "nothing raises an exception",
 }

@@ -1,4 +1,4 @@
-"""The histories' invariants about waiting and last retries, for the times without faults."""
+"""The histories' invariants about waiting, turns and last retries, for the times without faults."""
 
 from collections import Counter
 from collections.abc import Container, Iterator
@@ -9,6 +9,7 @@ from dra_histories.checker.books import Books
 from dra_histories.checker.last_retries import LastRetries
 from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.room import CanMount
+from dra_histories.checker.user_turns import UserTurns
 from dra_histories.checker.waits import Waits
 from dra_soak.checker.trouble import Trouble
 from dra_soak.cluster_objects import MACHINE
@@ -32,6 +33,7 @@ class Waiting:
         self._books.pool = ev.PoolSet(machines, MACHINE) if machines else None
         self._books.refused, self._books.can_mount = refused, can_mount
         self._pauses = Pauses(self._books, FIRST_LOOK_SECONDS)
+        self._turns = UserTurns(self._books)
         self.waited = Counter()
         self._waits, self._retries = Waits(self._books, self.waited), LastRetries(self._books)
 
@@ -52,6 +54,7 @@ class Waiting:
             yield from self._waits.until(floor(time))
             books.down_until = max(self._trouble.end_of(time), self.outages.end_of(time))
             yield from self._pauses.see(event)
+            yield from self._turns.see([event])
             if time > books.down_until:
                 yield from self._retries.see(event)
             self._waits.see(event)
