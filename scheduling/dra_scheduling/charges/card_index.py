@@ -19,7 +19,6 @@ from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.model_match import expressions_of, has_labels, selects
 from dra_scheduling.charges.restricted_nodes import (
     ANYWHERE,
-    CORDON,
     NodeBarrier,
     Tolerations,
     barrier_of,
@@ -149,8 +148,8 @@ class CardIndex:
         return cards & self._on_nodes_for(Wish(model.node_selector, tolerations=ANYWHERE))
 
     def uncordoned(self) -> Cards:
-        """Return the cards of the nodes that are not cordoned."""
-        return self._kept("uncordoned", lambda: self._behind(lambda one: CORDON not in one.taints))
+        """Return the cards of the nodes that neither a cordon nor a maintenance closes."""
+        return self._kept("uncordoned", lambda: self._behind(lambda one: not one.is_closed))
 
     def on(self, node: str) -> Cards:
         """Return the cards of a node."""

@@ -30,6 +30,11 @@ class NodeBarrier(NamedTuple):
     taints: tuple[tuple[str, str, str], ...] = ()
     is_down: bool = False
 
+    @property
+    def is_closed(self) -> bool:
+        """Whether the node is being emptied, as against set apart for some pods."""
+        return any(one == CORDON or one[0] == MAINTENANCE_AT for one in self.taints)
+
 
 OPEN, DOWN = NodeBarrier(), NodeBarrier(is_down=True)
 

@@ -236,3 +236,12 @@ def test_a_window_that_is_over_is_no_longer_followed():
     loop.put(*objects({"nodes": nodes}))
 
     assert not loop.cluster.maintenance.windows
+
+
+def test_what_a_queue_holds_on_a_closing_node_counts_against_its_share_of_the_others():
+    pods = {"a": {"queue": "a", "runs": "n", "count": 6}, "b": {"queue": "b", "runs": "m", "count": 4}}
+    pods |= {f"more-{one}": {"queue": one, "count": 4} for one in "ab"}
+    nodes = {"n": {"gpus": 8, **maintenance(3)}, "m": {"gpus": 4}}
+    loop = settled(nodes, {name: said | GPU for name, said in pods.items()}, quotas={"a": 0, "b": 0})
+
+    assert (loop.victims, gpus(loop.cluster.shares.current().fair_share("b"))) == ([], 5)
