@@ -98,3 +98,7 @@ def test_the_mixed_seeds_have_all_that_the_mixed_histories_have() -> None:
     assert any(one.in_one_rack for one in wishes)
     assert {"die", "taint", "driver", "terminate"} <= {step.verb for one in plans for step in one.steps}
     assert {dict(one.settings)["DRA_EVICTION_BRAKE"] for one in plans} == {"true", "false"}
+
+
+def test_no_edit_makes_a_seed_last_for_days() -> None:
+    assert max(one.time for seed in range(13_001_000, 13_001_060) for one in soak_plan(seed).steps) < 3 * 3600

@@ -152,7 +152,10 @@ def _work(seed: int) -> SoakPlan:
     if seed >= FIRST_SERVICES:
         base = _waves(seed) if seed % 4 == 3 else (mixed_plan if seed % 4 == 1 else serving_plan)(seed)
         plan = with_services(base if seed % 5 else with_models(base, seed), seed)
-        plan = with_day_two(plan if seed % 7 else with_placeholders(with_guests(plan, seed), seed), seed)
+        plan = plan if seed % 7 else with_placeholders(with_guests(plan, seed), seed)
+        # Or an edit could fall into the middle of an idle month.
+        steps = tuple(one._replace(time=one.time % MONTH) for one in plan.steps)
+        plan = with_day_two(plan._replace(steps=steps), seed)
         return plan if seed % 4 == 3 else _history(seed, plan)._replace(optional_classes=plan.optional_classes)
     history = contested_plan if seed >= FIRST_MODELS and seed % 3 == 1 else mixed_plan
     plan = _history(seed, history(seed)) if seed >= FIRST_MIXED and seed % 3 else _waves(seed)
