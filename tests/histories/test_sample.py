@@ -140,6 +140,7 @@ ONCE_FAILED = {
     "a kept quota does not come and go beside a tainted GPU": 3720,
     "reserved nodes do not come and go at the limits of two models": 10000154,
     "nor beside borrowers that the job lacks the quota to reclaim": 10000836,
+    "a replica within quota spares a borrowing one of its own service": 13001260,
 }
 
 

@@ -124,7 +124,17 @@ class Protections:
             return why
         of_job = (of_members and of_members[0]) or self._min_runtime(unit) or self._pause(unit)
         why = of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
-        return why or (self._rights.against_services((unit,)).get(unit, "") if self._has_services else "")
+        return why or (self._service(unit) if self._has_services else "")
+
+    def _service(self, unit: Unit) -> str:
+        if why := self._rights.against_services((unit,)).get(unit):
+            return why
+        replica_of, job = self._cluster.jobs.services.replica_of, self._preemptor.job
+        if (unit.job.queue, unit.job.priority) != (job.queue, job.priority) or self._rights.must_move(unit):
+            return ""
+        # A service gains nothing if one replica takes the place of another.
+        own, others = replica_of(self._preemptor.pods[0]), filter(None, map(replica_of, unit.pods))
+        return "of the same service" if own and any(one.service == own.service for one in others) else ""
 
     def pin(self, unit: Unit) -> str:
         """Return the annotation that forbids moving the unit, as a reason; empty if there is none."""
