@@ -353,7 +353,9 @@ class PodClassCache:
 
     def _signed_spec(self, pod: Pod, view: RuleView) -> bytes:
         # Replicas differ in the names of their volumes and claims.
-        spec = _spec_encoder.encode(replace(pod.spec, volumes=(), resource_claims=()))
+        spec = _spec_encoder.encode(
+            (replace(pod.spec, volumes=(), resource_claims=()), pod.spec.has_ml_dsa_certificate)
+        )
         if (of_spec := self._signed_specs.get(spec)) is None:
             of_spec = _encoder.encode([sign(pod, view) for sign in self._spec_signers])
             keep_bounded(self._signed_specs, spec, of_spec, KEPT_SPECS)

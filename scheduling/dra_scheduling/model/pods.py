@@ -67,6 +67,25 @@ class VolumeMount(Value, frozen=True):
     bind_mount_options: tuple[str, ...] = ()
 
 
+class CgroupOptions(Value, frozen=True):
+    """How a container's cgroup is mounted."""
+
+    mount_mode: str = ""
+
+
+class SeccompProfile(Value, frozen=True):
+    """Where a seccomp profile comes from."""
+
+    type: str = ""
+
+
+class SecurityContext(Value, frozen=True):
+    """The security settings of a pod or a container; only what needs a feature of kubelet is read."""
+
+    seccomp_profile: SeccompProfile = SeccompProfile()
+    cgroup_options: CgroupOptions = CgroupOptions()
+
+
 class Container(Value, frozen=True):
     """A container. An init container with `restartPolicy: Always` is a sidecar."""
 
@@ -78,6 +97,7 @@ class Container(Value, frozen=True):
     restart_policy_rules: tuple[ContainerRestartRule, ...] = ()
     volume_mounts: tuple[VolumeMount, ...] = ()
     host_cgroup_namespace: bool | None = None
+    security_context: SecurityContext = SecurityContext()
 
 
 class NodeAffinity(StrictValue, frozen=True):
@@ -143,6 +163,13 @@ class PodSpec(Value, frozen=True):
     active_deadline_seconds: int | None = None
     unknown_fields: tuple[str, ...] = ()
     pod_network: str = ""
+    security_context: SecurityContext = SecurityContext()
+    ephemeral_containers: tuple[Container, ...] = ()
+
+    @property
+    def has_ml_dsa_certificate(self) -> bool:
+        """Whether kubelet is to make an ML-DSA key for one of its volumes."""
+        return bool(self.volumes) and any(one.projected for one in self.volumes)
 
 
 class PodCondition(Value, frozen=True):

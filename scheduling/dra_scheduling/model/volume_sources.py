@@ -1,6 +1,7 @@
 """The volumes of a pod, and the in-tree disks that a pod or a PersistentVolume can name (core/v1)."""
 
 from msgspec import field
+from msgspec.structs import force_setattr
 
 from dra_scheduling.model.base import Value
 
@@ -66,6 +67,24 @@ class ImageVolumeSource(Value, frozen=True):
     reference: str = ""
 
 
+class PodCertificateProjection(Value, frozen=True):
+    """A key that kubelet makes, and its certificate."""
+
+    key_type: str = ""
+
+
+class VolumeProjection(Value, frozen=True):
+    """One source of a projected volume."""
+
+    pod_certificate: PodCertificateProjection | None = None
+
+
+class ProjectedVolumeSource(Value, frozen=True):
+    """Several sources in one folder."""
+
+    sources: tuple[VolumeProjection, ...] = ()
+
+
 class Volume(InTreeSources, frozen=True):
     """A volume of a pod, with the sources that matter for scheduling."""
 
@@ -75,3 +94,12 @@ class Volume(InTreeSources, frozen=True):
     iscsi: ISCSIVolumeSource | None = None
     rbd: RBDVolumeSource | None = None
     image: ImageVolumeSource | None = None
+    projected: ProjectedVolumeSource | None = None
+    """Kept only with an ML-DSA certificate, which not every kubelet can make. Each pod has one for its token."""
+
+    def __post_init__(self) -> None:
+        if self.projected is not None:
+            for source in self.projected.sources:
+                if source.pod_certificate and source.pod_certificate.key_type.startswith("MLDSA"):
+                    return
+            force_setattr(self, "projected", None)

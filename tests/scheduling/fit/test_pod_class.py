@@ -44,7 +44,7 @@ def test_a_rule_that_is_signed_once_for_replicas_reads_nothing_in_which_they_may
     main = {"name": "main", "ports": [{"containerPort": 80}], "volumeMounts": [{"bindMountOptions": ["noexec"]}]}
     spec = {"hostNetwork": True, "containers": [main], "initContainers": [{**main, "restartPolicy": "Always"}]}
     item = read_as(Pod, {"metadata": {"name": "p"}, "spec": spec})
-    shared = msgspec.structs.asdict(item.spec)
+    shared = msgspec.structs.asdict(item.spec) | {"has_ml_dsa_certificate": False}
     del shared["volumes"], shared["resource_claims"]
     assert rule.signature(SimpleNamespace(spec=SimpleNamespace(**shared)), None) == rule.signature(item, EMPTY_VIEW)
 

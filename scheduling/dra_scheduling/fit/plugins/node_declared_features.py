@@ -6,7 +6,7 @@ from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Container, Pod, SecurityContext
 
 
 class NodeDeclaredFeatures(ResourceRule[frozenset[str]]):
@@ -46,12 +46,27 @@ def needed_features(pod: Pod) -> Iterator[str]:
         yield "NetworkIsolatedPods"
     if "pids" in spec.resources.limits:
         yield "PerPodPIDLimit"
-    for container in spec.containers + spec.init_containers:
-        if container.host_cgroup_namespace is not None:
-            yield "CgroupNamespacesSupport"
-        for rule in container.restart_policy_rules:
-            if rule.action == "RestartAllContainers":
-                yield "RestartAllContainersOnContainerExits"
-        for mount in container.volume_mounts:
-            if mount.bind_mount_options:
-                yield "VolumeBindMountOptions"
+    if spec.has_ml_dsa_certificate:
+        yield "PodCertificateMLDSA"
+    yield from _of_security(spec.security_context)
+    for container in spec.containers + spec.init_containers + spec.ephemeral_containers:
+        yield from _of_container(container)
+
+
+def _of_container(container: Container) -> Iterator[str]:
+    if container.host_cgroup_namespace is not None:
+        yield "CgroupNamespacesSupport"
+    for rule in container.restart_policy_rules:
+        if rule.action == "RestartAllContainers":
+            yield "RestartAllContainersOnContainerExits"
+    for mount in container.volume_mounts:
+        if mount.bind_mount_options:
+            yield "VolumeBindMountOptions"
+    yield from _of_security(container.security_context)
+
+
+def _of_security(context: SecurityContext) -> Iterator[str]:
+    if context.cgroup_options.mount_mode:
+        yield "CgroupOptions"
+    if context.seccomp_profile.type == "OCI":
+        yield "SecurityProfileOCI"
