@@ -9,7 +9,7 @@ from dra_cli.emulation.absent_owners import absent_owners
 from dra_cli.emulation.admission import HOSTNAME, Policies, registered_node
 from dra_cli.emulation.gang_labels import is_custom_workload
 from dra_cli.emulation.loaded_manifests import ManifestSubject, UnknownField, subject_of
-from dra_cli.emulation.operators.child_manifests import Copies, UnknownPodsError
+from dra_cli.emulation.operators.child_manifests import Copies, UnknownPodsError, next_job
 from dra_cli.emulation.operators.registry import EmulatedOperators, with_pod_group
 from dra_cli.emulation.storage.volume_claim_templates import VolumeTemplates, ephemeral_templates
 from dra_cli.emulation.storage.volume_controller import with_default_mode
@@ -21,7 +21,7 @@ from dra_cli.manifests.crd_schema import refused_by_schema
 from dra_cli.manifests.input_limits import MOST_PODS
 from dra_cli.manifests.load import Manifest
 from dra_cli.manifests.misspelt_kinds import misspelling
-from dra_cli.manifests.names_and_uids import Names, metadata_of
+from dra_cli.manifests.names_and_uids import Names, mapping_of, metadata_of
 from dra_cli.manifests.unknown_fields import built_in_kinds, schema_faults
 from dra_cli.terminal.problems import InputProblem
 from dra_scheduling import wire
@@ -35,6 +35,7 @@ from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import (
     BatchJob,
+    CronJob,
     DaemonSet,
     Deployment,
     ReplicaSet,
@@ -52,7 +53,7 @@ Faults = tuple[WireFault, ...]
 
 
 class Kept(Enum):
-    """Which objects of an input are kept: all of them, as written, or as a server would store them."""
+    """Which objects of an input are kept: all as written and each CronJob's next Job, or what a server would store."""
 
     EVERYTHING = auto()
     STORABLE = auto()
@@ -210,6 +211,14 @@ class ManifestReader:
         self.unknown += (UnknownField(subject, *one) for one in (*wire.unknown_fields_of(raw), *unknown))
         if self._refuses(faults, raw, file, str(subject)):
             return
+        self._store(value, raw, file)
+        is_checked = isinstance(value, CronJob) and self._kept is Kept.EVERYTHING and not faults
+        if is_checked and mapping_of(raw.get("spec")).get("jobTemplate"):
+            job = wire.read(made := next_job(raw))
+            if self._is_new(subject_of(job), Manifest(file=file, raw=made)):
+                self._store(job, made, file)
+
+    def _store(self, value: KubernetesObject, raw: Mapping[str, object], file: str) -> None:
         self.values.append(with_default_mode(value) if self._kept is Kept.STORABLE else value)
         raw, group = with_pod_group(raw) if isinstance(value, BatchJob) else (raw, None)
         if group is not None:

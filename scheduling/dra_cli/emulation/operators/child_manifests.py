@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import reduce
 from typing import Any, NamedTuple
 
-from dra_cli.manifests.names_and_uids import uid_of
+from dra_cli.manifests.names_and_uids import metadata_of, uid_of
 
 Raw = Mapping[str, Any]
 Runtimes = Mapping[tuple[str, str, str], Raw]
@@ -41,6 +41,18 @@ def child_of(owner: Raw, api_version: str, kind: str, name: str, *layers: Raw) -
     reference = {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": own, "uid": uid, "controller": True}
     metadata = {"name": name, "namespace": namespace, "ownerReferences": [reference]}
     return overlaid(*layers, {"apiVersion": api_version, "kind": kind, "metadata": metadata})
+
+
+def next_job(cron_job: Raw) -> Raw:
+    """Return the Job that a valid CronJob creates next. It also has the CronJob's own keys, which apply to its pods."""
+    spec, own = cron_job["spec"], cron_job["metadata"]
+    keys = (
+        {"metadata": {part: one.get(part) or {} for part in ("labels", "annotations")}}
+        for one in (own, metadata_of(spec["jobTemplate"]))
+    )
+    layers = {"spec": {"suspend": spec.get("suspend")}}, {"spec": spec["jobTemplate"].get("spec")}
+    job = child_of(cron_job, "batch/v1", "Job", f"{own['name']}-00000000", *keys, *layers)
+    return overlaid(job, {"metadata": {"ownerReferences": [{"name": own["name"], "uid": own.get("uid") or None}]}})
 
 
 def _merged(below: Any, above: Any) -> Any:  # noqa: ANN401  JSON
