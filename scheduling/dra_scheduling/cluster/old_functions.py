@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 
+import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.cluster.gpu_fractions import SharedGpus
@@ -32,6 +33,11 @@ def fraction_template(
     """Return the template of that name, or why there can be none. Only for old programs: use `SharedGpus`."""
     found = SharedGpus.of(classes, slices, instance_types, gpu)
     return found if isinstance(found, str) else found.template(key)
+
+
+def decoded(kind: type[object], text: str) -> object:
+    """Return JSON as a value of the type. Only for old programs: use `msgspec.json.decode`."""
+    return msgspec.json.decode(text, type=kind)
 
 
 def _shape_now(family: WorkloadFamily, given: ShapeInput) -> GangShape:

@@ -9,7 +9,6 @@ from dra_scheduling.basics.label_syntax import is_label_key, is_label_value
 from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.node_selectors import Toleration
-from dra_scheduling.wire.pruning import decoded
 
 DEVICE_RESOURCES = (
     "*/*gpu*",
@@ -47,7 +46,7 @@ BY_LABEL_ONLY = OptInTerms()
 def opt_in_terms_of(text: str) -> OptInTerms:
     """Return the terms in this JSON, the defaults for an empty text. Raises `ValueError`."""
     try:
-        terms = decoded(OptInTerms, text or "{}")
+        terms = msgspec.json.decode(text or "{}", type=OptInTerms)
     except msgspec.DecodeError as error:
         raise ValueError(f'expected JSON such as {{"allDevices":true}}: {error}') from error
     for name in terms.resources:

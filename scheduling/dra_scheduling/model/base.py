@@ -17,7 +17,7 @@ class Value(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True, gc=
     """
 
 
-class StrictValue(Value, frozen=True, forbid_unknown_fields=True):
+class StrictValue(Value, frozen=True):
     """A value that decides placement, so it declares every field of its API. `wire` notes any other in the spec."""
 
 

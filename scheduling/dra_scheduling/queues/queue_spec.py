@@ -24,7 +24,6 @@ from dra_scheduling.model.crds.queues import (
     QueueResource,
     QueueSpec,
 )
-from dra_scheduling.model.slices import CELDeviceSelector, DeviceSelector
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, DeviceResource
 from kube_cel import admission_problem
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
@@ -94,20 +93,8 @@ class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
         return self.allowances.get(resource, BEST_EFFORT)
 
 
-class _AnnotatedCel(CELDeviceSelector, frozen=True, forbid_unknown_fields=False):
-    pass
-
-
-class _AnnotatedSelector(DeviceSelector, frozen=True, forbid_unknown_fields=False):
-    """Other keys are ignored, as the CRD prunes them from the field."""
-
-    cel: _AnnotatedCel | None = None
-
-
 class _AnnotatedQuota(DeviceQuota, frozen=True, forbid_unknown_fields=True):
     """No server checks an annotation, and a misspelt limit must not pass for no limit."""
-
-    selectors: tuple[_AnnotatedSelector, ...] = ()
 
 
 def terms_of(queue: Queue) -> QueueTerms:

@@ -21,7 +21,7 @@ from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, restored_deci
 from dra_scheduling.wire.faults import WireFault, fault_of, faults, unknown_fields, with_keys
 from dra_scheduling.wire.guarded_fields import refused, with_guard, without_guard
 from dra_scheduling.wire.interning import share
-from dra_scheduling.wire.pruning import pruned
+from dra_scheduling.wire.pruning import outline_of, pruned
 from kube_cel.quantity import Quantity
 
 T = TypeVar("T", bound=Value)
@@ -96,7 +96,7 @@ def read_as(kind: type[T], raw: object) -> T:
     Raises `InvalidObjectError` with the path of the first problem.
     """
     try:
-        value = _convert(kind, raw)
+        value = _strictly(kind, raw)
     except msgspec.ValidationError:
         # Only then, since copying every object to drop nulls and unknown fields would double the cost of reading.
         value = _tolerantly(kind, _without_nulls(raw))
@@ -112,6 +112,9 @@ def read_list(kind: type[T], text: bytes) -> ListPage[T] | None:
     """
     try:
         page = _list_decoder(kind).decode(text)
+        struct: type[msgspec.Struct] = kind
+        if (outline := outline_of(struct, msgspec.Raw)) is not None:
+            _list_decoder(outline).decode(text)
     except (msgspec.DecodeError, UnicodeDecodeError):
         return None
     if not all(one.metadata.name for one in page.items):
@@ -154,9 +157,16 @@ def key_of(value: KubernetesObject) -> ObjectKey:
     return shared_key(value.metadata.namespace, value.metadata.name)
 
 
+def _strictly(kind: type[T], raw: object) -> T:
+    struct: type[msgspec.Struct] = kind
+    if (outline := outline_of(struct, Any)) is not None:
+        msgspec.convert(raw, outline)
+    return _convert(kind, raw)
+
+
 def _tolerantly(kind: type[T], raw: object) -> T:
     with suppress(msgspec.ValidationError):
-        return _convert(kind, raw)
+        return _strictly(kind, raw)
     known = pruned(kind, raw, _convert)
     try:
         return _convert(kind, known)
@@ -178,7 +188,7 @@ def _finished(value: T) -> T:
 
 
 @cache
-def _list_decoder(kind: type[Value]) -> msgspec.json.Decoder[Any]:
+def _list_decoder(kind: type[msgspec.Struct]) -> msgspec.json.Decoder[Any]:
     return msgspec.json.Decoder(ListPage[kind], dec_hook=_decode)  # type: ignore[valid-type]
 
 

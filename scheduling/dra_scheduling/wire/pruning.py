@@ -1,44 +1,64 @@
-"""Takes the fields that a `StrictValue` does not have out of JSON, and notes those that may decide placement.
+"""Finds the fields of a spec that a `StrictValue` does not have, takes them out of its JSON, and notes them.
 
-Only an object that the decoder has refused comes here, so all others cost nothing.
+The model's types ignore such fields, so msgspec looks for them with an outline. Only what that refuses is walked here.
 """
 
 from collections.abc import Mapping
-from contextlib import suppress
 from functools import cache
-from typing import Any, TypeVar, get_args, get_origin
+from types import GenericAlias
+from typing import Any, get_args, get_origin
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.base import UNKNOWN_FIELDS, StrictValue
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.wire.faults import Convert, is_struct, present_type
 
-T = TypeVar("T")
 _RETIRED = frozenset(f"PodGroup.spec.{name}" for name in ("parallelism", "completions", "backoffLimit"))
 """Older releases of KAI have these. They are about the life of a Job."""
 
 
 def pruned(kind: type[Any], raw: object, convert: Convert) -> object:
-    """Return JSON without its unknown fields. If its spec has `unknown_fields`, they are listed there."""
+    """Return JSON with the unknown fields of its spec moved to `unknown_fields`, if the kind has that list."""
     metadata = raw.get("metadata") if isinstance(raw, dict) else None
     pruner = _Pruner(convert, is_stored=isinstance(metadata, dict) and bool(metadata.get("uid")))
-    return pruner.with_notes(kind, raw) if kind in KIND_OF else pruner.part(kind, raw, "")
+    return pruner.with_notes(kind, raw)
 
 
-def decoded(kind: type[T], text: str) -> T:
-    """Return the JSON of a setting or annotation, without the unknown fields of its `StrictValue`s."""
-    try:
-        return msgspec.json.decode(text, type=kind)
-    except msgspec.ValidationError:
-        with suppress(RecursionError):
-            return _convert(kind, pruned(kind, msgspec.json.decode(text), _convert))
-        raise
+@cache
+def outline_of(kind: type[msgspec.Struct], leaf: object) -> type[msgspec.Struct] | None:
+    """Return a type that refuses the unknown fields of a kind's spec; None if the kind does not note them.
+
+    It reads values as `leaf`, which is to cost nothing: `Any` for mappings, `msgspec.Raw` for text.
+    """
+    spec = outline_of(ResourceClaim, leaf) if kind is ResourceClaimTemplate else _outline(_noting_spec(kind), leaf)
+    return None if spec is None else msgspec.defstruct(kind.__name__, [("spec", spec, None)], gc=False)
 
 
-def _convert(kind: type[T], raw: object) -> T:
-    return msgspec.convert(raw, kind)
+@cache
+def _outline(kind: object, leaf: object) -> Any:  # noqa: ANN401  a type that is made at run time
+    """Return a type with only the ways to the `StrictValue`s in this one; None if it holds none."""
+    if is_struct(kind):
+        is_strict = issubclass(kind, StrictValue)
+        inner = {name: _outline(one, leaf) for name, one in _fields(kind).items()}
+        fields: list[Any] = [
+            (name, one | None if one else leaf, None) for name, one in inner.items() if one or is_strict
+        ]
+        if fields or is_strict:
+            return msgspec.defstruct(kind.__name__, fields, forbid_unknown_fields=is_strict, gc=False)
+    elif get_origin(kind) is dict and (item := _outline(get_args(kind)[1], leaf)):
+        return GenericAlias(dict, (str, item))
+    elif get_origin(kind) is tuple and (item := _outline(get_args(kind)[0], leaf)):
+        return GenericAlias(list, item)
+    return None
+
+
+def _noting_spec(kind: type[Any]) -> object:
+    struct: type[msgspec.Struct] = kind
+    model = _fields(struct).get("spec") if kind in KIND_OF else None
+    return model if is_struct(model) and UNKNOWN_FIELDS in _fields(model) else None
 
 
 class _Pruner:
@@ -47,21 +67,19 @@ class _Pruner:
         self._found: list[str] = []
 
     def with_notes(self, kind: type[Any], raw: object) -> object:
-        """Return an object without its unknown fields, and with those of its spec noted there."""
+        """Return an object with the unknown fields of its spec noted there."""
         if not isinstance(raw, dict) or not isinstance(spec := raw.get("spec"), dict):
-            return self.part(kind, raw, "")
+            return raw
         if kind is ResourceClaimTemplate:
             return {**raw, "spec": self.with_notes(ResourceClaim, spec)}
-        struct: type[msgspec.Struct] = kind
-        model, noted = _fields(struct).get("spec"), spec.get(UNKNOWN_FIELDS, [])
-        if not is_struct(model) or UNKNOWN_FIELDS not in _fields(model) or not isinstance(noted, list):
-            return self.part(kind, raw, "")
+        model, noted = _noting_spec(kind), spec.get(UNKNOWN_FIELDS, [])
+        if not is_struct(model) or not isinstance(noted, list):
+            return raw
         spec = self._struct(model, spec, f"{KIND_OF[kind].name}.spec")
-        rest = self._struct(kind, {**raw, "spec": {}}, "")
-        return {**rest, "spec": {**spec, UNKNOWN_FIELDS: noted + sorted(set(self._found) - _RETIRED)}}
+        return {**raw, "spec": {**spec, UNKNOWN_FIELDS: noted + sorted(set(self._found) - _RETIRED)}}
 
     def part(self, kind: object, raw: object, path: str) -> object:
-        """Return a value without its unknown fields. Without a path they are not noted."""
+        """Return a value without its unknown fields."""
         if isinstance(raw, dict) and is_struct(kind):
             return self._struct(kind, raw, path)
         if isinstance(raw, dict) and get_origin(kind) is dict:
@@ -73,10 +91,10 @@ class _Pruner:
 
     def _struct(self, kind: type[msgspec.Struct], raw: dict[str, object], path: str) -> dict[str, object]:
         known = _fields(kind)
-        if path and issubclass(kind, StrictValue):
+        if issubclass(kind, StrictValue):
             self._found += (f"{path}.{name}" for name, value in raw.items() if name not in known and value != [])
         return {
-            name: self.part(known[name], value, path and f"{path}.{name}") if name in known else value
+            name: self.part(known[name], value, f"{path}.{name}") if name in known else value
             for name, value in raw.items()
             if name in known or not issubclass(kind, StrictValue)
         }
@@ -98,3 +116,6 @@ class _Pruner:
 @cache
 def _fields(kind: type[msgspec.Struct]) -> Mapping[str, object]:
     return {one.encode_name: present_type(one.type) for one in msgspec.structs.fields(kind)}
+
+
+keep_old_names(__name__)

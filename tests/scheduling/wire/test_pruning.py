@@ -101,6 +101,15 @@ def test_these_raise_no_alarm(raw):
     assert noted(raw) == []
 
 
+def test_msgspec_itself_ignores_the_field_that_wire_notes():
+    raw = manifest("Pod", "v1", tolerations=[{"key": "k", "future": 1}])
+    value = read(raw)
+
+    assert value.spec.unknown_fields == ("Pod.spec.tolerations.future",)
+    assert read_list(type(value), json.dumps({"metadata": {}, "items": [raw]}).encode()) is None
+    assert msgspec.convert(raw, type(value)).spec.tolerations == value.spec.tolerations
+
+
 def test_a_slice_keeps_its_devices_and_its_other_counters():
     counters = {"link": {"valueFrom": {"capacityName": "speed"}}, "ports": {"value": "1"}}
     devices = [{"name": name, "consumesCounters": [{"counterSet": "s", "counters": counters}]} for name in "ab"]
