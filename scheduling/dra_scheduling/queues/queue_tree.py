@@ -21,7 +21,7 @@ from dra_scheduling.model.crds.queues import (
     QueueUsage,
 )
 from dra_scheduling.model.shards import OWN_USAGE
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, OWN_PODS, DeviceResource
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, OWN_PODS, DeviceResource, QueueCharges
 from dra_scheduling.queues.models import Models
 from dra_scheduling.queues.queue_spec import BEST_EFFORT, QueueProblem, QueueTerms, ResourceTerms, terms_of
 from dra_scheduling.queues.tree_repair import DEEPEST, ROOT, RepairedTree
@@ -71,6 +71,12 @@ class _Links:
 def guaranteed(terms: ResourceTerms) -> int:
     """Return how much is safe from other queues. A limit only stops starts, but gives an unlimited quota its size."""
     return terms.limit if terms.quota >= INFINITE and terms.limit else terms.quota
+
+
+def usable_quota(tree: "QueueTree", charges: QueueCharges, queue: str, resource: str) -> int:
+    """Return the part of the `guaranteed` amount that a queue holds already, or that its limit lets it reach."""
+    terms = tree.terms(queue).allowance(resource)
+    return min(guaranteed(terms), max(terms.limit, charges.staying(queue).get(resource, 0)))
 
 
 def _left_by(parent: QueueTerms, children: Sequence[QueueTerms]) -> QueueTerms:

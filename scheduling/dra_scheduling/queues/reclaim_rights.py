@@ -17,6 +17,7 @@ from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.queues.amounts import GPU, INFINITE, NO_AMOUNTS, NODE_RESOURCES, Amounts, figure, has_devices
 from dra_scheduling.queues.fair_shares import ShareTable
+from dra_scheduling.queues.queue_tree import usable_quota
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
 _OF_NODES = frozenset(NODE_RESOURCES)
@@ -223,11 +224,12 @@ class ReclaimRights:
         return all(scarce <= self._guaranteed_by(parent) for parent in path[1 : path.index(own.name) + 1])
 
     def _guaranteed_by(self, parent: str) -> frozenset[str]:
-        """Return the resources in which the parent's quota covers those of all its children."""
+        """Return the resources in which the parent's quota covers what all its children can use of theirs."""
         if parent not in self._guaranteed:
-            own, *children = map(self._table.deserved, (parent, *self._table.tree.children(parent)))
-            sums = {name: min(sum(one[name] for one in children), INFINITE) for name in self._demand}
-            covered = (name for name, amount in sums.items() if amount <= own[name])
+            tree, charges = self._table.tree, self._table.charges
+            own, children = self._table.deserved(parent), tree.children(parent)
+            sums = {name: sum(usable_quota(tree, charges, one, name) for one in children) for name in self._demand}
+            covered = (name for name, amount in sums.items() if min(amount, INFINITE) <= own[name])
             self._guaranteed[parent] = frozenset(covered)
         return self._guaranteed[parent]
 

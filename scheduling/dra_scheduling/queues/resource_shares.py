@@ -7,7 +7,7 @@ from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.model.crds.queues import QueueUsage
 from dra_scheduling.queues.amounts import Amounts, QueueCharges, granule
 from dra_scheduling.queues.queue_spec import QueueTerms, exact
-from dra_scheduling.queues.queue_tree import QueueTree, guaranteed
+from dra_scheduling.queues.queue_tree import QueueTree, usable_quota
 from dra_scheduling.queues.share_division import Bid, divide
 from dra_scheduling.queues.tree_repair import DEEPEST, PARENT_PATH, ROOT
 from kube_cel.quantity import NANO_PER_UNIT
@@ -62,9 +62,9 @@ class ResourceShares:
         resource, record, below = self._resource, self._tree.usage, self._below
         for queue, amounts in requests:
             name, request, siblings = queue.name, amounts.get(resource, 0), below[queue.parent]
-            quota, limit, weight = terms = queue.allowance(resource)
+            quota, limit, weight = queue.allowance(resource)
             if limit < quota:
-                limit = max(limit, min(guaranteed(terms), self._charges.staying(name).get(resource, 0)))
+                limit = max(limit, usable_quota(self._tree, self._charges, name, resource))
             if queue.errors:
                 # Its pending pods cannot start.
                 limit = min(limit, self._charges.staying(name).get(resource, 0))

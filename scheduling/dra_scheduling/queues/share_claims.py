@@ -7,7 +7,7 @@ from typing import Protocol
 from dra_scheduling.basics.mappings import add_amounts, exchange, grouped_by, plus
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, QueueCharges
 from dra_scheduling.queues.bottlenecks import Bottleneck, ByQueue, cuts_for
-from dra_scheduling.queues.queue_tree import QueueTree, guaranteed
+from dra_scheduling.queues.queue_tree import QueueTree, usable_quota
 from dra_scheduling.queues.resource_shares import ResourceShares
 
 
@@ -28,6 +28,7 @@ class ShareClaims:
         self._tree, self._charges, self._granules = tree, charges, granules
         self._unread = set(tree.attached)
         self._requests: dict[str, dict[str, int]] = {name: {} for name in tree.resources if name not in NODE_RESOURCES}
+        self._quotas: dict[tuple[str, str], int] = {}
         self._inputs: object = None
         self._cuts: dict[tuple[str, str], int] = {}
         self._with_descendants: dict[str, Amounts] = {}
@@ -56,17 +57,19 @@ class ShareClaims:
         return {queue for queue, _ in steps}
 
     def _read_requests(self) -> bool:
-        """Return whether any has changed."""
+        """Return whether any has changed, or a usable quota, which shrinks as pods above a limit end."""
         is_changed = False
         while self._unread:
             claimed = self._charges.claimed(self._tree.leaf(queue := self._unread.pop()))
             for name, by_queue in self._requests.items():
                 is_changed |= exchange(by_queue, queue, claimed.get(name)) != claimed.get(name)
+                for one in self._tree.path(queue):
+                    quota = usable_quota(self._tree, self._charges, one, name)
+                    is_changed |= exchange(self._quotas, (one, name), quota) != quota
         return is_changed
 
     def _quota(self, resource: str, queue: str) -> int:
-        terms = self._tree.terms(leaf := self._tree.leaf(queue)).allowance(resource)
-        return min(guaranteed(terms), max(terms.limit, self._charges.staying(leaf).get(resource, 0)))
+        return usable_quota(self._tree, self._charges, self._tree.leaf(queue), resource)
 
     def _divide(self, resource: str, total: int, requests: ByQueue) -> ByQueue:
         tree = self._tree

@@ -65,6 +65,29 @@ def test_a_limit_below_the_quota_costs_only_what_was_borrowed(edited: str, limit
     assert "would exceed its gpu limit" in site.says["new"]
 
 
+@pytest.mark.parametrize(("quota", "limit", "victims"), [(4, 0, 0), (-1, 0, 0), (4, 4, 1)])
+def test_a_quota_that_a_limit_keeps_idle_does_not_overbook_the_parent(quota: int, limit: int, victims: int) -> None:
+    children = {"team": {"quota": 4}, "guest": {"quota": 0}, "idle": {"quota": quota, "limit": limit}}
+    quotas = {"lab": 4, "rival": 4} | {name: one | {"parent": "lab"} for name, one in children.items()}
+    pods = {"old": POD | {"runs": {"n": 4}}, "kept": POD | {"queue": "guest", "priority": 1000, "runs": {"n": 4}}}
+
+    assert len(Site.of(pods, quotas=quotas).add(pods={"other": RIVAL}).victims) == victims
+
+
+@pytest.mark.parametrize("edited", ["lab", "team"])
+def test_a_pod_that_is_lost_above_the_limit_frees_its_share_of_scarce_devices(edited: str) -> None:
+    nodes = {name: {"cpu": 64, "gpus": 8, "labels": {"rack": name}} for name in "nm"}
+    here = {"spec": {"nodeSelector": {"rack": "n"}}}
+    site = Site.of({"old": POD | here | {"runs": {"n": 4}}, "other": RIVAL | here | {"count": 8}}, nodes=nodes)
+    cluster = site.add(quotas={edited: {"quota": 4, "limit": 1, "parent": "lab" if edited == "team" else ""}}).cluster
+    assert cluster.shares.current().fair_share("rival")[GPU] == 4 * 10**9
+
+    site.ends("old-n-0")
+    site.put(*objects({"pods": {"new": POD | here}}))
+
+    assert cluster.shares.current().fair_share("rival")[GPU] == 5 * 10**9
+
+
 def test_the_own_pods_of_a_parent_keep_their_quota_under_a_limit_of_0() -> None:
     site = Site.of({}).add(quotas={"lab": {"quota": 6, "limit": 0}})
     cluster = site.scheduler.cluster

@@ -221,7 +221,11 @@ class VictimOracle:
 
     def _covers_children(self, parent: str) -> bool:
         quotas = self._cluster.quotas
-        return sum(self._quota(one) for one in quotas if quotas[one]["parent"] == parent) <= self._quota(parent)
+        return sum(self._usable(one) for one in quotas if quotas[one]["parent"] == parent) <= self._quota(parent)
+
+    def _usable(self, queue: str) -> int:
+        quota, limit = self._quota(queue), int(self._cluster.quotas[queue]["limit"])
+        return quota if limit < 0 else min(quota, max(limit, self._held(queue, Pods())))
 
     def _has_devices(self, name: str) -> bool:
         """Whether the pod's job has any. Other jobs give way to one within its quota, since no queue names cpu."""
