@@ -81,6 +81,25 @@ def test_eight_cards_hold_56_small_partitions(site):
     assert [len(node.hardware.partitions(card)) for card in range(8)] == [7] * 8
 
 
+def test_partitions_do_not_overlap_those_that_kube_scheduler_gives_out(site):
+    node = site.add_node("n1", *[H100] * 4, driver=DYNAMIC_MIG)
+    site.plane.start_scheduler(is_stock=True)
+    site.start_operator()
+
+    # The two sizes share no device, only the cards' counters.
+    site.submit("theirs", "2g.20gb", 8, schedulerName="default-scheduler")
+    site.submit("ours", "1g.10gb", 16)
+    site.settle(running=20, refused=4)
+
+    # Both want the room that is freed.
+    site.submit("rival", "2g.20gb", schedulerName="default-scheduler")
+    site.settle(running=20, refused=5)
+    site.delete("theirs-0")
+    assert "rival-0" in site.settle(running=20, refused=4)
+    cut = Counter(one for card in range(4) for one in node.hardware.partitions(card).values())
+    assert cut == {"2g.20gb": 8, "1g.10gb": 12}
+
+
 @pytest.mark.parametrize("grace", [30, 0], ids=["deleted", "forced"])
 def test_a_card_is_cut_anew_only_after_its_old_partition_is_destroyed(site, grace):
     node = site.add_node("n1", H100, driver=DYNAMIC_MIG)

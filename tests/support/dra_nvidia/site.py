@@ -66,7 +66,7 @@ class Site:
             )
 
     def submit(
-        self, name: str, wants: float | str, count: int = 1, *, queue: str = "", gang: str = "", on: str | None = None
+        self, name: str, wants: float | str, count: int = 1, *, queue: str = "", gang: str = "", **spec: str
     ) -> None:
         """Creates the pods NAME-0 and so on. Each wants whole GPUs, a fraction of one, or a MIG profile."""
         claims = []
@@ -75,7 +75,7 @@ class Site:
             self.api.apply(manifests.template(wants, request))
             claims.append(manifests.from_template("gpu", wants))
         for number in range(count):
-            pod = manifests.pod(f"{name}-{number}", *claims, limits={GPU: wants} if type(wants) is int else {}, on=on)
+            pod = manifests.pod(f"{name}-{number}", *claims, limits={GPU: wants} if type(wants) is int else {}, **spec)
             pod["metadata"]["labels"] = {QUEUE: queue} if queue else {}
             pod["metadata"]["annotations"] = {"gpu-fraction": str(wants)} if isinstance(wants, float) else {}
             pod["metadata"]["annotations"] |= {"pod-group-name": gang} if gang else {}
