@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 LONGEST_NAME = 40
 """Only a longer name is shortened, and only if the text does not fit otherwise."""
-_NAME = re.compile(rf"[-._A-Za-z0-9]{{{LONGEST_NAME + 1},}}")
+_NAME = re.compile(rf"(?<![-.\w])(?!(?:[A-Z]\w*\.)?spec\.)[-.\w]{{{LONGEST_NAME + 1},}}", re.ASCII)
+"""The path of a field is no such name: it is of use only in full."""
 _KEPT_END = 12
 """Generated names differ at their end."""
 _MORE = " ..."

@@ -90,6 +90,24 @@ def test_each_kind_of_gang_waits_for_its_object_and_starts_whole(apart: Cluster,
     operator.kill()
 
 
+@pytest.mark.usefixtures("kinds")
+def test_a_pod_waits_until_an_unknown_placement_field_is_removed(apart: Cluster, site: World) -> None:
+    operator = apart.operators.of_file("unknown-field", roles="scheduler,binder", account="dra-scheduler")
+    site.node("n1")
+    path = path_of(f"{VOLCANO_API}/podgroups", namespace=site.namespace)
+    rule = {"podGroupAntiAffinity": {"required": [{"topologyTier": 1}]}}
+    site.api.request("POST", path, other_group(VOLCANO_API, "g", minMember=1, topologyAffinity=rule))
+    operator.run()
+    site.create(merged(manifests.pod("member"), {"metadata": in_group(VOLCANO_API, "g")}))
+    site.pending("member", "unknown field spec.topologyAffinity.podGroupAntiAffinity.required")
+    assert site.bound_pods() == []
+
+    site.api.patch(f"{path}/g", {"spec": {"topologyAffinity": None}})
+
+    site.bound("member")
+    operator.kill()
+
+
 def test_other_jobs_start_without_the_right_to_a_kind_and_a_restart_takes_up_new_kinds(apart: Cluster, site: World):
     operator = apart.operators.of_file("forbidden", roles="scheduler,binder", account="dra-scheduler")
     with served(apart, KUEUE_API):
