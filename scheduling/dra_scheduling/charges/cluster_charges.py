@@ -300,7 +300,7 @@ class ClusterCharges:
             return {}
         entries = [one for pod in pods if pod.key not in book.pods and (one := book.reader.of_pod(pod.key))]
         users = {key: user for one in entries for key, user in one.claims.items() if key not in book.claims}
-        claims = [one.own for key, user in users.items() if (one := book.reader.of_claim(key, (user,), None))]
+        claims = [it.own for key, user in users.items() if (it := book.reader.of_claim(key, (user,), None))]
         return sum_of(one.demand.expected for one in [one.own for one in entries] + claims)
 
     def is_exact(self, pod: Pod) -> bool:
