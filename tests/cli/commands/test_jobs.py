@@ -161,3 +161,30 @@ def test_an_evicted_job_of_six_pods_is_told_when_they_return(world, tmp_path, mo
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
 
         assert text in dra("explain", "job/job", "--now", f"2026-01-01T01:{minute}:00Z").out
+
+
+@pytest.mark.parametrize(
+    ("phase", "labels", "row"),
+    [
+        (None, {QUEUE: "team"}, ("waiting", "team", "JobBackoff")),
+        (None, {}, ("waiting", None, "JobBackoff")),
+        ("Failed", {QUEUE: "team"}, ("waiting", "team", "JobBackoff")),
+        ("Failed", {}, ("waiting", "default-queue", "JobBackoff")),
+        ("Running", {QUEUE: "team"}, ("running", "team", None)),
+        ("Running", {}, ("running", "default-queue", None)),
+    ],
+)
+def test_an_evicted_job_without_a_group_has_one_row(world, tmp_path, phase, labels, row):
+    spec = {"job": {"kind": "Job", "name": "job"}, "evictedFor": [{"record": "default/job-hot-1", "time": NOW}]}
+    record = manifest("dra-scheduler.dev/v1alpha1", "EvictionRecord", "r", spec=spec)
+    refused_pod(world, "")
+    pod = world.others[-1] | {"spec": pod_spec(1) | {"nodeName": "n0"}, "status": {"phase": phase}}
+    world.job["metadata"]["labels"] = labels
+
+    with HttpFront([*world.nodes, *world.queues.values(), world.job, record, *([pod] if phase else [])]) as server:
+        source = ("--kubeconfig", str(server.kubeconfig(tmp_path)), "--now", NOW)
+        (found,) = json.loads(dra("jobs", "--state", "all", *source).out)
+        page = site_of_files(*source).get("/jobs").html
+
+    assert (found["name"], found["state"], found["queue"], found["reason"]) == ("job", *row)
+    assert ("its pods return" in page, "/evictions?namespace=" in page) == (phase != "Running", not phase)

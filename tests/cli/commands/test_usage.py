@@ -127,6 +127,8 @@ def test_a_recorded_table_gives_the_hours_of_jobs_and_users(tmp_path, words, hou
         table.append([job("ann/b", -30, -6), job("ann/a", -2)], at(0))
         table.append([job("ann/a", -2, 3), job("bob/c", 4)], at(6))
 
-    rows = json.loads(dra("usage", "--jobs", path, *words.split(), "-o", "json").out)
+    ended = dra("usage", "--jobs", path, *words.split(), "-o", "json")
 
-    assert {one[words.split()[1]]: one["gpuHours"] for one in rows} == hours
+    assert {one[words.split()[1]]: one["gpuHours"] for one in json.loads(ended.out)} == hours
+    assert "until 2026-03-08T06:00:00Z, where the table ends. Still running then: bob/c." in ended.err
+    assert "left out" not in ended.err

@@ -120,7 +120,7 @@ def _item(
         "name": job.name,
         "state": row.state,
         "queue": (job.queue or None) if snapshot.cluster.queues or snapshot.is_partial else None,
-        "priority": None if snapshot.is_partial else job.priority,
+        "priority": None if snapshot.is_partial or job.key.kind == "Job" else job.priority,
         "placed": job.placed,
         "pending": job.pending,
         "devices": devices,

@@ -10,9 +10,9 @@ from dra_cli.commands.command import DONE
 from dra_cli.reports.device_usage import UsagePeriod, hours_of, subtree_filter, today_of
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.sources.snapshots import snapshots
-from dra_cli.terminal.output import Table, chosen_format, emit, write_csv
+from dra_cli.terminal.output import Table, chosen_format, emit, some_of, write_csv
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.crds.device_usage import DailyUsage
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.daily_hours import DAY, date_of
@@ -52,7 +52,11 @@ def _of_jobs(arguments: argparse.Namespace) -> _Bill:
         seconds = min(start + one.duration, until + DAY) - max(start, since)
         sums[tuple(names[field] for field in arguments.by)] += one.gpus * max(seconds, 0)
     # The notes that name a flag are advice for a replay.
-    return _Bill(first, last, hours_of(sums), [_ASKED, *(one for one in table.notes if " --" not in one)])
+    notes = [_ASKED, *(one for one in table.notes if " --" not in one)]
+    if table.running and table.end < until + DAY:
+        end = time_of(table.end)
+        notes.append(f"Counted only until {end}, where the table ends. Still running then: {some_of(table.running)}.")
+    return _Bill(first, last, hours_of(sums), notes)
 
 
 def _of_days(arguments: argparse.Namespace) -> _Bill:

@@ -10,12 +10,18 @@ from dra_cli.reports.wait_causes import PendingCause
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.job_names import WorkloadName
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.queues.amounts import figure
 
 DEGRADED = "degraded"
 """Stands in a filter for the jobs that need repair or have a faulty device, in any phase."""
 STATES = (DEGRADED, *PHASES)
-BACKING_OFF = PendingCause("JobBackoff", "Waits for new pods")
+BACKING_OFF = PendingCause("JobBackoff", "Evicted, waits for new pods")
 
 
 class WorkloadRow(NamedTuple):
@@ -36,12 +42,26 @@ class WorkloadRow(NamedTuple):
 
 
 def listed_jobs(snapshot: Snapshot) -> list[JobSummary]:
-    """Return all jobs by namespace and name. An evicted gang waits, although it has no pods yet."""
-    jobs, texts = job_summaries(snapshot).in_order(), dict(returning_jobs(snapshot).values())
-    for place, one in enumerate(jobs if texts else ()):
-        if one.key in texts and not (one.placed or one.pending):
-            jobs[place] = one._replace(phase=WAITING, cause=BACKING_OFF, message=texts[one.key])
-    return jobs
+    """Return all jobs by namespace and name. An evicted Job waits, although it has no pods yet."""
+    jobs = job_summaries(snapshot).in_order()
+    if not (returning := returning_jobs(snapshot)):
+        return jobs
+    named = grouped_by(jobs, lambda one: one.workload or WorkloadName(one.kind, one.key.namespace, one.name))
+    by_key = {one.key: one for one in jobs}
+    for key, back in returning.items():
+        parts = named.get(WorkloadName("Job", *key)) or [_without_pods(snapshot, back.job)]
+        if not any(one.placed or one.pending for one in parts):
+            by_key[parts[0].key] = parts[0]._replace(phase=WAITING, cause=BACKING_OFF, message=back.text)
+    return [by_key[key] for key in sorted(by_key)]
+
+
+def _without_pods(snapshot: Snapshot, key: JobKey) -> JobSummary:
+    """Return a Job by its own labels and its owners'. Its template is not read, so the queue may be unknown."""
+    meta = snapshot.by_key(BatchJob)[ObjectKey(key.namespace, key.name)].metadata
+    owner = OwnerReference(api_version="batch/v1", kind="Job", name=key.name, uid=meta.uid, controller=True)
+    job = snapshot.cluster.jobs.job_of(Pod(ObjectMeta(namespace=key.namespace, owner_references=(owner,))))
+    queue = "" if job.queue == DEFAULT_QUEUE else job.queue
+    return JobSummary(key, key.name, "Job", queue, job.priority, WAITING, 0, 0, meta.creation_timestamp)
 
 
 def workload_rows(snapshot: Snapshot, jobs: Iterable[JobSummary]) -> list[WorkloadRow]:

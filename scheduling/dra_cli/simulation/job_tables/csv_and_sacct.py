@@ -87,7 +87,8 @@ def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str, shares
     if problems:
         raise UnusableInputError(*problems.values())
     rows, notes = tuple(map(reader.closed, jobs)), (*sheet.notes, *reader.notes())
-    return JobTable(file=file, rows=rows, notes=notes, backlog=tuple(reader.backlog), end=reader.latest)
+    backlog, running = tuple(reader.backlog), tuple(one.name for one in rows if one.place in reader.open)
+    return JobTable(file=file, rows=rows, notes=notes, backlog=backlog, end=reader.latest, running=running)
 
 
 class _RowReader:
@@ -106,7 +107,7 @@ class _RowReader:
         self._has_clocks = False
         self._as_seconds: dict[JobField, None] = {}
         self._assumed: Counter[str] = Counter()
-        self._open: set[str] = set()
+        self.open: set[str] = set()
         """The places of the jobs that run until the table ends."""
         self.latest = -inf
         self.backlog: list[JobRow] = []
@@ -130,7 +131,7 @@ class _RowReader:
             return None
         job = self._job(self._duration)
         if self._is_open():
-            self._open.add(job.place)
+            self.open.add(job.place)
         self.latest = max(self.latest, -inf if job.start is None else job.start + job.duration)
         self._running += self._is_running()
         self._deferred += job.submit > self._read(JobField.SUBMIT, self._moment)
@@ -186,7 +187,7 @@ class _RowReader:
 
     def closed(self, job: JobRow) -> JobRow:
         """Return the job, with its run time until the last time of the table if it had not ended by then."""
-        if job.place not in self._open:
+        if job.place not in self.open:
             return job
         since = job.submit if job.start is None else job.start
         return replace(job, duration=min(self.latest - since, MOST_DAYS * DAY))

@@ -87,6 +87,8 @@ class JobTable(msgspec.Struct, frozen=True, kw_only=True):
     backlog: tuple[JobRow, ...] = ()
     """The jobs that still wait at the table's `end`. They have no run time, and are not among the `rows`."""
     end: float = 0.0
+    running: tuple[str, ...] = ()
+    """The names of the jobs of a sheet that have neither an end nor a duration, and so count until its `end`."""
 
 
 def gpu_amount(value: float) -> float:

@@ -153,7 +153,8 @@ class JobSheet:
             raise BrokenTextError(
                 "", f"expected a job, {got}: run sacct with --allocations, and name no step in --jobs"
             )
-        if read > len(rows):
+        # A table that dates its rows is meant to have several of a job.
+        if read > len(rows) and JobField.UPDATED not in self.columns:
             self.notes.append(f"left out: {counted(read - len(rows), 'row')} of jobs that have a later row")
         if letters_of(next(filter(None, last), "")) in _TOTALS:
             self.notes.append(f"line {rows.popitem()[1].line} is left out as a row of totals")

@@ -301,9 +301,14 @@ def test_a_later_row_replaces_one_of_the_same_job_and_an_open_job_runs_until_the
 
     assert [(row.submit, row.start, row.duration, row.gpus) for row in table.rows] == [(0, 10, 40, 1), (5, 20, 80, 2)]
     assert table.notes == (
-        "left out: 3 rows of jobs that have a later row",
         "1 job had not ended: the run time so far is used",
         BACKLOG.format("1 GPU (longest wait so far: 40s)"),
+    )
+
+
+def test_a_replaced_row_is_noted_where_rows_are_not_dated(read):
+    assert read("job_uid,submit_s,duration_s,gpus\na,0,5,1\na,0,9,1").notes == (
+        "left out: 1 row of jobs that have a later row",
     )
 
 
