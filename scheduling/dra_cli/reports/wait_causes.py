@@ -135,6 +135,7 @@ def cause_of(
     clauses = read_line(message) if is_open or cause in {_GANG, _RESERVED, _DEVICES, _ROOM} else []
     known = [(one, nodes, text) for nodes, text in clauses if (one := _cause_on_nodes(text))]
     found, unmatched = [one for one in known if one[0] not in _LACKING], [one for one in known if one[0] in _LACKING]
+    closed = _closed_by_maintenance(clauses)
     if unmatched and all(one[0] is not _DEVICES for one in found) and not has_devices():
         text = shortage_text(need, NO_SUCH_DEVICE) if (need := asked(0)) else ""
         # Brackets, or a cause that stands alone, say why devices are left out, so the nodes may well have them.
@@ -142,8 +143,8 @@ def cause_of(
         if text and not explained and cause is not _NEW_NODE and unmatched[0][0] is _NO_MATCH:
             return _NO_MATCH, text
         found = explained or unmatched
-    elif not found and (closed := _closed_by_maintenance(clauses)):
-        found = closed
+    elif closed:
+        found += closed
     elif unmatched and not found:
         # What keeps it from the nodes that have its devices, such as a taint.
         found = [(_NO_NODE, nodes, text) for nodes, text in clauses if _cause_on_nodes(text) is None]
@@ -155,6 +156,9 @@ def cause_of(
     first, nodes, text = found[0]
     bare = text if first is _NO_MATCH else refusals.stored_problem(text)
     text = _shortage(text, [one[2] for one in found], asked) or f"on {counted(nodes, 'node')}: {bare}"
+    if closed and closed[0] in found[1:]:
+        # These nodes were not asked for their room, and may be idle.
+        text = f"on {counted(closed[0][1], 'node')}: {closed[0][2]}; elsewhere: {text}"
     return cause if cause is _NEW_NODE else first, text
 
 

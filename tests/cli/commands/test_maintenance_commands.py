@@ -82,7 +82,7 @@ async def test_the_doctor_names_a_bad_time_once_for_all_its_nodes():
 def test_a_waiting_pod_is_told_the_window_and_the_run_time_that_would_do():
     text = " ".join(said("explain", "pod", "new", "-o", "table").split())
 
-    assert f"not known to end before the maintenance at {time_of(NOW + 2 * HOUR)}" in text
+    assert f"not known to end before the maintenance from {time_of(NOW + 2 * HOUR)}" in text
     assert "declare its run time (now at most 119m)" in text
     assert "NodeInMaintenance" in said("explain", "pod", "new", "-o", "json", hours=2)
     assert "MaintenanceAhead" in said("simulate", "-o", "json")
@@ -105,3 +105,45 @@ def test_a_bad_time_is_named_and_closes_nothing(notes, problem):
     assert [problem in one for one in findings(text) if one.startswith("error Node n")] == [True]
     assert problem in " ".join(dra("maintenance", "-f", "-", "-o", "table", text=text).out.split())
     assert "Maintenance" not in dra("simulate", "-", "-o", "json", text=text).out
+
+
+def beside_a_full_node(pods, hours=0, **more) -> str:
+    nodes = {"idle": maintenance(2, 3) | {"gpus": 2}, "full": {"gpus": 2}}
+    world = timed({"nodes": nodes, "pods": {"old": {"runs": "full", "gpus": 2}, "new": {"gpus": 2}} | pods} | more)
+    words = ("explain", "pod", "new", "-f", "-", "-o", "table", "--now", time_of(NOW + hours * HOUR))
+    return " ".join(dra(*words, text=as_list([*gpu_classes(), *gpu_manifests(world)])).out.split())
+
+
+@pytest.mark.parametrize(
+    ("pods", "groups"),
+    [
+        ({}, {}),
+        ({"new": {"gpus": 2, "hours": 5}}, {}),
+        ({"old": {"runs": "full", "gpus": 2, "hours": 9}}, {}),
+        ({"old": {"runs": "full"}} | {one: {"group": "g", "gpus": 2} for one in ("new", "peer")}, {"g": {"min": 2}}),
+    ],
+)
+def test_idle_room_before_a_maintenance_is_named_first(pods, groups):
+    text = beside_a_full_node(pods, groups=groups)
+
+    assert "Why: there is room on idle, but it is not known to end before the maintenance from" in text
+    assert f"To start sooner: if it ends by {time_of(NOW + 2 * HOUR - 60)}, declare its run time" in text
+    assert "wait for the end of" not in text
+
+
+def test_a_maintenance_is_blamed_only_for_room_and_a_run_time_advised_only_before_it():
+    during = beside_a_full_node({}, hours=2)
+
+    assert "Why: there is room on idle, but that is closed for the maintenance" in during
+    assert "declare" not in during
+    assert "there is room" not in beside_a_full_node({"other": {"runs": "idle", "gpus": 1}})
+
+
+def test_the_advised_run_time_is_one_that_the_queue_allows():
+    world = sound_job(1, 1, 1, is_gang=False)
+    world.nodes[0]["metadata"] |= maintenance(2)["metadata"]
+    next(one for one in world.objects if one["kind"] == "Queue")["spec"]["maxRunTime"] = "1h"
+
+    out = dra("explain", "job", "job", "-f", "-", "--now", time_of(NOW), text=as_list(world.objects)).out
+
+    assert "declare its run time (now at most 60m)" in out

@@ -1,6 +1,7 @@
 """Gangs from Jobs, JobSets and Kubernetes' PodGroups, with the real Job controller and garbage collector."""
 
 import json
+import time
 from collections.abc import Iterator
 from uuid import uuid4
 
@@ -20,7 +21,7 @@ from dra_cluster.world import OF_CLUSTER, World
 from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.installation import DEFINITIONS
 from dra_controlplane.waiting import wait_until
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION
 
 GROUPS = "scheduling.run.ai/v2alpha2/podgroups"
@@ -352,3 +353,20 @@ def test_the_status_of_a_group_of_5000_subgroups_is_written(site: World) -> None
     # The server compares these on every write of the status.
     assert json.dumps(groups(site)[0]["metadata"]["managedFields"]).count('"f:') < 100
     site.remove(GROUPS, "large")
+
+
+@pytest.mark.controlplane
+@pytest.mark.parametrize("notes", [{}, {MINIMUM: "2"}])
+def test_a_waiting_job_starts_before_a_maintenance_once_it_has_a_run_time(
+    site: World, grouper: RunningOperator, notes: Json
+) -> None:
+    grouper.run()
+    closing = {"annotations": {"dra-scheduler.dev/maintenance-at": time_of(time.time() + 7_200)}}
+    site.api.patch(path_of("v1/nodes", site.node("n")), {"metadata": closing})
+    job(site, "tune", job_spec(2), notes)
+    site.mirror.until(lambda: "before the maintenance" in event(site, "Pod", "FailedScheduling"), "the Event")
+
+    declared = {"metadata": {"annotations": {"dra-scheduler.dev/expected-run-time": "90m"}}}
+    site.api.patch(path_of("batch/v1/jobs", "tune", namespace=site.namespace), declared)
+
+    wait_bound(site, 2)

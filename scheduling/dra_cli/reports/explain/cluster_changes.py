@@ -137,6 +137,20 @@ def _without_cordon(node: Node) -> Node:
     return replace(node, spec=replace(node.spec, unschedulable=False, taints=taints))
 
 
+def maintenance_cause(trial: JobTrial) -> str:
+    """Return a sentence on the maintenance without which the job would have room, else nothing."""
+    planned = trial.cluster.maintenance
+    if not planned.restricting():
+        return ""
+    with planned.starting_at(-math.inf):
+        placed = trial.placement().assignments
+    if not (closed := sorted({one.node for one in placed if planned.refuses(one.node, one.pod, planned.now)})):
+        return ""
+    window = min(planned.by_node[name] for name in closed)
+    why = "that is closed for" if window.start <= planned.now else "it is not known to end before"
+    return f"there is room on {in_short(closed, SHOWN)}, but {why} the maintenance {window}"
+
+
 class Room(NamedTuple):
     """Running jobs after whose end the job fits, in a required `domain` if it has one."""
 

@@ -25,7 +25,7 @@ from dra_scheduling.fit.plugins.taint_toleration import untolerated
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
-from dra_scheduling.jobs.run_times import UNDECLARED, declared_run_time
+from dra_scheduling.jobs.run_times import UNDECLARED, declared_run_time, queue_run_times
 from dra_scheduling.model.claims import EXACT_COUNT, DeviceClaim, ExactDeviceRequest, ResourceClaim, ResourceClaimSpec
 from dra_scheduling.model.crds.podgroups import (
     DEFAULT_QUEUE,
@@ -171,12 +171,12 @@ def _with_label(trial: JobTrial, key: str, field: str, value: str) -> TrialChang
 
 
 def with_run_time(trial: JobTrial) -> Iterator[Proposal]:
-    """Yield for a job without a run time those that open reserved room or nodes before a maintenance, longest first."""
+    """Yield the run times that open nodes before a maintenance, or reserved room if it has none; longest first."""
     reserved, windows = trial.cluster.reservations, trial.cluster.maintenance.closed_to(trial.lead)
-    if not (reserved.terms or windows) or declared_run_time(trial.cluster.jobs, trial.lead) != UNDECLARED:
-        return
-    ends = {reserved.terms[key].lent_until or 0.0 for key in reserved.closed_among(trial.lead, reserved.terms)}
-    ends |= {one.start - STEP_SECONDS for one in windows}
+    ends = {one.start - STEP_SECONDS for one in windows}
+    if reserved.terms and declared_run_time(trial.cluster.jobs, trial.lead) == UNDECLARED:
+        ends |= {reserved.terms[key].lent_until or 0.0 for key in reserved.closed_among(trial.lead, reserved.terms)}
+    ends = {min(one, reserved.now + queue_run_times(trial.cluster.jobs, trial.lead).longest) for one in ends}
     for end in sorted((one for one in ends if one >= reserved.now + MINUTE), reverse=True)[:MOST_OF_A_KIND]:
         longest = f"{(end - reserved.now) // MINUTE:.0f}m"
         text = f"if it ends by {time_of(end)}, declare its run time (now at most {longest})"

@@ -12,8 +12,10 @@ from dra_cli.reports.eviction_rows import SHOWN
 from dra_cli.reports.explain.advice import Remedy, tried_remedies
 from dra_cli.reports.explain.attribute_values import existing_labels, existing_values
 from dra_cli.reports.explain.cluster_changes import (
+    Room,
     awaited_cooldowns,
     higher_limits,
+    maintenance_cause,
     missing_queue,
     missing_template,
     nearest_room,
@@ -67,6 +69,7 @@ from dra_scheduling.jobs.remedies import (
     has_uncounted_fraction,
     job_at_risk,
 )
+from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
@@ -270,7 +273,9 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     else:
         is_hopeless = bool(groups) and not any(is_only_busy(cluster, found.pod, one) for one in groups)
         cause = _cause(trial, found, groups, placement, is_hopeless=is_hopeless)
-        if is_hopeless and (values := existing_labels(cluster, found.pod) or existing_values(cluster, groups)):
+        if closed := maintenance_cause(trial):
+            cause = closed if is_hopeless else f"{closed}. Without that room, {cause}"
+        elif is_hopeless and (values := existing_labels(cluster, found.pod) or existing_values(cluster, groups)):
             cause = f"{cause}. {values}"
         step = "" if is_hopeless or not found.remedies else f"nodes are considered once {found.remedies[0]}"
         if is_hopeless and all(one.view.shortage for one in groups):
@@ -281,7 +286,7 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
         )
         summary = WaitSummary(subject="", cause=cause, start=start, first_step=step)
         summary = summary if is_hopeless else _with_excess(summary, trial)
-    return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort)
+    return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort, found.line)
 
 
 def _with_excess(summary: WaitSummary, trial: JobTrial) -> WaitSummary:
@@ -302,25 +307,40 @@ def _above_parallelism(cluster: Cluster, pod: Pod) -> str:
     return f"lower {MIN_MEMBER_ANNOTATION} to {most}, or raise the Job's parallelism" if is_above else ""
 
 
-def _with_remedies(summary: WaitSummary, trial: JobTrial, groups: Sequence[NodeGroup], effort: int) -> WaitSummary:
+def _with_remedies(
+    summary: WaitSummary, trial: JobTrial, groups: Sequence[NodeGroup], effort: int, line: PositionRow | None
+) -> WaitSummary:
     job, room = trial.cluster.jobs.job_of(trial.lead), nearest_room(trial, groups)
     if room and room.domain and not any(one.fits for one in groups):
         nearest = f"All must be in one {level_of(job)}, and the nearest is {room.domain}"
         summary = replace(summary, cause=f"{summary.cause}. {nearest}")
     if flavor := flavor_cause(trial):
         summary = replace(summary, cause=f"{summary.cause}. {flavor}")
-    if (advice := tried_remedies(trial, groups, room)).remedies:
+    if (advice := tried_remedies(trial, groups, _in_time(trial, room, line))).remedies:
         return replace(summary, remedies=advice.remedies, note=advice.note, first_step="")
     if trial.pods[1:] and not job.is_gang:
         first = JobTrial(trial.cluster, [trial.lead], effort // 2)
-        if not first.fits(NO_CHANGE) and (own := tried_remedies(first, groups, nearest_room(first, groups))).remedies:
-            return replace(summary, remedies=own.remedies, note=own.note, is_for_next_pod=True, first_step="")
+        if not first.fits(NO_CHANGE):
+            own = tried_remedies(first, groups, _in_time(first, nearest_room(first, groups), line))
+            if own.remedies:
+                return replace(summary, remedies=own.remedies, note=own.note, is_for_next_pod=True, first_step="")
     # Without nodes to ask, the cause is a message that names what to mend.
     if summary.first_step or not groups:
         return summary
     if step := f"{advice.contested}; then there is room, but {RIVALS}" if advice.contested else own_nodes_step(trial):
         return replace(summary, first_step=step)
     return replace(summary, no_remedy=NOT_ALL_TRIED if trial.is_spent else NO_REMEDY)
+
+
+def _in_time(trial: JobTrial, room: Room | None, line: PositionRow | None) -> Room | None:
+    """Return the room, unless the job is expected to start before that is known to be free."""
+    if not (room and line and line.expected_start):
+        return room
+    jobs = trial.cluster.jobs
+    end = last_end(jobs, room.change.ended, trial.cluster.reservations.now)
+    # Of independent pods, only the first starts then.
+    is_sweep = trial.pods[1:] and not jobs.job_of(trial.lead).is_gang
+    return room if end and (is_sweep or time_of(end.time) <= line.expected_start) else None
 
 
 def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> WaitSummary:

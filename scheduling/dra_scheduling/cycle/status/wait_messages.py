@@ -25,6 +25,7 @@ from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_ON_NODE, NOT_SERVED, extended_names
+from dra_scheduling.fit.plugins.node_unschedulable import stored_maintenance_reason
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.empty_nodes import KnownRoom, TooLarge, demands_of, too_large
 from dra_scheduling.jobs.remedies import (
@@ -238,10 +239,14 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
         lead += f"0/{len(cluster.nodes)} nodes fit: "
         nearest = max(reasons, key=lambda one: (_NEARNESS.get(one.reason, 0), one.is_lasting and bool(one.facts.cause)))
         has_devices = any(one.reason in _OF_DEVICES or _is_served_elsewhere(cluster, one) for one in reasons)
+        closed = next((one for one in reasons if stored_maintenance_reason(one.message)), None)
         for place, one in sorted(enumerate(reasons), key=lambda one: _order(one[1], has_devices=has_devices)):
             if _is_served_elsewhere(cluster, one):
                 plain = replace(one, message=f"{NOT_ON_NODE} {one.facts.resource}")
                 yield _on_nodes(plain, Keep.ESSENTIAL if one is nearest else Keep.REST, lead)
+            elif one is closed and one is not nearest:
+                # However few these nodes are, their devices may be idle.
+                yield _on_nodes(one, Keep.FIGURES, lead)
             elif one is nearest or place < SHOWN_REASONS:
                 rank = Keep.FIGURES if one.facts.cause and not has_devices else _rank_of_other(one, place)
                 yield _on_nodes(one, Keep.ESSENTIAL if one is nearest else rank, lead)

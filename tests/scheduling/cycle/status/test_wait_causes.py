@@ -6,6 +6,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
+from dra_builders.timed_worlds import maintenance
 from dra_builders.values import node
 from dra_builders.worlds import made
 from dra_cases.call_counts import calls_to
@@ -416,3 +417,16 @@ def test_a_cause_that_is_cut_keeps_its_node_pool(flaw, tmp_path):
     message = for_people(world.scheduler.cluster, world.rest()).conditions[-1].message
 
     assert "no such key" in message.partition("no new node: NodePool gpus: ")[2], message
+
+
+@pytest.mark.parametrize("taints", ["", "abcde"])
+def test_a_maintenance_is_named_beside_full_nodes_and_any_number_of_others(taints):
+    nodes = {key: {"count": 2, "spec": {"taints": [{"key": key, "effect": "NoSchedule"}]}} for key in taints}
+    nodes |= {"idle": maintenance(2, 3) | {"gpus": 2}, "full": {"gpus": 2}}
+    pods = {"old": {"runs": "full", "gpus": 2}, "new": {"gpus": 2}}
+
+    condition = says(VictimWorld(objects_of({"nodes": nodes, "pods": pods})))["new"]
+    _, text = cause_of("Unschedulable", condition, lambda: True)
+
+    assert text.startswith("on 1 node: not known to end before the maintenance at ")
+    assert text.endswith("; elsewhere: needs 2 devices on one node; none is free")

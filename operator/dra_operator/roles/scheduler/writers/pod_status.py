@@ -3,6 +3,7 @@
 The newest message of a pod is written when its pause is over, so that a pod whose message changes all the time costs a
 write now and then. What the pod says already is not written again, and what is likely to pass in a moment, such as the
 wait for a claim that is made from a template, is not written at once, and reported by an Event only once it is written.
+A condition with other kinds of reasons than the last Event brings a new one, since `kubectl describe` shows only that.
 """
 
 import asyncio
@@ -72,6 +73,8 @@ class _PodReport(msgspec.Struct, eq=False):
     events: int = 0
     event_after: float = 0.0
     has_event_to_come: bool = False
+    kinds: tuple[str, ...] = ()
+    kinds_of_event: tuple[str, ...] = ()
     may_ask: bool = False
     """Whether its reason depends on its turn to ask autoscalers."""
 
@@ -123,8 +126,9 @@ class PodStatusWriter(Writer):
             if (may_ask := shown == UNSCHEDULABLE) and outcome.pod.metadata.uid in unmarked:
                 shown = NOT_MARKED
             report = self._report(outcome.pod, shown, outcome.message, summary=reason)
-            report.may_ask = may_ask
+            report.may_ask, report.kinds = may_ask, tuple(sorted({reason, *(one.reason for one in outcome.reasons)}))
             self._event(report)
+            report.has_event_to_come = report.events > 0 and report.kinds != report.kinds_of_event
 
     def take_turns(self, asks: Mapping[str, bool]) -> None:
         """Let refused pods, by UID, begin or cease to ask autoscalers for a node."""
@@ -229,7 +233,7 @@ class PodStatusWriter(Writer):
         PENDING.labels(summary).inc()
         changes_hands = {report.reason, reason} == {UNSCHEDULABLE, WAITING_FOR_NODE}
         changes_hands |= report.reason == UNSCHEDULABLE and reason in _OVER_LIMITS
-        report.pod, report.reason, report.summary = pod, reason, summary
+        report.pod, report.reason, report.summary, report.kinds = pod, reason, summary, (summary,)
         report.message = shortened(message, LONGEST_MESSAGE)
         report.has_event_to_come = report.may_ask = False
         if has_moved := node != report.node:
@@ -255,7 +259,7 @@ class PodStatusWriter(Writer):
         now = self._clock()
         if now < report.event_after or not self._has_event_left(_tenant_of(report.pod)):
             return
-        report.events += 1
+        report.events, report.kinds_of_event = report.events + 1, report.kinds
         report.event_after = now + EVENT_PAUSES.pause(report.events)
         self._recorder.report(warning(report.pod, FAILED_SCHEDULING, whole or report.message))
 
@@ -297,6 +301,8 @@ class PodStatusWriter(Writer):
             await self._api.request("PATCH", path_of(report.pod, "status"), body, content_type=STRATEGIC_PATCH)
             report.failures = 0
             if report.has_event_to_come:
+                if report.kinds != report.kinds_of_event:
+                    report.event_after = now
                 self._event(report)
         except MissingError:
             self.forget(meta.uid)

@@ -287,3 +287,24 @@ async def test_a_long_error_is_cut_in_the_condition_and_whole_in_an_event(world:
     assert error.startswith(condition["message"])
     assert 200 < len(condition["message"]) <= 250
     assert [one["message"] for path, one in world.api.objects.items() if "/events/" in path] == [error]
+
+
+async def test_the_event_follows_each_change_in_the_kinds_of_reasons(world: World) -> None:
+    closing = FoldedReason(reason="MaintenanceAhead", message="closing", nodes=1)
+    both = msgspec.structs.replace(refused("full or closing"), reasons=(*refused().reasons, closing))
+    for outcome in (refused(), waiting("QueuePaused"), refused(), both):
+        world.cache.put(read(world.api.objects[PATH]))
+        await world.decide(outcome)
+        world.clock.advance(2)
+        await world.run()
+
+        assert [one["message"] for path, one in world.api.objects.items() if "/events/" in path] == [outcome.message]
+
+
+async def test_reasons_that_keep_changing_bring_no_more_events_than_conditions(world: World) -> None:
+    for second in range(100):
+        world.cache.put(read(world.api.objects[PATH]))
+        await world.decide(waiting(f"Reason{second}"))
+        world.clock.advance(1)
+
+    assert world.event_counts() == [len(world.conditions())] == [7]
