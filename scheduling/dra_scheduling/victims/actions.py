@@ -1,6 +1,7 @@
 """Tries the eviction of overruns for a job, and then consolidation, reclaim and preemption in KAI's order."""
 
 from collections.abc import Callable, Iterator, Mapping
+from itertools import product
 from math import inf
 
 import msgspec
@@ -274,10 +275,11 @@ class _Searches(msgspec.Struct):
         found = self._search(rights, (limit, share), skip, job)
         if isinstance(found, NoVictims) or not found.outages or self.preemptor.job.is_guest:
             return found
-        priority = max(unit.tier.priority for unit in found.units if unit.tier.state is OccupantState.RUNNING)
-        for most in sorted({0, len(found.outages) - 1}):
+        highest = max(unit.tier.priority for unit in found.units if unit.tier.state is OccupantState.RUNNING)
+        stopped = _stopped_priority(self.occupants.cluster, found)
+        for most, priority in dict.fromkeys(product((0, len(found.outages) - 1), (highest, stopped))):
             other = self._search(rights.limited_to(most, priority), (limit, limit), 0, job)
-            if isinstance(other, Victims) and _may_replace(self.occupants.cluster, other, found):
+            if isinstance(other, Victims) and _may_replace(other, found, stopped):
                 return other
         return found
 
@@ -299,10 +301,14 @@ def _disrupts_more(other: Victims, first: Victims) -> bool:
     return len(other.violating) > len(first.violating) or len(other.outages) > len(first.outages)
 
 
-def _may_replace(cluster: Cluster, other: Victims, first: Victims) -> bool:
-    """Whether no more budgets are violated, and no more pods go that outrank the services which the first ones stop."""
-    replicas = ((one, cluster.jobs.services.replica_of(one.pod)) for one in first.pods)
-    priority = max(one.attributes.priority for one, replica in replicas if replica and replica.service in first.outages)
+def _stopped_priority(cluster: Cluster, found: Victims) -> int:
+    """Return the highest priority of the services that the victims stop."""
+    replicas = ((one, cluster.jobs.services.replica_of(one.pod)) for one in found.pods)
+    return max(one.attributes.priority for one, replica in replicas if replica and replica.service in found.outages)
+
+
+def _may_replace(other: Victims, first: Victims, priority: int) -> bool:
+    """Whether no more budgets are violated, and no more pods go that are above the stopped services' priority."""
 
     def higher(found: Victims) -> int:
         return sum(one.attributes.priority > priority and not one.is_leaving for one in found.pods)

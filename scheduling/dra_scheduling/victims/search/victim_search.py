@@ -404,7 +404,7 @@ class VictimSearch:
         return None
 
     def _permitted(self, sets: Iterable[list[Unit]]) -> Iterator[list[Unit]]:
-        """Yield the sets without offenders. More evictions in an offender's queue do not mend a set."""
+        """Yield the sets without offenders. More evictions in a queue that has paid all it may do not mend a set."""
         refused: list[tuple[set[Unit], set[str]]] = []
         for some in sets:
             units = set(some)
@@ -413,7 +413,9 @@ class VictimSearch:
             if not (offenders := self._offenders(some)):
                 yield some
             elif not self._rights.has_moves:
-                refused.append((units, {one.job.queue for one in offenders}))
+                payers = {one.job.queue for one in some if one not in offenders and one.tier != FREE}
+                if exhausted := payers.intersection(one.job.queue for one in offenders):
+                    refused.append((units, exhausted))
 
     def _offenders(self, units: Sequence[Unit], placed: Sequence[Assignment] = ()) -> dict[Unit, str]:
         return self._offenders_under(self._rights_for(placed), units)

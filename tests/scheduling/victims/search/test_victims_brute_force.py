@@ -108,3 +108,11 @@ def test_victims_are_always_allowed_and_irreducible_and_nearly_always_minimal() 
 
 def test_a_gang_stays_if_one_of_its_older_members_makes_room_beside_other_victims() -> None:
     assert verdict_on(684, Counter()) == "minimal"
+
+
+def test_a_service_stays_if_all_users_of_another_claim_may_go_together() -> None:
+    assert verdict_on(319, Counter()) == "minimal"
+
+
+def test_a_service_stays_if_pods_of_its_priority_make_room_in_another_queue() -> None:
+    assert verdict_on(1209, Counter()) == "minimal"
