@@ -47,6 +47,14 @@ def test_each_workload_has_one_row_in_the_order_of_its_queue(world):
     ]
 
 
+def test_a_job_without_gpus_shows_its_other_devices(world):
+    world.queues["top"]["spec"]["deviceResources"] = [
+        {"name": "card", "deviceClasses": ["gpu.nvidia.com"], "limit": -1}
+    ]
+
+    assert "6 card" in jobs(world, "array", "--gpu", "other.example.com", "-o", "table").out
+
+
 def test_gpus_are_counted_without_queues_too(world):
     world.queues.clear()
 

@@ -56,6 +56,13 @@ def test_all_formats_have_the_selected_hours(words, hours):
     assert f"{sum(hours)}.000 GPU hours" in usage(f"{words} -o table").out
 
 
+def test_a_bill_without_any_gpu_says_which_devices_count(tmp_path):
+    (table := tmp_path / "jobs.csv").write_text("name,submit,duration,gpus\na,2026-03-01T00:00:00Z,1h,0\n")
+
+    assert "in DRA_GPU" in usage("--since 1d -o csv", [day(1)]).err
+    assert "by --gpu" in dra("usage", "--jobs", str(table), "-o", "csv").err
+
+
 def test_a_complete_period_has_no_note_and_no_name_becomes_a_formula():
     ended = usage("--since 1d -o csv", [day(1, ("=1", "n", "@m", 1))])
 
@@ -75,6 +82,7 @@ def test_a_complete_period_has_no_note_and_no_name_becomes_a_formula():
 )
 def test_what_is_incomplete_is_said_in_every_format(days, note):
     words = "--since 3d --now 2026-03-03T12:00:00Z -o"
+    days[0]["status"]["entries"] = OBJECTS[0]["status"]["entries"]
     assert note in usage(f"{words} table", days).out
     for form in ("csv", "json"):
         (line,) = usage(f"{words} {form}", days).err.splitlines()

@@ -135,9 +135,10 @@ def _item(
 
 def _cells(item: Item, now: str) -> tuple[str, ...]:
     start = start_text(item["expectedStart"] or "", now, is_brief=True)
+    others = ", ".join(f"{amount} {name}" for name, amount in item["devices"].items())
     cells = (
         *(item["namespace"], f"{item['kind'].lower()}/{item['name']}", item["state"], item["queue"]),
-        *(f"{item['placed']}/{item['placed'] + item['pending']}", item["devices"].get(GPU)),
+        *(f"{item['placed']}/{item['placed'] + item['pending']}", item["devices"].get(GPU) or others),
         *(age_text(item["created"] or "", now), item["position"]),
         # The forecast takes a pod that has just overrun its run time for gone.
         "soon" if start == "now" and item["reason"] != PENDING else start,

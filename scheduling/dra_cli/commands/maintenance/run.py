@@ -12,7 +12,7 @@ from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.state.maintenance_window import MAINTENANCE_AT
 
-WINDOW_HEADERS = ("AT", "UNTIL", "STATE", "CLOSES AT", "NODES", "JOBS LEFT")
+WINDOW_HEADERS = ("AT", "UNTIL", "STATE", "CLOSING FROM", "NODES", "JOBS LEFT")
 JOB_HEADERS = ("AT", "STILL RUNNING", "QUEUE", "PODS", "NODES", "EXPECTED END")
 MOST_NODES = 3
 

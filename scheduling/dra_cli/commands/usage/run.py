@@ -19,9 +19,11 @@ from dra_scheduling.queues.daily_hours import DAY, date_of
 
 NOT_COUNTED = (
     "no GPU hours are recorded by day. To count from now on and keep 13 months, give the scheduler DRA_USAGE_DAYS=400: "
-    "add `--set DRA_USAGE_DAYS=400` to `dra install`, or `--set settings.DRA_USAGE_DAYS=400` to `helm upgrade`. "
-    "If that is set, run `dra doctor`. `dra queues --usage` has the total so far"
+    "add `--set DRA_USAGE_DAYS=400` to `dra install`, `--set settings.DRA_USAGE_DAYS=400` to `helm upgrade`, "
+    "or `--usage-days 400` to `dra-operator`. If that is set, run `dra doctor`. "
+    "`dra queues --usage` has the total so far"
 )
+_OTHER_MAKES = "By default only NVIDIA's and AMD's devices are GPUs. To count others from now on, give {}."
 _ASKED = "Each job counts with all its GPUs for its whole run time. Partitions and Slurm's shares count as whole GPUs."
 
 
@@ -53,6 +55,8 @@ def _of_jobs(arguments: argparse.Namespace) -> _Bill:
         sums[tuple(names[field] for field in arguments.by)] += one.gpus * max(seconds, 0)
     # The notes that name a flag are advice for a replay.
     notes = [_ASKED, *(one for one in table.notes if " --" not in one)]
+    if not any(one.gpus for one in table.rows):
+        notes.append(_OTHER_MAKES.format("`dra record` their DeviceClass by --gpu"))
     if table.running and table.end < until + DAY:
         end = time_of(table.end)
         notes.append(f"Counted only until {end}, where the table ends. Still running then: {some_of(table.running)}.")
@@ -70,7 +74,10 @@ def _of_days(arguments: argparse.Namespace) -> _Bill:
     hours = period.hours(
         arguments.by, lambda one: arguments.namespace in {None, one.namespace} and is_wanted(one.queue)
     )
-    return _Bill(first, last, hours, list(period.notes()))
+    notes = list(period.notes())
+    if not any(day.status.entries for day in snapshot.of(DailyUsage)):
+        notes.append(_OTHER_MAKES.format("the scheduler their DeviceClass in DRA_GPU (--gpu)"))
+    return _Bill(first, last, hours, notes)
 
 
 def run_period(arguments: argparse.Namespace) -> int:
