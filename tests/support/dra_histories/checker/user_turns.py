@@ -48,7 +48,8 @@ class UserTurns:
     def _passed_by(self, pod: Member, binds: list) -> list[Member]:
         books, job = self._books, pod.gang.workload
         since = books.now - SETTLE_SECONDS
-        if books.queues[job.queue].fair_by != "user" or max(self._edited_at, books.down_until) > since:
+        queue = books.queues.get(job.queue)
+        if queue is None or queue.fair_by != "user" or max(self._edited_at, books.down_until) > since:
             return []
         pods = [one for one in books.pods.values() if one.gang.workload.user and not one.is_leaving]
         bound = {one.pod for one in binds}
