@@ -63,6 +63,32 @@ def test_a_bill_without_any_gpu_says_which_devices_count(tmp_path):
     assert "by --gpu" in dra("usage", "--jobs", str(table), "-o", "csv").err
 
 
+SHARDS = "JobName|Submit|Elapsed|AllocTRES\na|2026-03-01T00:00:00|01:00:00|cpu=1,gres/shard=4\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "flag", "value", "hours"),
+    [
+        ("submit,duration,gpus\n03/04/2026 10:00,1h,2\n", "--date-order", "dmy", 2),
+        ('submit,duration_h,gpus\n2026-03-01,"1,500",2\n', "--decimal", "comma", 3),
+        ("submit,spell,gpus\n2026-03-01,1h,2\n", "--column", "duration=spell", 2),
+        (SHARDS, "--gres-per-gpu", "shard=8", 0.5),
+    ],
+)
+def test_a_bill_takes_the_flag_that_its_table_asks_for(tmp_path, text, flag, value, hours):
+    (table := tmp_path / "jobs.csv").write_text(text)
+    words = ("usage", "--jobs", str(table), "-o", "json")
+
+    assert flag in dra(*words).err
+    assert [one["gpuHours"] for one in json.loads(dra(*words, flag, value).out)] == [hours]
+
+
+def test_a_bill_says_that_steps_may_count_twice(tmp_path):
+    (table := tmp_path / "jobs.csv").write_text(SHARDS)
+
+    assert "steps count as jobs" in dra("usage", "--jobs", str(table), "-o", "csv").err
+
+
 def test_a_complete_period_has_no_note_and_no_name_becomes_a_formula():
     ended = usage("--since 1d -o csv", [day(1, ("=1", "n", "@m", 1))])
 
@@ -101,6 +127,7 @@ def test_what_is_incomplete_is_said_in_every_format(days, note):
         ("typo", 'queue "typo" not found'),
         ("--jobs week.csv --by model", "queue,user,job"),
         ("--jobs week.csv", "the whole table counts"),
+        ("--decimal comma", "expected --jobs TABLE"),
         ("--shard uncounted", "--set DRA_USAGE_DAYS=400"),
     ],
 )

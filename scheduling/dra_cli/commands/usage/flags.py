@@ -7,6 +7,7 @@ from datetime import date
 
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import FORMATS, add_now, add_output, add_source, settle_view
+from dra_cli.commands.simulate.job_replay.flags import add_table_flags
 from dra_cli.sources.scheduler_flags import add_shard
 
 COLUMNS = ("queue", "namespace", "model", "day")
@@ -38,17 +39,21 @@ def _settle(arguments: argparse.Namespace) -> None:
         raise ValueError(f"--by: expected {expected}, got {','.join(arguments.by)!r}")
     if arguments.jobs and (arguments.name or arguments.namespace or arguments.paths or arguments.shard):
         raise ValueError("expected --jobs without QUEUE, --namespace, --filename and --shard: the whole table counts")
+    if not arguments.jobs and (arguments.date_order or arguments.decimal or arguments.column or arguments.gres_per_gpu):
+        raise ValueError("expected --jobs TABLE with --date-order, --decimal, --column or --gres-per-gpu")
 
 
 def _add_usage(usage: argparse.ArgumentParser) -> None:
     usage.add_argument("name", metavar="QUEUE", nargs="?", help="count only this queue and its descendants")
     meaning = "the first day, or the number of days up to and including the last (default: 7d)"
     usage.add_argument("--since", metavar="DATE|DAYS", type=_since, default=7, help=meaning)
-    usage.add_argument("--until", metavar="DATE", type=_date, help="the last day, which is included (default: today)")
+    meaning = "the last day, which is included (default: today, or with --jobs the table's last day)"
+    usage.add_argument("--until", metavar="DATE", type=_date, help=meaning)
     meaning = f"sum up by some of {', '.join(COLUMNS)} (default: {','.join(COLUMNS[:-1])})"
     usage.add_argument("--by", metavar="COLUMNS", type=_columns, help=meaning)
     meaning = f"count the jobs in a table of dra record or sacct instead, by {', '.join(JOB_COLUMNS)}"
     usage.add_argument("--jobs", metavar="TABLE", help=meaning)
+    add_table_flags(usage.add_argument_group("how to read the table of --jobs"))
     add_source(usage, "count only this namespace")
     add_output(usage, (*FORMATS, "csv"))
     add_now(usage, "now; for files that of the dump, or else that of the last record")

@@ -24,7 +24,9 @@ NOT_COUNTED = (
     "`dra queues --usage` has the total so far"
 )
 _OTHER_MAKES = "By default only NVIDIA's and AMD's devices are GPUs. To count others from now on, give {}."
-_ASKED = "Each job counts with all its GPUs for its whole run time. Partitions and Slurm's shares count as whole GPUs."
+_ASKED = "Each job counts with all its GPUs for its whole run time. Partitions count as whole GPUs."
+_REPLAY_FLAGS = ("--backlog", "--gpu-jobs-only")
+"""A note that names one is about jobs without GPU hours."""
 
 
 class _Bill(NamedTuple):
@@ -43,7 +45,13 @@ def _days(arguments: argparse.Namespace, today: date) -> tuple[date, date]:
 
 
 def _of_jobs(arguments: argparse.Namespace) -> _Bill:
-    table = read_job_table(arguments.jobs)
+    table = read_job_table(
+        arguments.jobs,
+        arguments.date_order or "",
+        arguments.decimal or "",
+        columns=arguments.column,
+        shares=arguments.gres_per_gpu,
+    )
     runs = [(one, one.submit if one.start is None else one.start) for one in table.rows]
     now = seconds_of(arguments.now or "") or max(table.end, *(start + one.duration for one, start in runs))
     first, last = _days(arguments, date.fromisoformat(date_of(now)))
@@ -53,8 +61,7 @@ def _of_jobs(arguments: argparse.Namespace) -> _Bill:
         names = {"queue": one.queue, "user": one.user_or_namespace, "job": one.name}
         seconds = min(start + one.duration, until + DAY) - max(start, since)
         sums[tuple(names[field] for field in arguments.by)] += one.gpus * max(seconds, 0)
-    # The notes that name a flag are advice for a replay.
-    notes = [_ASKED, *(one for one in table.notes if " --" not in one)]
+    notes = [_ASKED, *(one for one in table.notes if not any(flag in one for flag in _REPLAY_FLAGS))]
     if not any(one.gpus for one in table.rows):
         notes.append(_OTHER_MAKES.format("`dra record` their DeviceClass by --gpu"))
     if table.running and table.end < until + DAY:

@@ -54,18 +54,23 @@ def add_replay_flags(command: argparse.ArgumentParser) -> None:
         "scoring=kube, quota=team-a=64 or no-evict, and files that add or replace objects (may be repeated)",
     )
     group.add_argument("--report", metavar="FILE", help="write a page with plots, as HTML (needs the extra [report])")
-    group.add_argument("--date-order", choices=("dmy", "mdy"), help="how to read a date such as 03/04/2026")
-    group.add_argument("--decimal", choices=("point", "comma"), help="how to read a number such as 1,500")
+    add_table_flags(group)
     meaning = "play the jobs that still wait at the table's end with this run time (default: leave them out)"
     group.add_argument("--backlog", metavar="DURATION", type=_period, help=meaning)
-    meaning = "read the table's column THEIRS as OURS, such as submit=created or duration_h=wall; OURS= reads none"
-    add_repeated(group, "--column", metavar="OURS=THEIRS", type=_column, help=f"{meaning} (may be repeated)")
-    meaning = "how many of Slurm's shares make a GPU, such as shard=8, shard:l40=4 or mps=100 (may be repeated)"
-    add_repeated(group, "--gres-per-gpu", metavar="GRES=N", type=_gres, help=meaning)
     group.add_argument("--gpu-jobs-only", action="store_true", help="leave out the jobs without GPUs")
     meaning = "for a table with starts, leave out what was observed and the kube-like replay"
     group.add_argument("--no-baseline", action="store_true", help=meaning)
     add_run_flags(group)
+
+
+def add_table_flags(group: argparse._ActionsContainer) -> None:
+    """Add the flags that settle what a table of jobs leaves open."""
+    group.add_argument("--date-order", choices=("dmy", "mdy"), help="how to read a date such as 03/04/2026")
+    group.add_argument("--decimal", choices=("point", "comma"), help="how to read a number such as 1,500")
+    meaning = "read the table's column THEIRS as OURS, such as submit=created or duration_h=wall; OURS= reads none"
+    add_repeated(group, "--column", metavar="OURS=THEIRS", type=_column, help=f"{meaning} (may be repeated)")
+    meaning = "how many of Slurm's shares make a GPU, such as shard=8, shard:l40=4 or mps=100 (may be repeated)"
+    add_repeated(group, "--gres-per-gpu", metavar="GRES=N", type=_gres, help=meaning)
 
 
 def add_run_flags(group: argparse._ActionsContainer) -> None:
