@@ -38,8 +38,8 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
 
 @pytest.mark.parametrize(
     "seed",
-    [FIRST_SHARDED, FIRST_MIXED, FIRST_MODELS, FIRST_SERVICES, FIRST_DAY_TWO],
-    ids=["shards", "mixed history", "models", "services", "day two"],
+    [FIRST_SHARDED, FIRST_MIXED, FIRST_MODELS, FIRST_SERVICES, FIRST_DAY_TWO, FIRST_DAY_TWO + 5],
+    ids=["shards", "mixed history", "models", "services", "day two", "a user without a queue"],
 )
 def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:
     done = soak("--first", seed, "--seeds", 1)
