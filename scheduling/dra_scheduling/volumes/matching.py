@@ -204,8 +204,9 @@ def _static_volume(
         return claim.reserved if site.can_access(claim.reserved.access) else None
     # Kubernetes leaves the choice among volumes of one size open, and the other pods may need other nodes.
     widths = {
-        one: breadth(offer.access) if claim.is_shared else (0, 0)
+        one: width
         for offer in offers
+        for width in (breadth(offer.access) if claim.is_shared else (0, 0),)
         for one in offer.volumes
         if claim.volume in one.matches and one.name not in taken
     }
