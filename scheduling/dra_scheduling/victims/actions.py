@@ -349,7 +349,7 @@ def rights_of(
     preempt = Preempt(occupants, preemptor)
     yield preempt
     lower = {attributes for attributes, tier in preempt.tiers.items() if tier != FREE}
-    if lower and has_queue and len(occupants.cluster.queues) > 1:
+    if lower and has_queue and occupants.other_queues(preemptor.job):
         yield ReclaimAndPreempt(
             occupants, preemptor, [one for one in occupants.by_uid.values() if one.attributes in lower]
         )

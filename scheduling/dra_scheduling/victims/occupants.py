@@ -340,6 +340,11 @@ class Occupants:
         """Return those of the pods that take room on a known node."""
         return [one for pod in pods if (one := self.by_uid.get(pod.metadata.uid)) is not None]
 
+    def other_queues(self, job: Job) -> set[str]:
+        """Return the queues besides the job's that have pods, whether or not a Queue of that name exists."""
+        ours = (one for one in self.attribute_counts if one.state is not OccupantState.FOREIGN)
+        return {one.queue for one in ours if not one.manager} - {job.queue}
+
     def has_other_members(self, one: Occupant) -> bool:
         """Whether other members of its job are placed too."""
         return one.is_grouped and sum(map(len, self.groups.get(one.job.key, {}).values())) > 1

@@ -40,8 +40,6 @@ class Reclaim(Rights):
         self._table = cluster.shares.current()
         self._demanding = list(preemptor.needed_pods)
         demand = cluster.charges.demand(self._demanding)
-        ours = (one for one in occupants.attribute_counts if one.state is not OccupantState.FOREIGN)
-        queues = {one.queue for one in ours if not one.manager}
         self._reclaimer = Reclaimer(
             queue=job.queue,
             demand=demand,
@@ -59,7 +57,7 @@ class Reclaim(Rights):
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
         if not (self.refusal or released) and _lacks_kept_quota(occupants, preemptor):
             self.refusal = f"pods of other queues free no room in queue {job.queue}"
-        self._ranks: dict[str, int | str] = dict.fromkeys(sorted(queues - {job.queue}), self.refusal)
+        self._ranks: dict[str, int | str] = dict.fromkeys(sorted(occupants.other_queues(job)), self.refusal)
         guessed = {} if self.refusal else cluster.charges.guessed()
         self._guessed = [VictimCharge(queue=queue, amounts=amounts) for queue, amounts in guessed.items()]
         self._cpu_jobs: dict[JobKey, bool] = {}

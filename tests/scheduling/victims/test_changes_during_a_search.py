@@ -9,7 +9,6 @@ from dra_builders.gpu_worlds import NOW
 from dra_cases.background_worlds import BackgroundWorld
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
-from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.pods import Pod
 
@@ -32,16 +31,21 @@ def remove(world, value):
     (world.api.delete if isinstance(value, Pod) else world.remove)(value)
 
 
-def assert_protections_hold(case, change, value):
+def changed_during_search(case, change, value, *, is_lost):
     world = BackgroundWorld(case, readings=0)
     world.run()
     world.ports["deadlines"].readings = 99_999
     change(world, value)
-    anew = VictimWorld(world.objects)
+    world.finish(is_lost=is_lost)
+    while world.searches.started:
+        world.finish()
+    return world
 
-    world.finish()
 
-    anew.run()
+def assert_protections_hold(case, change, value):
+    # The new search needs the same past: a scheduler keeps the terms of a Queue that it has seen deleted.
+    world, anew = (changed_during_search(case, change, value, is_lost=one) for one in (False, True))
+
     if not anew.victims and "pods that stay" in anew.says.get("h", ""):
         assert world.victims == [], (change.__name__, value.metadata.name, anew.says["h"])
 
@@ -52,3 +56,20 @@ def test_an_outdated_result_evicts_nobody_whom_a_new_search_finds_protected(case
     for value in objects_of(case)[-MOST_OBJECTS:]:
         for change in (relabel, terminate, remove) if isinstance(value, Pod) else (remove,):
             assert_protections_hold(case, change, value)
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+@pytest.mark.parametrize(
+    ("name", "change", "subject", "victims"),
+    [
+        ("a borrower goes, and the pod beside it moves to idle GPUs", terminate, "x", []),
+        ("a borrower goes, and the pod beside it moves to idle GPUs", remove, "x", ["k"]),
+        ("W16 a leaf within its quota pays for its department", remove, "left", ["l"]),
+        ("it goes together with a lower priority of the job's queue", remove, "q", ["b", "l"]),
+    ],
+)
+def test_an_outdated_result_and_a_new_search_have_the_same_victims(name, change, subject, victims, is_lost):
+    (case,) = (one for one in CASES if one["name"] == name)
+    (value,) = (one for one in objects_of(case) if one.metadata.name == subject)
+
+    assert changed_during_search(case, change, value, is_lost=is_lost).victims == victims

@@ -273,7 +273,12 @@ def _units(occupants: Occupants, found: FoundVictims) -> Iterator[Unit]:
 
 
 def _has_changed(units: Sequence[Unit], found: FoundVictims) -> bool:
-    """Whether a pod that was leaving stays, or a nominee has been placed elsewhere."""
+    """Whether a pod that was leaving stays, a nominee has been placed elsewhere, or a reclaim has only moves left."""
+    if moved := set(found.moved):
+        lost = {uid for unit in found.units if unit.tier != FREE for uid in unit.uids} - moved
+        # Moves alone are a consolidation, which has conditions of its own.
+        if lost and all(one.is_leaving for one in occupants_of(units) if one.uid in lost):
+            return True
     places = {place for unit in found.units for place in zip(unit.uids, unit.nodes, strict=True)}
     return any(
         (unit.tier == FREE and not one.is_leaving) or (one.uid, one.node) not in places

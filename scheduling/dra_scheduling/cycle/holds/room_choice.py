@@ -175,7 +175,8 @@ class ClaimChoice:
         """Return the pods to try the job without: those that have passed it and end soon, and those in its quota."""
         job, now, occupants = self._job, self._now, self._occupants
         until = inf if isinstance(found, NoRoom) else found.fit.time
-        if until <= now or not (len(self._cluster.queues) > 1 or Preempt.may_apply(occupants, job)):
+        has_rivals = len(queues := self._cluster.queues) > 1 or (queues and occupants.other_queues(job))
+        if until <= now or not (has_rivals or Preempt.may_apply(occupants, job)):
             return None
         later = [one for one in occupants.by_uid.values() if one.started > first.since and one.hold is None]
         self._times.steps += len(later)
