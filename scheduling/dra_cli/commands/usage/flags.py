@@ -7,7 +7,7 @@ from datetime import date
 
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import FORMATS, add_now, add_output, add_source, settle_view
-from dra_cli.commands.simulate.job_replay.flags import add_table_flags
+from dra_cli.commands.table_flags import add_table_flags
 from dra_cli.sources.scheduler_flags import add_shard
 
 COLUMNS = ("queue", "namespace", "model", "day")

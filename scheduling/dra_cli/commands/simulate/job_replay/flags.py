@@ -12,8 +12,8 @@ from os.path import exists
 from typing import NoReturn
 
 from dra_cli.commands.shared_flags import add_repeated, duration_up_to
+from dra_cli.commands.table_flags import add_table_flags, positive_count
 from dra_cli.simulation.job_replay.options import AmountChange
-from dra_cli.simulation.job_tables.columns import JobField, meaning_of
 from dra_cli.sources.scheduler_flags import REPLAY_SETTINGS, add_setting_flags
 
 AS_GIVEN, OBSERVED, KUBE_LIKE = "as given", "observed", "kube-like"
@@ -63,16 +63,6 @@ def add_replay_flags(command: argparse.ArgumentParser) -> None:
     add_run_flags(group)
 
 
-def add_table_flags(group: argparse._ActionsContainer) -> None:
-    """Add the flags that settle what a table of jobs leaves open."""
-    group.add_argument("--date-order", choices=("dmy", "mdy"), help="how to read a date such as 03/04/2026")
-    group.add_argument("--decimal", choices=("point", "comma"), help="how to read a number such as 1,500")
-    meaning = "read the table's column THEIRS as OURS, such as submit=created or duration_h=wall; OURS= reads none"
-    add_repeated(group, "--column", metavar="OURS=THEIRS", type=_column, help=f"{meaning} (may be repeated)")
-    meaning = "how many of Slurm's shares make a GPU, such as shard=8, shard:l40=4 or mps=100 (may be repeated)"
-    add_repeated(group, "--gres-per-gpu", metavar="GRES=N", type=_gres, help=meaning)
-
-
 def add_run_flags(group: argparse._ActionsContainer) -> None:
     """Add what may differ between the runs of a replay, besides the scheduler's settings."""
 
@@ -97,7 +87,7 @@ def add_run_flags(group: argparse._ActionsContainer) -> None:
     meaning = "hold jobs back until their queue has quota, as Kueue does; the scheduler then has no Queues"
     group.add_argument("--admit-by-quota", action="store_true", help=meaning)
     group.add_argument("--keep-pods", action="store_true", help="let the running pods of the files run on for ever")
-    single("--gpus-per-pod", "N", _count, "the size of a large job's pods (default: the largest node)")
+    single("--gpus-per-pod", "N", positive_count, "the size of a large job's pods (default: the largest node)")
     single("--checkpoint", "DURATION", _interval, "how often jobs save their work, or never (default: 1h)")
     group.add_argument("--annotate-checkpoints", action="store_true", help="let jobs tell the scheduler of checkpoints")
     group.add_argument("--no-time-limits", action="store_true", help="keep the jobs' time limits from the scheduler")
@@ -106,7 +96,7 @@ def add_run_flags(group: argparse._ActionsContainer) -> None:
     single("--node-price", "PRICE", _price, "the price by the hour of nodes without an InstanceType")
     meaning = "let N GPUs fail in 1,000 GPU days (default: none)"
     single("--failure-rate", "N", _rate, meaning)
-    single("--failure-seed", "N", _count, "let other GPUs fail, at other times")
+    single("--failure-seed", "N", positive_count, "let other GPUs fail, at other times")
     single("--mend-time", "DURATION", _period, "how long a failed GPU stays tainted (default: 24h)")
     meaning = "how long a pod with a failed GPU hangs before it fails, unless it is evicted (default: 10m)"
     single("--hang-time", "DURATION", _duration, meaning)
@@ -239,27 +229,6 @@ def _device_class(text: str) -> tuple[str, str]:
     if not device_class:
         raise argparse.ArgumentTypeError(f"expected CLASS or NAME=CLASS, got {text!r}")
     return name, device_class
-
-
-def _column(text: str) -> tuple[str, str]:
-    ours, equals, theirs = text.partition("=")
-    if not equals or meaning_of(ours) is None:
-        raise argparse.ArgumentTypeError(
-            f"expected OURS=THEIRS, where OURS is one of {', '.join(JobField)}, got {text!r}"
-        )
-    return ours, theirs.strip()
-
-
-def _gres(text: str) -> tuple[str, int]:
-    if (found := re.fullmatch(r"(?:gres/)?((?:shard|mps)(?::[^,=]+)?)=(.*)", text.lower())) is None:
-        raise argparse.ArgumentTypeError(f"expected shard=N, shard:TYPE=N, mps=N or mps:TYPE=N, got {text!r}")
-    return found[1], _count(found[2])
-
-
-def _count(text: str) -> int:
-    if not re.fullmatch(r"[1-9][0-9]{0,5}", text):
-        raise argparse.ArgumentTypeError(f"expected a whole number from 1 on, got {text!r}")
-    return int(text)
 
 
 def _interval(text: str) -> float:
