@@ -229,6 +229,9 @@ spec:
                     fairShare: {type: string}
                     allocated: {type: string}
                     requested: {type: string}
+                    setting:
+                      description: The scheduler's DRA_GPU, unless that is the default. The command line counts by it.
+                      type: string
                 users:
                   description: With fairSharing, what the users of this queue alone lately held.
                   type: object

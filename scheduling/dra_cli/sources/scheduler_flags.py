@@ -1,13 +1,16 @@
 """The flags that stand for settings of the scheduler. Names, values and help come from the table of settings."""
 
 import argparse
-from collections.abc import Container
+from collections.abc import Container, Iterable
+from contextlib import suppress
 from enum import Enum
 from functools import partial
 from typing import Any
 
 from dra_cli.emulation.simulated_settings import FOR_FILES, FOR_JOBS
 from dra_scheduling.basics.times import seconds_named
+from dra_scheduling.charges.gpu_setting import gpu_named
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_scheduling.settings.setting import Setting
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS
@@ -57,6 +60,17 @@ def given_settings(arguments: argparse.Namespace) -> dict[str, Any]:
     """Return the values of the scheduling settings among the arguments, by their names in the table."""
     found = {one.field: vars(arguments).get(_ATTRIBUTES.get(one.field, one.field)) for one in SCHEDULING_SETTINGS}
     return {field: value for field, value in found.items() if value is not None}
+
+
+def with_written_gpu(arguments: argparse.Namespace, objects: Iterable[object]) -> argparse.Namespace:
+    """Return the arguments with the scheduler's `DRA_GPU` as the default of `--gpu`, if the Queues agree on it."""
+    written = {one.status.gpus.setting for one in objects if isinstance(one, Queue) and one.status.gpus}
+    if vars(arguments).get("gpu") is None and len(written) == 1:
+        # An empty text stands for the default, and is refused like an invalid one.
+        with suppress(ValueError):
+            gpu_named(text := written.pop())
+            return argparse.Namespace(**{**vars(arguments), "gpu": text})
+    return arguments
 
 
 def add_shard(command: argparse.ArgumentParser) -> None:

@@ -17,7 +17,7 @@ from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.load import SUFFIXES, load
 from dra_cli.sources.opt_in_policy import setting_for, terms_in_force
-from dra_cli.sources.scheduler_flags import given_settings
+from dra_cli.sources.scheduler_flags import given_settings, with_written_gpu
 from dra_cli.sources.shard_filter import ShardFilter, mention_empty_shard, mention_shards, shards_among
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.errors import ApiError
@@ -99,6 +99,12 @@ class Snapshot:
         self.server_version, features = version, self.settings.features.on_server(version)
         if features != self.settings.features:
             self.arguments = argparse.Namespace(**{**vars(self.arguments), "features": features})
+            self.settings = simulated_settings(**given_settings(self.arguments))
+
+    def set_written_gpu(self, objects: Iterable[object]) -> None:
+        """Count GPUs as the scheduler of these objects does. That cannot change once `cluster` is read."""
+        if "cluster" not in vars(self):
+            self.arguments = with_written_gpu(self.arguments, objects)
             self.settings = simulated_settings(**given_settings(self.arguments))
 
     @property
@@ -229,6 +235,7 @@ def snapshots(
             _insist(live, kinds, everywhere=scope is ReadScope.ALL or arguments.all_namespaces)
         mention_gaps(live)
         snapshot.now = arguments.now or time_now()
+        snapshot.set_written_gpu(value for _, _, value in changes)
         for change in changes:
             snapshot.change(*change)
         yield snapshot

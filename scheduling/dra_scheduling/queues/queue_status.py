@@ -86,11 +86,12 @@ def quantities(amounts: Amounts) -> dict[str, Quantity]:
     }
 
 
-def queue_status(figures: QueueFigures, before: QueueStatus, now: str) -> QueueStatus:
+def queue_status(figures: QueueFigures, before: QueueStatus, now: str, gpu_setting: str = "") -> QueueStatus:
     """Return the status that the queue should have. `now` is RFC 3339 text, for conditions that change."""
     conditions = before.conditions
     for condition in _conditions(figures):
         conditions = with_condition(conditions, replace(condition, last_transition_time=now))
+    gpus = (_rounded(one.get(GPU, 0)) for one in (figures.fair_share, figures.allocated, figures.requested))
     return QueueStatus(
         child_queues=figures.children,
         allocated=quantities(figures.allocated),
@@ -99,9 +100,7 @@ def queue_status(figures: QueueFigures, before: QueueStatus, now: str) -> QueueS
         fair_share=quantities(figures.fair_share),
         conditions=conditions,
         users=before.users,
-        gpus=ShownGPUs(
-            *(_rounded(one.get(GPU, 0)) for one in (figures.fair_share, figures.allocated, figures.requested))
-        ),
+        gpus=replace(ShownGPUs(*gpus), setting=gpu_setting),
     )
 
 

@@ -196,3 +196,22 @@ def test_an_evicted_job_without_a_group_has_one_row(world, tmp_path, phase, labe
 
     assert (found["name"], found["state"], found["queue"], found["reason"]) == ("job", *row)
     assert ("its pods return" in page, "/evictions?namespace=" in page) == (phase != "Running", not phase)
+
+
+@pytest.mark.parametrize(
+    ("written", "words", "devices"),
+    [
+        (("other.example.com",), (), {}),
+        (("other.example.com",), ("--gpu", "gpu.nvidia.com"), {"gpu": "4"}),
+        (("other.example.com", ""), (), {"gpu": "4"}),
+        (("no class",), (), {"gpu": "4"}),
+    ],
+)
+def test_gpus_count_by_the_setting_that_the_queues_agree_on(world, tmp_path, written, words, devices):
+    for one, setting in zip(world.queues.values(), written, strict=False):
+        one["status"] = {"gpus": {"setting": setting}}
+
+    with HttpFront(world.objects) as server:
+        ended = dra("jobs", "--state", "running", "--kubeconfig", str(server.kubeconfig(tmp_path)), *words)
+
+    assert [one["devices"] for one in json.loads(ended.out)] == [devices]

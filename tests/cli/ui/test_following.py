@@ -7,6 +7,7 @@ import pytest
 
 from dra_apiserver.http_front import HttpFront
 from dra_browser.served_view import ServedView
+from dra_cases.stuck_jobs import sound_job
 from dra_cases.waiting_pods import waiting_pod
 from dra_controlplane.waiting import wait_until
 
@@ -88,3 +89,13 @@ def test_a_user_of_one_namespace_sees_it_and_what_is_hidden(tmp_path: Path) -> N
             page = until(view, "jobs", "job-own", "job-later", "You see namespace team only", "resourceslices")
 
     assert "job-foreign" not in page
+
+
+@pytest.mark.parametrize("setting", ["", "other.example.com"])
+def test_it_counts_gpus_as_the_scheduler_does(tmp_path, setting):
+    world = sound_job(1, 2, 2, is_gang=True)
+    world.run("n0", range(4))
+    world.queues["team"]["status"] = {"gpus": {"setting": setting}}
+
+    with HttpFront(world.objects) as server, ServedView("--kubeconfig", server.kubeconfig(tmp_path)) as view:
+        assert ("4 gpu" in until(view, "jobs", "on-n0-0")) == (not setting)

@@ -1,6 +1,8 @@
 """Device hours outlast the scheduler that counted them."""
 
 import json
+import subprocess
+import sys
 
 import pytest
 
@@ -65,3 +67,25 @@ def test_a_pod_that_runs_through_a_crash_is_counted_once_for_every_second(site, 
     assert "The records begin at" in shown.err
     assert dra(*words, "-f", "-", text=dra("dump", *login).out).out == shown.out
     assert "2020-01-01" not in str(site.api.items(OF_CLUSTER["DailyUsage"]))
+
+
+def test_commands_count_gpus_as_the_scheduler_does(site, apart, tmp_path):
+    site.gpu_node("n1", 2)
+    site.gpu_template(gpus := site.gpu_class(), count=2)
+    site.pod("p", from_template("gpu", "gpus"))
+    operator = apart.operators.add("counting", roles="scheduler,binder", account="dra-scheduler", gpu=gpus)
+    operator.run()
+    site.ended("p")
+    name = site.named("team")
+    site.create({"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": name}, "spec": {}})
+    wait_until(lambda: site.api.get(OF_CLUSTER["Queue"], name).get("status"), "the Queue's status")
+    operator.terminate()
+    words, table = ("-n", site.namespace, "--kubeconfig", str(operator.kubeconfig)), tmp_path / "jobs.csv"
+
+    shown = dra("jobs", *words)
+    with subprocess.Popen([sys.executable, "-m", "dra_cli", "record", table, *words], stderr=subprocess.PIPE) as run:
+        assert any(line.startswith(b"recording") for line in run.stderr)
+        run.terminate()
+
+    assert [one["devices"] for one in json.loads(shown.out)] == [{"gpu": "2"}]
+    assert ",pods=1 gpus=2 " in table.read_text()

@@ -155,7 +155,7 @@ class SchedulerRole:
         self._stores_holds = HOLD_SETS in served
         if not self._stores_holds:
             log("holds").warning("the CRD holdsets.dra-scheduler.dev is not installed, so a restart loses all holds")
-        self._queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit))
+        self._queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit), settings.gpu)
         self._models_in_use = loop.cluster.charges.models_in_use if settings.usage_days else None
         self._usage_sampler = DeviceUsageSampler(loop.cluster, self._deliver_usage)
         self._is_loaded = self._has_lists = False

@@ -76,6 +76,8 @@ class ShownGPUs(Value, frozen=True):
     fair_share: str = ""
     allocated: str = ""
     requested: str = ""
+    setting: str = ""
+    """The scheduler's `DRA_GPU`, unless that is the default."""
 
 
 class UserUsage(Value, frozen=True):

@@ -11,6 +11,7 @@ from dra_operator.logs import log
 from dra_operator.metrics import JOB_WAIT_SECONDS, QUEUE_CHARGED, QUEUE_FAIR_SHARE, QUEUE_QUOTA, QUEUE_REQUESTED
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.charges.capacity import ResourceView
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT
 from dra_scheduling.charges.unlisted_classes import by_resource, unlisted_in
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.queues.amounts import INFINITE, Amounts
@@ -39,12 +40,15 @@ class QueueSample(msgspec.Struct, frozen=True):
     queues: Mapping[str, QueueFigures]
     users: Mapping[str, Mapping[str, Amounts]] = {}
     """By queue with `fairSharing`, what each user holds."""
+    gpu_setting: str = ""
+    """`DRA_GPU`, unless it is the default."""
 
 
 class QueueSampler:
     """Delivers samples while the cluster has Queues."""
 
-    def __init__(self, cluster: Cluster, deliver: Callable[[QueueSample], None]) -> None:
+    def __init__(self, cluster: Cluster, deliver: Callable[[QueueSample], None], gpu: str = DEFAULT_GPU_TEXT) -> None:
+        self._gpu_setting = "" if gpu == DEFAULT_GPU_TEXT else gpu
         self._cluster = cluster
         self._deliver = deliver
         self._due = 0.0
@@ -70,7 +74,7 @@ class QueueSampler:
             if count == READS_AT_ONCE:
                 return now
             users = self._cluster.users.sample()
-            self._deliver(QueueSample(now, self._cluster.charges.total(), dict(self._queues), users))
+            self._deliver(QueueSample(now, self._cluster.charges.total(), dict(self._queues), users, self._gpu_setting))
         except Exception as error:  # noqa: BLE001  scheduling goes on without a report
             self._table = None
             _log.error("the figures of the queues could not be read", exc_info=error)

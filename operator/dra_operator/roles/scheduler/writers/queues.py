@@ -85,7 +85,8 @@ class QueueWriter(Writer):
         meter, record = self._user_meters.get(name), self._cache.get(QueueUsage, ObjectKey("", self._record))
         users = meter.averaged_into(queue.status.users, record) if meter else None
         if written != (queue.metadata.uid, figures) or users is not queue.status.users:
-            status = replace(queue_status(figures, queue.status, time_of(self._sample.time)), users=users)
+            now, setting = time_of(self._sample.time), self._sample.gpu_setting
+            status = replace(queue_status(figures, queue.status, now, setting), users=users)
             if status != queue.status:
                 await self._put(replace(queue, status=status))
                 self._announce(queue, status)
