@@ -24,6 +24,7 @@ from dra_kube.errors import ApiError
 from dra_scheduling.basics.server_versions import ServerVersion
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
@@ -101,10 +102,10 @@ class Snapshot:
             self.arguments = argparse.Namespace(**{**vars(self.arguments), "features": features})
             self.settings = simulated_settings(**given_settings(self.arguments))
 
-    def set_written_gpu(self, objects: Iterable[object]) -> None:
-        """Count GPUs as the scheduler of these objects does. That cannot change once `cluster` is read."""
+    def set_written_gpu(self) -> None:
+        """Count GPUs as the scheduler of the Queues does. That cannot change once `cluster` is read."""
         if "cluster" not in vars(self):
-            self.arguments = with_written_gpu(self.arguments, objects)
+            self.arguments = with_written_gpu(self.arguments, self.by_key(Queue).values())
             self.settings = simulated_settings(**given_settings(self.arguments))
 
     @property
@@ -235,9 +236,9 @@ def snapshots(
             _insist(live, kinds, everywhere=scope is ReadScope.ALL or arguments.all_namespaces)
         mention_gaps(live)
         snapshot.now = arguments.now or time_now()
-        snapshot.set_written_gpu(value for _, _, value in changes)
         for change in changes:
             snapshot.change(*change)
+        snapshot.set_written_gpu()
         yield snapshot
 
 

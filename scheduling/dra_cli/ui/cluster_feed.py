@@ -54,7 +54,6 @@ class ClusterFeed:
         if not self._is_listed:
             snapshot = self._thread.site.snapshot
             snapshot.set_server_version(self._live.server_version())
-            snapshot.set_written_gpu(value for _, _, value in changes)
             snapshot.unseen = frozenset(kind.model for kind in self._live.unseen)
             snapshot.is_partial = self._live.is_partial
             self._is_listed = True

@@ -146,6 +146,8 @@ class SiteThread:
             except Exception as error:  # noqa: BLE001  one object must not end the view
                 self.report(error)
         if not self.is_ready:
+            if self.site.is_live:
+                self.site.snapshot.set_written_gpu()
             for request in self._first_pages():
                 self._guarded(request, partial(self.site.begin, request))
             self._sample()

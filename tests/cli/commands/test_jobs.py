@@ -12,6 +12,7 @@ from dra_cases.web_sites import site_of_files
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_cli.sources.snapshots import time_now
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.model.shards import SHARD_LABEL
 
 
 @pytest.fixture
@@ -204,14 +205,24 @@ def test_an_evicted_job_without_a_group_has_one_row(world, tmp_path, phase, labe
         (("other.example.com",), (), {}),
         (("other.example.com",), ("--gpu", "gpu.nvidia.com"), {"gpu": "4"}),
         (("other.example.com", ""), (), {"gpu": "4"}),
+        (("other.example.com", ""), ("--shard", "default"), {}),
         (("no class",), (), {"gpu": "4"}),
     ],
 )
 def test_gpus_count_by_the_setting_that_the_queues_agree_on(world, tmp_path, written, words, devices):
     for one, setting in zip(world.queues.values(), written, strict=False):
         one["status"] = {"gpus": {"setting": setting}}
+    world.queues["web"]["metadata"]["labels"] = {SHARD_LABEL: "b"}
 
     with HttpFront(world.objects) as server:
         ended = dra("jobs", "--state", "running", "--kubeconfig", str(server.kubeconfig(tmp_path)), *words)
 
     assert [one["devices"] for one in json.loads(ended.out)] == [devices]
+
+
+def test_the_list_of_devices_follows_that_setting_too(world, tmp_path):
+    world.queues["team"]["status"] = {"gpus": {"setting": "example.com/card"}}
+    world.nodes[0]["status"]["allocatable"]["example.com/card"] = "2"
+
+    with HttpFront(world.objects) as server:
+        assert "example.com/card" in dra("devices", "--kubeconfig", str(server.kubeconfig(tmp_path))).out

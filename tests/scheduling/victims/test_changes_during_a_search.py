@@ -9,6 +9,7 @@ from dra_builders.gpu_worlds import NOW
 from dra_cases.background_worlds import BackgroundWorld
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import MOST_ROUNDS
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.pods import Pod
 
@@ -37,9 +38,11 @@ def changed_during_search(case, change, value, *, is_lost):
     world.ports["deadlines"].readings = 99_999
     change(world, value)
     world.finish(is_lost=is_lost)
-    while world.searches.started:
+    for _ in range(MOST_ROUNDS):
+        if not world.searches.started:
+            return world
         world.finish()
-    return world
+    raise AssertionError("the searches do not end")
 
 
 def assert_protections_hold(case, change, value):

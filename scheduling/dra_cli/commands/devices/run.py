@@ -17,6 +17,7 @@ from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
@@ -50,7 +51,7 @@ class _Sums(NamedTuple):
 
 def run_devices(arguments: argparse.Namespace) -> int:
     """List devices with who has them, and their sums by model and node. Raises `UnusableInputError`."""
-    optional = (Node, Pod, DeviceTaintRule, DeviceClass, HoldSet, BindRequest)
+    optional = (Node, Pod, DeviceTaintRule, DeviceClass, HoldSet, BindRequest, Queue)
     return run_listing(arguments, device_listing, (ResourceClaim, ResourceSlice), optional)
 
 

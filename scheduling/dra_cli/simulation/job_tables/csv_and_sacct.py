@@ -208,11 +208,10 @@ class _RowReader:
             yield f"{sheet.columns[JobField.ELIGIBLE]} is the arrival of {jobs} that could not start at once"
         for kind, count in self._parts.items():
             jobs = counted(count, "job")
-            remedy = "--device-class maps their type"
+            remedy = "a replay's --device-class maps their type"
             if kind in _SHARES:
                 remedy = f"--gres-per-gpu {kind.removeprefix('gres/')}=N says how many make a GPU"
-            whole = f"but the replay gives whole ones, unless {remedy}"
-            yield f"{jobs} had parts of GPUs ({kind}), {whole}: use and waits are too high"
+            yield f"{jobs} had parts of GPUs ({kind}), which count as whole ones unless {remedy}: figures are too high"
 
     def _notes_on_columns(self) -> Iterator[str]:
         sheet = self._sheet
