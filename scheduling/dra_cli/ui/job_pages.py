@@ -21,7 +21,8 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.jobs.job import LONE_POD, JobKey
+from dra_scheduling.charges.protection import class_protects
+from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PriorityClass
 from dra_scheduling.model.ids import ObjectKey
@@ -103,7 +104,7 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
         "is_pod": report.key.kind == LONE_POD,
         "membership": pod and cluster.jobs.membership(pod),
         "has_queues": bool(cluster.queues) or snapshot.is_partial,
-        "protected": sum(not cluster.charges.is_preemptible(one) for one in report.pods),
+        "preemptibility": _preemptibility(snapshot, job, report.pods) if job else "",
         "is_priority_known": not (job and job.priority_class and PriorityClass in snapshot.unseen),
         "states": {state.value: states[state] for state in MemberState if states[state]},
         "members": members,
@@ -152,6 +153,18 @@ def _verdicts(snapshot: Snapshot, request: PageRequest, report: JobReport) -> di
 def _by_cause(holds: Sequence[HoldRow]) -> list[list[HoldRow]]:
     """Return the holds that differ only in their nodes together."""
     return list(grouped_by(holds, lambda one: (one.what, one.reason, one.until)).values())
+
+
+def _preemptibility(snapshot: Snapshot, job: Job, pods: Sequence[Pod]) -> str:
+    cluster = snapshot.cluster
+    if pods and (cluster.queues or not snapshot.is_partial):
+        found = {bool(cluster.charges.why_protected(one)) for one in pods}
+    else:
+        # A partial view may lack the Queues.
+        has_queues = bool(cluster.queues) or snapshot.is_partial
+        found = {not cluster.charges.is_preemptible(one) for one in pods} or {not job.may_borrow_whole}
+        found = found if class_protects(job, has_queues=has_queues) else {False}
+    return "partly preemptible" if len(found) > 1 else "not preemptible" if True in found else "preemptible"
 
 
 def _troubles(snapshot: Snapshot, report: JobReport) -> list[str]:

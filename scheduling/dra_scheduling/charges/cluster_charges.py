@@ -15,6 +15,7 @@ from dra_scheduling.charges.entries import ChargeSources, ClaimEntry, EntryReade
 from dra_scheduling.charges.models_in_use import ModelsInUse
 from dra_scheduling.charges.paused_queues import PausedQueues
 from dra_scheduling.charges.protected_pods import ProtectedPods
+from dra_scheduling.charges.protection import Protection
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
 from dra_scheduling.charges.restricted_nodes import barrier_of, is_down
 from dra_scheduling.charges.usable_requests import UsableRequests
@@ -154,13 +155,23 @@ class ClusterCharges:
         """Return the part of `staying` that may not be evicted."""
         return self._figure(queue, Figure.NON_PREEMPTIBLE)
 
+    def why_protected(self, pod: Pod, job: Job | None = None, placed: Sequence[Assignment] = ()) -> Protection:
+        """Return why the pod is no victim. A waiting one is judged as if it ran, with `placed` at just these places."""
+        job = job or self.sources.jobs.job_of(pod)
+        self.settle_protection()
+        if found := self.protection.reason(pod, job):
+            return found
+        is_waiting = self.protection and (placed or self.sources.placements.commitment_of(pod.key) is None)
+        has_quota = is_waiting and self.would_protect([one.pod for one in placed] or [pod], placed)
+        return Protection.QUOTA if has_quota else Protection.NONE
+
     def is_preemptible(self, pod: Pod, job: Job | None = None) -> bool:
-        """Whether the pod may run above its queue's quota, and be evicted. Its `job` saves looking that up."""
+        """Whether the pod needs and uses no quota. To learn whether it can be a victim, ask `why_protected`."""
         job = job or self.sources.jobs.job_of(pod)
         if self.protection and not self._journal.is_open:
             # Only what is placed can be protected, so a waiting pod need not have the book settled.
             is_waiting = self.sources.placements.commitment_of(pod.key) is None
-            if is_waiting and (job.is_preemptible or self.protection.may_borrow(pod, job)):
+            if is_waiting and (job.may_borrow_whole or self.protection.may_borrow(pod, job)):
                 return True
             self.book()
         return self.protection.is_preemptible(pod.key, job)

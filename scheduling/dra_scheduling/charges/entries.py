@@ -50,7 +50,7 @@ IsPreemptible = Callable[[ObjectKey, Job], bool]
 
 def as_its_job(_key: ObjectKey, job: Job) -> bool:
     """Whether a pod is preemptible, for readers that look at no quota."""
-    return job.is_preemptible
+    return job.may_borrow_whole
 
 
 class ChargeSources(OldTuple, frozen=True, gc=True):

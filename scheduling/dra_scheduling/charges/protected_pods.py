@@ -15,6 +15,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.charges.entries import ChargeSources
+from dra_scheduling.charges.protection import Protection, class_protects, is_infrastructure
 from dra_scheduling.charges.queue_sums import Figure, Stage
 from dra_scheduling.charges.replica_quota import Needs, PlacedReplica, ReplicaQuota, ReplicaRank
 from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey
@@ -101,15 +102,23 @@ class ProtectedPods:
         """Whether the job's pod or held place may run above the quota, and be evicted."""
         if key in self.in_quota:
             return False
-        if job.is_preemptible or key in self._surplus or key in self.ceded:
+        if job.may_borrow_whole or key in self._surplus or key in self.ceded:
             return True
         return (pod := self._sources.placements.pods.get(key)) is not None and self.may_borrow(pod, job)
+
+    def reason(self, pod: Pod, job: Job) -> Protection:
+        """Return why the job's pod or held place is no victim."""
+        if job.immunity:
+            return Protection.MANAGER
+        if not self.is_preemptible(pod.key, job) and class_protects(job, has_queues=bool(self._tree)):
+            return Protection.QUOTA if pod.key in self.in_quota else Protection.CLASS
+        return Protection.INFRASTRUCTURE if is_infrastructure(pod) else Protection.NONE
 
     def may_borrow(self, pod: Pod, job: Job) -> bool:
         """Whether the pod is of a replica that is protected within the quota, and borrows beyond it."""
         if not (self._jobs.serves(pod) and self._tree) or job.manager:
             return False
-        if job.is_preemptible:
+        if job.may_borrow_whole:
             return not (job.preemptibility or job.names_priority)
         return job.preemptibility == SEMI_PREEMPTIBLE or self.is_surge(pod)
 
@@ -118,7 +127,7 @@ class ProtectedPods:
         if not (self._tree and self._jobs.rollouts.role_of(pod)):
             return False
         job = self._jobs.job_of(pod)
-        return not (job.is_preemptible or job.manager or job.preemptibility == SEMI_PREEMPTIBLE)
+        return not (job.may_borrow_whole or job.manager or job.preemptibility == SEMI_PREEMPTIBLE)
 
     def is_surging(self, service: ServiceKey) -> bool:
         """Whether the service has a placed pod that `is_surge`, and is above the quota."""
@@ -144,7 +153,7 @@ class ProtectedPods:
 
         Otherwise it would lose its quota to a borrower whenever one of its pods is replaced.
         """
-        is_serving = self._tree and not (job.is_preemptible or job.manager) and self._jobs.serves(pod)
+        is_serving = self._tree and not (job.may_borrow_whole or job.manager) and self._jobs.serves(pod)
         return bool(is_serving and self._jobs.service_created(pod))
 
     def correction(self, pod: Pod, queue: str, resource: str) -> int:
@@ -384,7 +393,7 @@ class ProtectedPods:
         charged = (_charges(book, job, [pod.key for pod in pods]).values() for pods in parts)
         if parts[1:] and (at := next((at for at, some in enumerate(charged) if any(map(has_devices, some))), 1)):
             parts = [parts[0] + parts[at], *parts[1:at], *parts[at + 1 :]]
-        is_surge = not job.is_preemptible and job.preemptibility != SEMI_PREEMPTIBLE
+        is_surge = not job.may_borrow_whole and job.preemptibility != SEMI_PREEMPTIBLE
         first = known[0] if known else None
         for number, pods in enumerate(filter(None, parts), len(known)):
             is_firm = first.is_firm if first else is_surge and not any(map(self.is_surge, pods))
@@ -428,7 +437,7 @@ class ProtectedPods:
         if claim not in self._paid:
             pods = (self._sources.placements.pods[key] for key in book.pods_of[claim] - self._surplus)
             users = ((pod, self._jobs.job_of(pod)) for pod in pods if self._stays(pod))
-            self._paid[claim] = not all(job.is_preemptible or self.may_borrow(pod, job) for pod, job in users)
+            self._paid[claim] = not all(job.may_borrow_whole or self.may_borrow(pod, job) for pod, job in users)
         return self._paid[claim]
 
     def has_quota(self, job: Job, amounts: Amounts) -> bool:
@@ -439,7 +448,7 @@ class ProtectedPods:
         if any(one > tree.terms(key[0]).allowance(key[1]).quota for key, one in self._needs(job, amounts).items()):
             return False
         written = tree.terms(job.queue).paths
-        return has_devices(amounts) or not job.is_preemptible or any(name in written for name in amounts)
+        return has_devices(amounts) or not job.may_borrow_whole or any(name in written for name in amounts)
 
     def _needs(self, job: Job, amounts: Amounts) -> Needs:
         return {

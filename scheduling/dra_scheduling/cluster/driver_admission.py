@@ -107,9 +107,7 @@ class DriverAdmission:
     def _holds_back_first(self, driver: Pod, job: Job) -> bool:
         """Whether an idle driver counts for the first one of a queue or priority, whose executors may preempt."""
         other, now = self._jobs.job_of(driver), self._reserved.now
-        gives_way = other.queue == job.queue and (
-            self._charges.is_preemptible(driver) or not (other.preemptibility or self._sources.tree)
-        )
+        gives_way = other.queue == job.queue and not self._charges.why_protected(driver, other)
         return not gives_way and now <= start_of(driver, now) + PATIENCE_SECONDS
 
     def _beyond_reclaim(self, pod: Pod, job: Job, idle: Sequence[Pod]) -> Iterator[Pod]:
@@ -122,7 +120,7 @@ class DriverAdmission:
         left: dict[str, Amounts] = {}
         for driver in sorted(idle, key=lambda one: one.rank, reverse=True):
             other = self._jobs.job_of(driver)
-            is_exposed = may_reclaim and charges.is_preemptible(driver, other)
+            is_exposed = may_reclaim and not charges.why_protected(driver, other)
             if is_exposed and other.queue != job.queue and tree.refusal(other.queue) is None:
                 side, held = tree.diverging_ancestors(job.queue, other.queue)[1], charges.held_by((driver,))
                 used = left.get(side, charges.staying(side))

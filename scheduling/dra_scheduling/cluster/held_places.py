@@ -94,6 +94,6 @@ def charge_for(cluster: Cluster, pod: Pod) -> HoldCharge:
         own = (book.claims[key].own for key in known if sum(book.users[key].values()) == 1)
         amounts = dict(sum_of(one.demand.expected for one in (entry.own, *own)))
     charges = cluster.charges
-    borrows = not job.is_preemptible and (charges.is_preemptible(pod, job) or charges.protection.may_borrow(pod, job))
+    borrows = not job.may_borrow_whole and (charges.is_preemptible(pod, job) or charges.protection.may_borrow(pod, job))
     preemptibility = PREEMPTIBLE if borrows else job.preemptibility
     return HoldCharge(queue=job.queue, amounts=amounts, priority=job.priority, preemptibility=preemptibility)

@@ -19,7 +19,7 @@ from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job, is_cpu_pod
 from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
-from dra_scheduling.jobs.system_pods import is_agent, is_system_pod
+from dra_scheduling.jobs.system_pods import is_agent
 from dra_scheduling.model.crds.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts, has_devices
@@ -87,7 +87,7 @@ def job_rank(table: ShareTable, queue: str, demand: Amounts, *, gives_way: bool)
 
 def gives_way_to_devices(jobs: JobIndex, job: Job, pod: Pod) -> bool:
     """Whether the pod is preemptible, has no devices, and is no launcher or driver of pods with some."""
-    if not (job.is_preemptible and is_cpu_pod(pod)):
+    if not (job.may_borrow_whole and is_cpu_pod(pod)):
         return False
     return not (job.is_gang or jobs.is_vital(pod)) or is_cpu_job(jobs, job)
 
@@ -282,15 +282,13 @@ class ReservedNodes(OldReservedNodes):
         if not terms.takes_back:
             return inf
         job, tree = self.sources.jobs.job_of(pod), self.sources.tree
-        if job.immunity or (not self._charges.is_preemptible(pod, job) and (job.preemptibility or tree)):
-            return inf
-        if self._charges.may_become_protected(pod, job):
+        if self._charges.may_become_protected(pod, job) or self._charges.why_protected(pod, job):
             return inf
         if tree and job.queue != terms.queue:
             has_right = terms.may_reclaim and not job.is_guest and self._exceeds_quota(pod, job.queue, terms)
         else:
             has_right = job.priority < terms.priority and (job.names_priority or not terms.spares_unnamed)
-        if not has_right or is_system_pod(pod) or self.is_protected(pod, self.now):
+        if not has_right or self.is_protected(pod, self.now):
             return inf
         safe_until = start_of(pod, self.now) + (tree.min_runtime(terms.queue, job.queue) if tree else 0)
         return safe_until if self.now < safe_until else -inf

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, TopologyConstraint
 from dra_scheduling.model.pods import Pod, PodResourceClaim, Rank
@@ -257,9 +258,11 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
         return self.is_gang or not self.is_evicted_singly
 
     @property
-    def is_preemptible(self) -> bool:
-        """Whether all of it may borrow; by KAI's default, below priority 100. For a pod, ask `ClusterCharges`."""
+    def may_borrow_whole(self) -> bool:
+        """Whether all of it may borrow; by KAI's default, below priority 100. A pod may still be protected."""
         return self.preemptibility == PREEMPTIBLE if self.preemptibility else self.priority < NON_PREEMPTIBLE_PRIORITY
+
+    is_preemptible = OldAttribute("may_borrow_whole")
 
     @property
     def rank(self) -> Rank:

@@ -13,6 +13,7 @@ from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import add_count, discard_member
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.charges.protection import Protection, is_infrastructure
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import held_by
@@ -24,7 +25,6 @@ from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.priority_classes import names_priority
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
-from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import EXACT_COUNT, AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, Hold, HoldCharge
 from dra_scheduling.model.crds.podgroups import PREEMPTIBLE
@@ -32,7 +32,7 @@ from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.change_log import Everything
-from dra_scheduling.state.node_state import DAEMON_SET, charge_of
+from dra_scheduling.state.node_state import charge_of
 from dra_scheduling.victims.harm import Harm, HarmChanges, harm_of
 from dra_scheduling.victims.search.node_bounds import NodeBounds
 
@@ -70,6 +70,7 @@ class VictimAttributes(NamedTuple):
     harm: Harm = Harm.RESTART
     is_overrun: bool = False
     """Whether it has outrun its queue's `maxRunTime`."""
+    protection: Protection = Protection.NONE
 
     @property
     def may_move(self) -> bool:
@@ -98,7 +99,7 @@ class Occupant:
             job.priority,
             cluster.charges.protection.is_preemptible(pod.key, job),
             bool(job.preemptibility),
-            _is_infrastructure(pod),
+            is_infrastructure(pod),
             job.manager,
             job.immunity,
             is_cpu_pod(pod),
@@ -106,6 +107,7 @@ class Occupant:
             is_in_quota=pod.key in cluster.charges.protection.in_quota,
             harm=harm_of(cluster.jobs, pod, job) if is_running else Harm.RESTART,
             is_overrun=cluster.run_limits.is_over(pod, job),
+            protection=cluster.charges.protection.reason(pod, job),
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
@@ -500,14 +502,6 @@ def _job_of(cluster: Cluster, hold: Hold) -> Job:
     return replace(
         cluster.jobs.whole(job), queue=charge.queue, priority=priority, names_priority=is_named, manager=manager
     )
-
-
-def _is_infrastructure(pod: Pod) -> bool:
-    """Whether it is a system pod or a node's agent, such as the driver without which the preemptor would not start."""
-    owner = pod.metadata.controller
-    is_daemon = owner is not None and owner.kind == DAEMON_SET
-    is_agent = is_daemon and not pod.has_claims and not any(map(is_extended_name, charge_of(pod, ()).amounts))
-    return is_agent or is_system_pod(pod)
 
 
 def _state_of(cluster: Cluster, pod: Pod) -> OccupantState:

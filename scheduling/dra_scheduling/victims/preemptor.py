@@ -59,7 +59,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def is_preemptible(self) -> bool:
         """Whether the pods can be victims once they are placed."""
-        return (self.may_borrow or self.job.is_preemptible) and not self.is_in_quota
+        return (self.may_borrow or self.job.may_borrow_whole) and not self.is_in_quota
 
     @property
     def outranks_equals(self) -> bool:

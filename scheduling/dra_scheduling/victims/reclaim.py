@@ -43,7 +43,7 @@ class Reclaim(Rights):
         self._reclaimer = Reclaimer(
             queue=job.queue,
             demand=demand,
-            is_preemptible=preemptor.may_borrow or job.is_preemptible,
+            is_preemptible=preemptor.may_borrow or job.may_borrow_whole,
             released=released,
             returning=_being_moved(cluster),
             optional=cluster.charges.optional_models(self._demanding),

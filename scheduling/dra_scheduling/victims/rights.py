@@ -6,6 +6,7 @@ from typing import ClassVar, Self
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.charges.protection import Protection
 from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.jobs.job import GUESTS, Job
 from dra_scheduling.jobs.priority_classes import has_default_class
@@ -26,6 +27,7 @@ EQUAL_OR_HIGHER = "of equal or higher priority"
 GUEST = "guests, which are outside the queues"
 LAST_REPLICA = "the last ready replica of their service"
 RANKED_ABOVE = "ranked above the victims by"
+_EXEMPTIONS = {Protection.QUOTA: IN_QUOTA, Protection.CLASS: NOT_PREEMPTIBLE, Protection.INFRASTRUCTURE: INFRASTRUCTURE}
 
 
 class Rights:
@@ -145,11 +147,9 @@ class Rights:
         """Return why such pods stay, whichever queue they are in; empty if they need not."""
         if attributes.manager == GUESTS and self._cluster.queues and not self._job.manager:
             return GUEST
-        may_go = attributes.may_move if self.has_moves else attributes.is_preemptible
-        # Without queues, a priority of 100 is as good as any other, as in kube-scheduler.
-        if not may_go and (attributes.is_preemptibility_set or self._cluster.queues):
-            return IN_QUOTA if attributes.is_in_quota else NOT_PREEMPTIBLE
-        return INFRASTRUCTURE if attributes.is_infrastructure else ""
+        if self.has_moves and attributes.may_move and not attributes.is_infrastructure:
+            return ""
+        return _EXEMPTIONS.get(attributes.protection, "")
 
     def _verdict(self, attributes: VictimAttributes) -> Tier | str:
         state = attributes.state

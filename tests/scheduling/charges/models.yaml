@@ -172,6 +172,10 @@ so does a gang that borrows:
   <<: *second
   groups: {g: {min: 2, queue: a}}
   pods: {<<: *line, a5: {gpus: 2, count: 2, group: g, only: big}}
+a replica within its quota is no borrower:
+  <<: *second
+  pods: {<<: *line, a5: {gpus: 4, only: big, replicaOf: web}}
+  ends: {a@small: 1, a@big: 1, b@small: 1}
 a nominee gives way before it is bound, though another pod of its queue is being bound:
   quotas: {a: {models: {small: {quota: 1}}}, b: {models: {small: {quota: 3}}}, c: {quota: 1}}
   pods:

@@ -114,9 +114,9 @@ def test_a_group_has_the_priority_of_its_class_or_else_of_its_pods() -> None:
     high, jobs = PriorityClass(ObjectMeta(name="high"), 100), world.scheduler.cluster.jobs
 
     world.put(high)
-    assert [(job.priority, job.is_preemptible) for job in jobs] == [(100, False)]
+    assert [(job.priority, job.may_borrow_whole) for job in jobs] == [(100, False)]
     world.remove(high)
-    assert [(job.priority, job.is_preemptible) for job in jobs] == [(7, True)]
+    assert [(job.priority, job.may_borrow_whole) for job in jobs] == [(7, True)]
 
 
 @pytest.fixture(params=["one bind failed", "restarted between two writes"])

@@ -76,8 +76,7 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
         queue=job.queue if cluster.queues and not job.manager else None,
         priority=job.priority,
         guest=job.is_guest,
-        preemptible=not job.admitted_by
-        and (cluster.charges.is_preemptible(pod, job) or not (cluster.queues or job.preemptibility)),
+        preemptible=not cluster.charges.why_protected(pod, job),
         gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
         preemption=cluster.jobs.named(search.message) if victims is None else choice_text(victims),
         victims=victims,
@@ -122,7 +121,7 @@ def replica_safety(cluster: Cluster, pod: Pod) -> str:
     is_ours = cluster.queues and pod.spec.scheduler_name in cluster.scheduler_names
     if not (is_running and is_ours and cluster.jobs.serves(pod)) or cluster.jobs.job_of(pod).manager:
         return ""
-    return "preemptible" if cluster.charges.is_preemptible(pod) else "safe"
+    return "safe" if cluster.charges.why_protected(pod) else "preemptible"
 
 
 def promise_text(cluster: Cluster, pod: Pod) -> str:

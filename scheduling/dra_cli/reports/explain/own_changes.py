@@ -141,7 +141,7 @@ def as_borrower(trial: JobTrial) -> Iterator[Proposal]:
     """Yield the label with which a job or service may exceed its quota, unless its owner has chosen another value."""
     jobs = trial.cluster.jobs
     job, replica = jobs.job_of(trial.lead), jobs.services.replica_of(trial.lead)
-    if not trial.cluster.queues or job.is_preemptible or job.preemptibility or job.manager:
+    if not trial.cluster.queues or job.may_borrow_whole or job.preemptibility or job.manager:
         return
     if replica:
         text = f"label {replica.service.kind} {replica.service.name} with {PREEMPTIBILITY_LABEL}={SEMI_PREEMPTIBLE}"

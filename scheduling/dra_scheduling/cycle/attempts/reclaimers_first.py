@@ -52,7 +52,7 @@ class ReadyReclaimers:
         """Raise if a job fits instead of these places but not beside them, and has the right to them."""
         cluster, job_of = self._cluster, self._cluster.jobs.job_of
         job = job_of(placed[0].pod)
-        if not job.is_preemptible or job.manager:
+        if job.manager or cluster.charges.why_protected(placed[0].pod, job, placed):
             return
         with cluster.statement() as trial:
             for one in placed:
@@ -106,7 +106,9 @@ class ReadyReclaimers:
                 trial.assume(one)
             if trials.place(cluster.nodes):
                 return False
-            reclaimer = Reclaimer(queue=job.queue, demand=demand, is_preemptible=job.is_preemptible)
+            reclaimer = Reclaimer(
+                queue=job.queue, demand=demand, is_preemptible=other.may_borrow or job.may_borrow_whole
+            )
             return ReclaimRights(self._table, reclaimer, frozenset((victim.queue,))).tally().take(victim) is None
 
 
