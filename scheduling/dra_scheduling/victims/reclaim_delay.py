@@ -1,4 +1,4 @@
-"""A preemptible job waits a bounded time for free room, if a reclaim would lose far more work than the job gains.
+"""A job above its quota waits a bounded time for free room, if a reclaim would lose far more work than the job gains.
 
 The bound counts from a creation time, so neither a restart nor other victims renew it. The threshold does not depend on
 the bound: a longer one would otherwise spare fewer victims.
@@ -9,6 +9,7 @@ from math import floor, inf
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.pool_shares import ONE
+from dra_scheduling.fit.backfill import ShareRank
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.model.crds.bindrequests import RECLAIM
@@ -38,6 +39,8 @@ def delay_end(cluster: Cluster, preemptor: Preemptor, settings: EvictionSettings
         # Its controller may replace the pending members again and again.
         created = min(created, job.created)
     if (start := seconds_of(created)) + settings.reclaim_delay_seconds <= now or _keeps_room_idle(cluster, preemptor):
+        return -inf
+    if cluster.reservations.rank_of(job, pods[0]) is ShareRank.WITHIN_QUOTA:
         return -inf
     deadline = run_time_of(cluster.jobs, pods[0]).deadline
     return floor(start + min(settings.reclaim_delay_seconds, DEADLINE_PART * (deadline - start)))

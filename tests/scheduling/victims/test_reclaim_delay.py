@@ -37,7 +37,10 @@ def world_of(hours=10, **pods):
         "started": hours * 3600,
         "spec": {"activeDeadlineSeconds": 90_000},
     }
-    said = {"nodes": {"a": {"gpus": 4}}, "quotas": {"own": 4, "other": 0}, "pods": {"long": long, "job": job(), **pods}}
+    # The job exceeds its quota, and has a fair share of one node.
+    running = {"long": long, "longer": {**long, "runs": "b", "started": long["started"] + 60}}
+    nodes = {"a": {"gpus": 4}, "b": {"gpus": 4}}
+    said = {"nodes": nodes, "quotas": {"own": 0, "other": 0}, "pods": {**running, "job": job(), **pods}}
     return VictimWorld(objects_of(said), SchedulerSettings(reservation_seconds=-1))
 
 

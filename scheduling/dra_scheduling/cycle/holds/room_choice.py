@@ -148,12 +148,7 @@ class ClaimChoice:
         return NoRoom.NO_NODES
 
     def until_reclaim(self, found: JobClaims | NoRoom, time: float) -> JobClaims | NoRoom:
-        """Return the claims of a job that will reclaim at this time. It keeps the quota that gives it the right."""
-        if isinstance(found, NoRoom) and found not in {NoRoom.NO_NODES, NoRoom.NODES_TAKEN}:
-            return found
-        if self._quota.is_free and (ceilings := self._quota.reserved(self._earlier)):
-            quota = QuotaClaim(ceilings, ())
-            found = JobClaims(quota) if isinstance(found, NoRoom) else found._replace(quota=quota)
+        """Return the claims of a job that will reclaim at this time."""
         return found if isinstance(found, NoRoom) else found._replace(reclaims_at=time)
 
     def with_later_place(

@@ -101,14 +101,11 @@ a job at its limit of one model reserves no node of a closed one:
     job: {gpus: 2, queue: q}
   steps: [{wait: 15, reserved: {b: job}}]
 
-a delayed job keeps the quota of its model, and leaves other GPUs to later jobs:
+a job within the quota of a model is not delayed:
   nodes: {a: *big, b: {gpus: 1}}
   quotas: {r: 0, q: {spec: {deviceResources: [{name: big, nodeSelector: {model: big}, quota: 2}]}}}
-  pods: {long: {gpus: 4, runs: a, queue: r, started: 36000}, job: {gpus: 2, queue: q}}
-  steps:
-    - {wait: 10, says: {job: "reclaim: delayed until"}}
-    - {add: {pods: {late: *late}}, started: {late: b}}
-    - {wait: 20, evicts: [long]}
+  pods: {long: {gpus: 4, runs: a, queue: r, started: 36000}}
+  steps: [{add: {pods: {job: {gpus: 2, queue: q}}}, evicts: [long]}]
 
 a gang at the limit of one model gets a new node of another:
   nodes: {a: *big}

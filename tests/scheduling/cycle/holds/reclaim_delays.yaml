@@ -1,8 +1,8 @@
-# A job spares costly victims for half an hour. The words are those of reservations.yaml; `delay` is the setting.
+# A job above its quota spares costly victims for half an hour. The words are those of reservations.yaml; `delay` is the setting.
 
 a small job waits for half an hour before it stops a long run:
   nodes: &one {a: {gpus: 4}}
-  quotas: &quotas {own: 2, other: 0}
+  quotas: &quotas {own: 0, other: 0}
   pods: &costly
     long: &long {gpus: 4, runs: a, queue: other, started: 36000}
     job: &job {gpus: 2, queue: own}
@@ -28,27 +28,27 @@ or turns the delay off:
 cheap victims go at once:
   {nodes: *one, quotas: *quotas, pods: {long: {<<: *long, started: 3600}}, steps: *at-once}
 
-a job that is not preemptible is not delayed:
-  nodes: *one
-  quotas: *quotas
-  pods: {long: *long}
-  steps: [{add: {pods: {job: {<<: *job, is: non-preemptible}}}, evicts: [long]}]
+a job within its quota is not delayed:
+  {nodes: *one, quotas: {own: 2, other: 0}, pods: {long: *long}, steps: *at-once}
 
-nor is one that becomes so:
-  nodes: *one
-  quotas: *quotas
-  pods: *costly
-  steps: [{change: {pods: {job: {<<: *job, is: non-preemptible}}}, evicts: [long]}]
+nor is one whose quota is raised:
+  {nodes: *one, quotas: *quotas, pods: *costly, steps: [{change: {quotas: {own: 2, other: 0}}, evicts: [long]}]}
+
+nor one whose quota comes free:
+  nodes: {a: {gpus: 4}, b: {gpus: 1}, c: {gpus: 1}}
+  quotas: {own: 2, other: 0}
+  pods: {<<: *costly, mine: {gpus: 1, runs: b, queue: own}}
+  steps: [{wait: 1, says: {job: "reclaim: delayed until"}}, {end: [mine], evicts: [long]}]
 
 a job preempts by priority instead of waiting:
   nodes: &two {a: {gpus: 4}, b: {gpus: 2}}
-  quotas: {own: 4, other: 0}
+  quotas: {own: 3, other: 0}
   pods: {long: *long, low: {gpus: 2, runs: b, queue: own, priority: -1, started: 36000}}
   steps: [{add: {pods: {job: *job}}, evicts: [low]}]
 
 a running gang does not wait for its missing member:
   nodes: *two
-  quotas: {own: 4, other: 0}
+  quotas: {own: 3, other: 0}
   groups: {g: {min: 2, queue: own}}
   pods: {long: *long, first: {gpus: 2, runs: b, group: g}}
   steps: [{add: {pods: {second: {gpus: 2, group: g}}}, evicts: [long]}]
@@ -78,24 +78,16 @@ a delayed job is promised the place of a terminating pod:
   pods: *costly
   steps: [{change: {pods: {long: {<<: *long, deleting: true}}}, says: {job: nominated to node a}}]
 
-later jobs of its queue do not take the right to reclaim:
-  nodes: {a: {gpus: 4}, b: {gpus: 1}}
-  quotas: {own: 2, other: 3}
-  pods: *costly
-  steps:
-    - {add: {pods: {later: {gpus: 1, queue: own}}}, wait: 29.9}
-    - {<<: *evicts, started: {later: b}}
-
-nor do they search for victims during the delay:
-  nodes: *one
-  quotas: {own: 2, other: 0}
-  pods: *costly
-  steps: [{add: {pods: {later: {gpus: 1, queue: own}}}, says: {later: pods of other queues free no room in queue own}}]
-
 equal jobs each have their own delay:
-  nodes: {a: {gpus: 4}, b: {gpus: 4}}
-  quotas: {own: 8, other: 0}
-  pods: {long: *long, longer: {<<: *long, runs: b, started: 40000}, job: &whole {gpus: 4, queue: own}}
+  nodes: {a: {gpus: 4}, b: {gpus: 4}, c: {gpus: 3}, d: {gpus: 3}, e: {gpus: 2}}
+  quotas: *quotas
+  pods:
+    long: *long
+    longer: {<<: *long, runs: b, started: 40000}
+    job: &whole {gpus: 4, queue: own}
+    x: {<<: *long, gpus: 3, runs: c}
+    y: {<<: *long, gpus: 3, runs: d}
+    z: {<<: *long, gpus: 2, runs: e}
   steps:
     - {wait: 10}
     - {add: {pods: {second: *whole}}, wait: 19.9}
