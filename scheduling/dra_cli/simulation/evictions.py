@@ -24,7 +24,7 @@ from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, PodCondition
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.workloads import BatchJob
-from dra_scheduling.victims.promises import end_of
+from dra_scheduling.victims.lost_work import end_of
 from dra_scheduling.wire import KubernetesObject, key_of
 
 STALE, DEVICE_TAINT = "Stale", "DeviceTaint"

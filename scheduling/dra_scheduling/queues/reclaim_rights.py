@@ -187,6 +187,17 @@ class ReclaimRights:
                 return _refusal("WithinFairShare", f"queue {queue} would fall below its fair share")
         return None
 
+    def shortfall(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Refusal | None:
+        """Return a refusal if the victim would leave a queue less than its quota. `taken` is as for `hardship`."""
+        table, at_stake = self._table, self._at_stake(victim)
+        if victim.is_cpu_job and self.protection(victim) and self.gives_way(victim, taken):
+            return None
+        for queue in self.losers(victim):
+            left = plus(plus(table.charges.staying(queue), taken.get(queue, NO_AMOUNTS), -1), victim.amounts, -1)
+            if all(left.get(name, 0) < table.deserved(queue)[name] for name in at_stake):
+                return _refusal("WithinQuota", f"queue {queue} would fall below its quota")
+        return None
+
     def losers(self, victim: VictimCharge) -> tuple[str, ...]:
         """Return the victim's queue and its ancestors, up to the payer."""
         path = self.charged_for(victim)
@@ -310,6 +321,10 @@ class VictimTally:
         for charge in charges:
             for queue in self._rights.charged_for(charge):
                 self._taken[queue] = plus(self._taken.get(queue, NO_AMOUNTS), charge.amounts, sign)
+
+    def take_above_quota(self, victim: VictimCharge) -> Refusal | None:
+        """Like `take`, but refuse a victim that causes a `shortfall`."""
+        return self._rights.shortfall(victim, self._taken) or self.take(victim)
 
     def take_sparingly(self, victim: VictimCharge) -> Refusal | None:
         """Like `take`, but refuse a victim that causes `hardship`."""

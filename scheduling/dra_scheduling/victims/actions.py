@@ -1,4 +1,4 @@
-"""Tries the eviction of overruns for a job, and then consolidation, reclaim and preemption in KAI's order."""
+"""Searches the victims of a job: under each of its rights alone, in KAI's order after overruns, and then under all."""
 
 from collections.abc import Callable, Iterator, Mapping
 from itertools import product
@@ -13,16 +13,27 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
+from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import Consolidate, is_queue_full, may_move
-from dra_scheduling.victims.eviction_units import FREE, Cost
+from dra_scheduling.victims.eviction_units import Cost
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.promises import missed_start
-from dra_scheduling.victims.reclaim import BranchReclaim, Reclaim, ReclaimAndPreempt, SparingReclaim
+from dra_scheduling.victims.reclaim import BranchReclaim, Reclaim, SparingReclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.reclaim_delay import reclaim_delay
-from dra_scheduling.victims.rights import AwaitLeaving, EvictOverruns, Preempt, Rights, preemption_rights
+from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, preemption_rights
+from dra_scheduling.victims.search.better_victims import (
+    SLOW_SECONDS,
+    disrupts_more,
+    may_replace_for_quota,
+    may_replace_for_share,
+    may_replace_for_time,
+    may_replace_outage,
+    seconds_to_leave,
+    stopped_priority,
+)
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
@@ -151,8 +162,8 @@ class _Searches(msgspec.Struct):
     attempt: SearchAttempt
     steps: int = 0
     placements: int = 0
-    reclaim: Reclaim | None = None
-    """The right to reclaim alone, once that has been searched."""
+    is_delayed: bool = False
+    """Whether victims were found, and spared for now."""
 
     def result(self) -> SearchResult:
         """Return the victims under the first kind of rights that has any, else why each has none."""
@@ -165,9 +176,10 @@ class _Searches(msgspec.Struct):
                 return refused
             found = NoVictims(message=rights.refusal) if rights.refusal else self.under(rights)
             if isinstance(found, Victims):
-                found = self.once_detached() or found
+                found = self.once_detached() or (self.sooner(found) if self.preemptor.gone_by == inf else found)
                 if delay := reclaim_delay(self.occupants, self.preemptor, found, self.settings, self.now):
                     # It may still preempt by priority.
+                    self.is_delayed = True
                     continue
                 return SearchResult(victims=found, steps=self.steps, placements=self.placements)
             failures[rights.title] = found
@@ -189,18 +201,29 @@ class _Searches(msgspec.Struct):
         )
 
     def _in_turn(self, failures: Mapping[str, NoVictims]) -> Iterator[Rights]:
-        """Yield the rights that are worth a search. Moves join reclaim last, once that has failed everywhere."""
-        yield from (one for one in rights_of(self.occupants, self.preemptor, self.settings) if one.is_relevant)
-        if (reclaim := self.reclaim) is None or not reclaim.tiers:
+        """Yield the rights that are worth a search. Moves join the others last, once these have failed everywhere."""
+        widest = None
+        for rights in rights_of(self.occupants, self.preemptor, self.settings):
+            widest = rights if isinstance(rights, Reclaim) else widest
+            yield from (rights,) if rights.is_relevant else ()
+        if widest is None or not widest.tiers or not self._may_move(widest):
             return
-        if not self.settings.consolidation or is_queue_full(self.occupants.cluster, self.preemptor):
-            return
-        if (failure := failures.get(reclaim.title)) is not None and not failure.is_cut:
+        # A reclaim that is only delayed is not among the failures.
+        if not self.is_delayed and not any(one.is_cut for title, one in failures.items() if title != Consolidate.title):
             # If counting has ruled out every domain, only further candidates can help.
-            others = (one for one, why in reclaim.verdicts.items() if isinstance(why, str))
-            if failure.searched or any(one.may_move and one.state is OccupantState.RUNNING for one in others):
-                both = ReclaimAndMove(self.occupants, self.preemptor, reclaim)
+            others = (one for one, why in widest.verdicts.items() if isinstance(why, str))
+            was_searched = any(one.searched for title, one in failures.items() if title != Consolidate.title)
+            if was_searched or any(one.may_move and one.state is OccupantState.RUNNING for one in others):
+                both = ReclaimAndMove(self.occupants, self.preemptor, widest)
                 yield from (both,) if both.is_relevant else ()
+
+    def _may_move(self, beside: Reclaim) -> bool:
+        """Whether moves may join these rights. In a full queue they help only with victims of that queue."""
+        if not self.settings.consolidation:
+            return False
+        queue = self.preemptor.job.queue
+        is_freed = any(one.queue == queue for one in beside.victim_attributes)
+        return is_freed or not is_queue_full(self.occupants.cluster, self.preemptor)
 
     def among_leaving(self) -> Victims | NoVictims | None:
         """Search the places of terminating pods and their volumes, if the job is a running gang below its minimum."""
@@ -231,26 +254,76 @@ class _Searches(msgspec.Struct):
 
     def under(self, rights: Rights) -> Victims | NoVictims:
         """Return the victims under one kind of rights."""
+        found = self._run(rights, self._limit(rights), self.attempt.searched.get(rights.title, 0))
+        ends = rights.reclaim if isinstance(rights, ReclaimAndMove) else rights
+        if type(rights) is Reclaim:
+            if isinstance(found, NoVictims):
+                found = (self._on_own_models(rights) if rights.has_payers else None) or found
+            else:
+                found = self._fairest(rights, found)
+        if isinstance(found, Victims) and isinstance(ends, Reclaim) and _leaves_short(ends, found):
+            return self._keeping_quotas(ends, found) or found
+        return found
+
+    def _limit(self, rights: Rights) -> int:
         limit = self.budget.steps
-        if rights.has_moves:
-            # In a fragmented cluster every job tries this, mostly without success.
-            limit = min(limit, limit // SMALLEST_PART + MEMBER_STEPS * (self.preemptor.count - 1))
-        found = self._run(rights, limit, self.attempt.searched.get(rights.title, 0))
-        if type(rights) is not Reclaim:
-            return found
-        self.reclaim = rights
-        if isinstance(found, NoVictims):
-            return (self._on_own_models(rights) if rights.has_payers else None) or found
+        # In a fragmented cluster every job tries moves, mostly without success.
+        return (
+            min(limit, limit // SMALLEST_PART + MEMBER_STEPS * (self.preemptor.count - 1))
+            if rights.has_moves
+            else limit
+        )
+
+    def _fairest(self, rights: Reclaim, found: Victims) -> Victims:
+        """Return victims that would not reclaim in turn, if there are any."""
         if rights.exceeds_branch(found.units, found.assignments):
-            nearer = self._run(BranchReclaim(self.occupants, self.preemptor), limit, 0)
-            if isinstance(nearer, NoVictims) or _disrupts_more(nearer, found):
+            nearer = self._run(BranchReclaim(self.occupants, self.preemptor), self.budget.steps, 0)
+            if isinstance(nearer, NoVictims) or disrupts_more(nearer, found):
                 return found
             found = nearer
         if rights.is_sparing(found.units):
             return found
-        limit = min(limit, SPARING_STEPS + 3 * self.steps)
+        limit = min(self.budget.steps, SPARING_STEPS + 3 * self.steps)
         sparing = self._run(SparingReclaim(self.occupants, self.preemptor), limit, 0)
-        return sparing if isinstance(sparing, Victims) and _is_no_worse(sparing, found) else found
+        return sparing if isinstance(sparing, Victims) and may_replace_for_share(sparing, found) else found
+
+    def _keeping_quotas(self, rights: Reclaim, first: Victims) -> Victims | None:
+        """Return victims that leave each queue its quota. Overruns and moves may join them for that."""
+        occupants, job = self.occupants, self.preemptor
+        if not isinstance(rights, CombinedRights) and (grounds := overrun_grounds(occupants, job)):
+            rights = CombinedRights(occupants, job, grounds=grounds)
+        keeping, limit = rights.keeping_quotas(), SPARING_STEPS + 3 * self.steps
+
+        def in_turn() -> Iterator[Rights]:
+            yield keeping
+            if self._may_move(keeping) and (both := ReclaimAndMove(occupants, job, keeping)).is_relevant:
+                yield both
+
+        for one in in_turn():
+            found = self._run(one, min(self._limit(one), limit), 0)
+            if isinstance(found, Victims) and may_replace_for_quota(found, first):
+                return found
+        return None
+
+    def sooner(self, first: Victims) -> Victims:
+        """Return victims that leave sooner, if these are slow and the job is within its quota."""
+        job, found = self.preemptor, first
+        while (seconds := seconds_to_leave(found, self.now)) > SLOW_SECONDS and job.is_within_quota(
+            self.occupants.cluster
+        ):
+            impatient = msgspec.structs.replace(job, gone_by=self.now + max(seconds / 2, SLOW_SECONDS))
+            searches = msgspec.structs.replace(
+                self, preemptor=impatient, attempt=SearchAttempt(check=self.attempt.check)
+            )
+            other = searches.result().victims
+            self.steps, self.placements = searches.steps, searches.placements
+            if other is None or not may_replace_for_time(other, found, job.job.queue):
+                break
+            reclaim = CombinedRights(self.occupants, job)
+            if _leaves_short(reclaim, other) and not _leaves_short(reclaim, found):
+                break
+            found = other
+        return found
 
     def _on_own_models(self, rights: Reclaim) -> Victims | None:
         """Search within the quotas of models. A trial takes any idle GPU, which can cost the job its right."""
@@ -276,10 +349,10 @@ class _Searches(msgspec.Struct):
         if isinstance(found, NoVictims) or not found.outages or self.preemptor.job.is_guest:
             return found
         highest = max(unit.tier.priority for unit in found.units if unit.tier.state is OccupantState.RUNNING)
-        stopped = _stopped_priority(self.occupants.cluster, found)
+        stopped = stopped_priority(self.occupants.cluster, found)
         for most, priority in dict.fromkeys(product((0, len(found.outages) - 1), (highest, stopped))):
             other = self._search(rights.limited_to(most, priority), (limit, limit), 0, job)
-            if isinstance(other, Victims) and _may_replace(other, found, stopped):
+            if isinstance(other, Victims) and may_replace_outage(other, found, stopped):
                 return other
         return found
 
@@ -297,33 +370,9 @@ class _Searches(msgspec.Struct):
         return found
 
 
-def _disrupts_more(other: Victims, first: Victims) -> bool:
-    return len(other.violating) > len(first.violating) or len(other.outages) > len(first.outages)
-
-
-def _stopped_priority(cluster: Cluster, found: Victims) -> int:
-    """Return the highest priority of the services that the victims stop."""
-    replicas = ((one, cluster.jobs.services.replica_of(one.pod)) for one in found.pods)
-    return max(one.attributes.priority for one, replica in replicas if replica and replica.service in found.outages)
-
-
-def _may_replace(other: Victims, first: Victims, priority: int) -> bool:
-    """Whether no more budgets are violated, and no more pods go that are above the stopped services' priority."""
-
-    def higher(found: Victims) -> int:
-        return sum(one.attributes.priority > priority and not one.is_leaving for one in found.pods)
-
-    return not _disrupts_more(other, first) and higher(other) <= higher(first)
-
-
-def _is_no_worse(sparing: Victims, first: Victims) -> bool:
-    """Whether budgets and services are kept, no gang goes for one pod, and no victim would preempt a spared one."""
-    if _disrupts_more(sparing, first) or (sparing.stops_gang and first.cost.pods == 1):
-        return False
-    spared = {one.attributes for one in set(first.pods).difference(sparing.pods)}
-    taken = {one.attributes for one in set(sparing.pods).difference(first.pods)}
-    outranks = any(one.queue == other.queue and one.priority > other.priority for one in taken for other in spared)
-    return not outranks and not sparing.violating
+def _leaves_short(rights: Reclaim, found: Victims) -> bool:
+    lost = [unit for unit in found.units if unit.occupants[0].uid not in found.moves]
+    return found.reason == RECLAIM and rights.leaves_short(lost)
 
 
 def rights_of(
@@ -337,22 +386,26 @@ def rights_of(
         yield preemption_rights(occupants, preemptor)
         return
     has_queue = bool(occupants.cluster.queues) and not preemptor.job.is_guest
+    grounds = overrun_grounds(occupants, preemptor) if has_queue else []
+    yield from grounds
+    has_others = any(one.victim_attributes for one in grounds)
     if has_queue:
-        if EvictOverruns.may_apply(occupants):
-            yield EvictOverruns(occupants, preemptor)
         if settings.consolidation and may_move(occupants, preemptor):
             yield Consolidate(occupants, preemptor)
         if least is None or Reclaim.may_apply(occupants, preemptor.job, least):
-            yield Reclaim(occupants, preemptor)
-    if least is not None and not (preemptor.outranks_equals or Preempt.may_apply(occupants, preemptor.job)):
+            yield (reclaim := Reclaim(occupants, preemptor))
+            has_others |= bool(reclaim.victim_attributes)
+    if least is not None and not (grounds or preemptor.outranks_equals or Preempt.may_apply(occupants, preemptor.job)):
         return
-    preempt = Preempt(occupants, preemptor)
-    yield preempt
-    lower = {attributes for attributes, tier in preempt.tiers.items() if tier != FREE}
-    if lower and has_queue and occupants.other_queues(preemptor.job):
-        yield ReclaimAndPreempt(
-            occupants, preemptor, [one for one in occupants.by_uid.values() if one.attributes in lower]
-        )
+    grounds.append(preempt := Preempt(occupants, preemptor))
+    if not (has_queue and any(one.victim_attributes for one in grounds)):
+        yield preempt
+    elif has_others and preemptor.is_within_quota(occupants.cluster):
+        # Its own queue loses nothing that the others could give together.
+        yield from (CombinedRights(occupants, preemptor, grounds=grounds), preempt)
+    else:
+        yield preempt
+        yield CombinedRights(occupants, preemptor, grounds=grounds)
 
 
 def ineligible(preemptor: Preemptor, now: float) -> SearchResult | None:

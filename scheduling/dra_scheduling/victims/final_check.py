@@ -18,10 +18,11 @@ from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.readiness import has_been_ready
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN, RECLAIM
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.eviction_units import Tier, Unit, may_have_surplus, occupants_of
@@ -31,9 +32,9 @@ from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.protections import Protections
-from dra_scheduling.victims.reclaim import GUESSED, Reclaim, ReclaimAndPreempt
+from dra_scheduling.victims.reclaim import GUESSED
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
-from dra_scheduling.victims.rights import FOREIGN, EvictOverruns, Rights, preemption_rights
+from dra_scheduling.victims.rights import FOREIGN, EvictOverruns, Preempt, Rights, preemption_rights
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
 
@@ -190,9 +191,10 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     if not victims:
         return
     manager = cluster.jobs.job_of(preemptor.pods[0]).admitted_by
-    if manager and (manager != preemptor.job.manager or found.reason in {RECLAIM, CONSOLIDATE}):
+    needs_queue = found.reason in {RECLAIM, CONSOLIDATE} or found.moves
+    if manager and (manager != preemptor.job.manager or needs_queue):
         yield f"{preemptor.job.key} is admitted by {manager}, and only preempts pods of negative priority"
-    if preemptor.job.is_guest and found.reason in {RECLAIM, CONSOLIDATE}:
+    if preemptor.job.is_guest and needs_queue:
         yield f"{preemptor.job.key} is a guest, and only preempts"
     rights = _rights(eviction, victims).at(found.assignments)
     yield from (f"{one.pod.key}: {why}" for one in victims if isinstance(why := rights.verdicts[one.attributes], str))
@@ -203,8 +205,11 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.unjustified(units).items())
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.against_services(units).items())
     running = [one for one in victims if one.pod.spec.node_name]
-    moved = occupants_of(rights.moved_among(units))
-    yield from (f"{one.pod.key}: {NO_PLACE}" for one in moved if one.uid not in found.moves)
+    moved = rights.moved_among(units)
+    yield from (f"{one.pod.key}: {NO_PLACE}" for one in occupants_of(moved) if one.uid not in found.moves)
+    for unit in (unit for unit in units if unit not in moved):
+        if (found.reason_for(unit.occupants[0].uid) == OVERRUN) != (rights.reason_for(unit) == OVERRUN):
+            yield f"{unit.occupants[0].pod.key}: its maxRunTime has changed"
     for job, pods in _by_job(running):
         yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
     may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and not rights.keeps_budgets
@@ -217,7 +222,8 @@ def _guessed_full(cluster: Cluster, eviction: ForJob, rights: Rights, units: Seq
     yield from (
         one.queue for one in cluster.limits.exceeded_by_guesses([one.pod for one in eviction.found.assignments])
     )
-    if isinstance(rights, ReclaimAndPreempt) and rights.makes_up_for_guess(units):
+    moved, ends = set(rights.moved_among(units)), rights.reclaim if isinstance(rights, ReclaimAndMove) else rights
+    if isinstance(ends, CombinedRights) and ends.makes_up_for_guess([one for one in units if one not in moved]):
         yield eviction.preemptor.job.queue
 
 
@@ -322,18 +328,20 @@ def _of_budgets(cluster: Cluster, pods: Iterable[Pod]) -> Iterator[str]:
 
 def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
     """Return the rights that the reason of the eviction claims, for the pods that are really placed."""
-    occupants, reason = eviction.occupants, eviction.found.reason
-    preemptor = replace(eviction.preemptor, minimum=[one.pod for one in eviction.found.assignments])
+    occupants, found, reason = eviction.occupants, eviction.found, eviction.found.reason
+    preemptor = replace(eviction.preemptor, minimum=[one.pod for one in found.assignments])
     if reason == CONSOLIDATE:
         return Consolidate(occupants, preemptor)
-    if reason == OVERRUN:
+    if reason == OVERRUN and not found.moves:
         return EvictOverruns(occupants, preemptor)
-    if reason != RECLAIM:
+    if reason == PREEMPT and not (found.moves or found.overruns):
         return preemption_rights(occupants, preemptor)
-    if eviction.found.moves:
-        return ReclaimAndMove(occupants, preemptor, Reclaim(occupants, preemptor)).moving(eviction.found.moves)
-    own = [one for one in victims if one.job.queue == preemptor.job.queue]
-    return ReclaimAndPreempt(occupants, preemptor, own) if own else Reclaim(occupants, preemptor)
+    # A ground counts only if the eviction names it, since the victims' jobs are told why they go.
+    grounds = overrun_grounds(occupants, preemptor) if reason == OVERRUN or found.overruns else []
+    grounds += [Preempt(occupants, preemptor)] if reason != OVERRUN else []
+    own = [one for one in victims if one.job.queue == preemptor.job.queue and one.uid not in found.moves]
+    rights = CombinedRights(occupants, preemptor, own, grounds)
+    return ReclaimAndMove(occupants, preemptor, rights).moving(found.moves) if found.moves else rights
 
 
 def _units(occupants: Occupants, rights: Rights, found: Victims, victims: Sequence[Occupant]) -> list[Unit]:

@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence
+from math import inf
 
 import msgspec
 
@@ -55,6 +56,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether only a rollout lets them exceed the quota."""
     has_yielded: bool = False
     """Whether it was evicted for an overrun. If it evicted in turn, such jobs would restart each other for ever."""
+    gone_by: float = inf
+    """Pods that may take longer to leave are no victims."""
 
     @property
     def is_preemptible(self) -> bool:
@@ -69,6 +72,13 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     def outranks(self, priority: int) -> bool:
         """Whether it may preempt pods of this priority."""
         return priority < self.job.priority + self.outranks_equals
+
+    def is_within_quota(self, cluster: Cluster) -> bool:
+        """Whether its queue stays within its quota with it."""
+        if not cluster.queues or self.job.manager:
+            return False
+        table, leaf = cluster.shares.current(), cluster.queues.leaf(self.job.queue)
+        return not table.above_share(leaf, cluster.charges.preferred_demand(self.needed_pods), table.deserved(leaf))
 
     @property
     def uid(self) -> str:

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
@@ -12,14 +13,12 @@ from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, BindPromise, Victim
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.victims.group_claims import freed_group_claims
+from dra_scheduling.victims.lost_work import end_of
 from dra_scheduling.victims.occupants import Occupant, OccupantState
 from dra_scheduling.victims.search.victim_search import Victims
 
-LONGEST_GRACE_SECONDS = 365 * 86_400
-"""A longer grace period counts as this one, so that its end is a date that can be written."""
 MARGIN_SECONDS = 60.0
 DETACH_SECONDS = 300.0
 """So much longer a job waits if it needs the victims' attachments. Other victims' volumes would be no faster."""
@@ -49,8 +48,8 @@ def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]
     freed = freed_group_claims(cluster, found.pods, (one.pod for one in found.assignments))
 
     def victim(one: Occupant) -> Victim:
-        is_exception = one.uid in found.moves and found.reason != CONSOLIDATE
-        return Victim(*one.pod.key, one.uid, one in found.violating, CONSOLIDATE if is_exception else "")
+        reason = found.reason_for(one.uid)
+        return Victim(*one.pod.key, one.uid, one in found.violating, "" if reason == found.reason else reason)
 
     def promise(part: list[Occupant]) -> BindPromise:
         awaited = dict.fromkeys(one for one in part if is_leaving(cluster, one.uid))
@@ -146,7 +145,4 @@ def is_leaving(cluster: Cluster, uid: str) -> bool:
     return cluster.placements.is_terminating(uid) or cluster.placements.is_victim(uid)
 
 
-def end_of(pod: Pod, now: float) -> float:
-    """Return when the grace period of a pod ends that is evicted now, or was before."""
-    end = seconds_of(pod.metadata.deletion_timestamp) or now + pod.grace_seconds
-    return min(end, now + LONGEST_GRACE_SECONDS)
+keep_old_names(__name__)

@@ -15,6 +15,7 @@ from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_mess
 from dra_scheduling.victims.eviction_units import FREE, Tier, Unit
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.handover import evicting_nominees
+from dra_scheduling.victims.lost_work import end_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, RANKED_ABOVE, Rights
@@ -110,6 +111,10 @@ class Protections:
 
     def reason(self, unit: Unit) -> str:
         """Return why the unit stays whoever else goes; empty if it may go."""
+        if (due := self._preemptor.gone_by) < inf and any(
+            one.pod.spec.node_name and end_of(one.pod, self._now) > due for one in unit.occupants
+        ):
+            return "slower to leave"
         if unit.tier == FREE:
             pod = unit.occupants[0].pod
             end = seconds_of(pod.metadata.deletion_timestamp) or inf

@@ -2,9 +2,11 @@
 
 from collections.abc import Collection, Hashable, Mapping, Sequence
 from copy import copy
+from typing import Self
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
@@ -33,7 +35,7 @@ class Reclaim(Rights):
 
     reason = RECLAIM
     title = "reclaim"
-    _counts_siblings = False
+    _counts_siblings = _keeps_quotas = False
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor, released: Amounts = NO_AMOUNTS) -> None:
         cluster, job = occupants.cluster, preemptor.job
@@ -132,6 +134,17 @@ class Reclaim(Rights):
         tally, paid = self._tally(self._rights, units), [unit for unit in units if unit.tier != FREE]
         return not any(tally.take_sparingly(charge) for charge, _ in self._charges(paid))
 
+    def leaves_short(self, units: Sequence[Unit]) -> bool:
+        """Whether these victims take a queue below its quota."""
+        tally = self._tally(self._rights, units)
+        return any(tally.take_above_quota(charge) for charge, _ in self._charges(self._reclaimed(units)))
+
+    def keeping_quotas(self) -> Self:
+        """Return the rights to only those victims that leave each queue its quota."""
+        keeping = copy(self)
+        keeping._keeps_quotas, keeping._protections = True, {}  # noqa: SLF001 - its own copy
+        return keeping
+
     def exceeds_branch(self, units: Sequence[Unit], placed: Sequence[Assignment]) -> bool:
         """Whether `BranchReclaim` would refuse these victims."""
         paid, queue, tree = [unit for unit in units if unit.tier != FREE], self._job.queue, self._table.tree
@@ -202,7 +215,10 @@ class Reclaim(Rights):
         )
 
     def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
-        return tally.take(charge)
+        return tally.take_above_quota(charge) if self._keeps_quotas else tally.take(charge)
+
+    def _reclaimed(self, units: Sequence[Unit]) -> list[Unit]:
+        return [unit for unit in units if unit.tier != FREE]
 
     def _refused(self, rights: ReclaimRights, units: Sequence[Unit]) -> dict[Unit, str]:
         """Judge each victim without the places that are held for other jobs' replacements, which may never come."""
@@ -313,53 +329,6 @@ class SparingReclaim(BranchReclaim):
         return tally.take_sparingly(charge)
 
 
-class ReclaimAndPreempt(Reclaim):
-    """The right to reclaim, and also to preempt in the job's own queue, which makes room in its share."""
-
-    title = "reclaim with preemption"
-
-    def __init__(self, occupants: Occupants, preemptor: Preemptor, own: Sequence[Occupant]) -> None:
-        """`own` are the pods that the job may preempt."""
-        freed = occupants.cluster.charges.freed_by([one.pod for one in own])
-        super().__init__(occupants, preemptor, freed.get(preemptor.job.queue, NO_AMOUNTS))
-
-    @property
-    def is_relevant(self) -> bool:
-        """Whether another queue could lose pods if all of these were preempted."""
-        return self.has_payers or bool(self._stranding)
-
-    @property
-    def may_free_quota(self) -> bool:
-        """Whether the job is not preemptible.
-
-        Such victims can return at once, and take the queue above its share again. The other queue could then reclaim
-        a preemptible job, which would start over.
-        """
-        return not self._preemptor.is_preemptible
-
-    def protection(self, unit: Unit) -> str:
-        """Return why a unit of another queue stays."""
-        return "" if unit.job.queue == self._job.queue else super().protection(unit)
-
-    def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
-        """Return the units of other queues that may not go. Own pods that were put back justify nothing."""
-        queue = self._job.queue
-        others = [unit for unit in units if unit.job.queue != queue]
-        released = self._freed(queue, occupants_of(unit for unit in units if unit.job.queue == queue))
-        queues = frozenset(unit.job.queue for unit in others)
-        rights = ReclaimRights(self._table, replace(self._reclaimer, released=released), queues)
-        return self._kept_from_borrower(units) or self._refused(rights, others)
-
-    def makes_up_for_guess(self, units: Sequence[Unit]) -> bool:
-        """Whether the queue's share calls for victims of its own, while a part of what it holds is only guessed."""
-        others = [unit for unit in units if unit.job.queue != self._job.queue]
-        return self._job.queue in self._cluster.charges.guessed() and bool(self.unjustified(others))
-
-    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
-        is_preempted = attributes.queue == self._job.queue and self._preemptor.outranks(attributes.priority)
-        return -1 if is_preempted else super()._queue_rank(attributes)
-
-
 def _rank_class(table: ShareTable, queue: str) -> object:
     """Return a value that is equal for queues among which lost work decides, however far above its share each is."""
     found = []
@@ -388,3 +357,6 @@ def _being_moved(cluster: Cluster) -> dict[str, Amounts]:
             amounts = whole_amounts(move.charge.amounts)
             found[move.charge.queue] = plus(found.get(move.charge.queue, NO_AMOUNTS), amounts)
     return found
+
+
+keep_old_names(__name__)

@@ -1,6 +1,6 @@
-"""The right to reclaim some pods and move others, for a job that neither helps alone.
+"""The right to end some pods and move others, for a job that neither helps alone.
 
-Each victim is judged by one of the two rights: it moves if it may not be reclaimed.
+Each victim is judged by one of the two rights: it moves if it may not be reclaimed, or go on another ground.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -9,8 +9,9 @@ from copy import copy
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.victims.combined_rights import OWN_WORK_RANK, CombinedRights
 from dra_scheduling.victims.consolidation import STUCK, Consolidate
-from dra_scheduling.victims.eviction_units import FREE, Cost, Unit
+from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
 from dra_scheduling.victims.occupants import Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim
@@ -26,7 +27,6 @@ class ReclaimAndMove(Rights):
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor, reclaim: Reclaim) -> None:
         self.reclaim, self._move = reclaim, Consolidate(occupants, preemptor)
-        self._last_rank = 1 + max((tier.queue_rank for tier in reclaim.tiers.values()), default=0)
         self.moved: Collection[str] | None = None
         """The UIDs of the pods that move, once that is settled."""
         super().__init__(occupants, preemptor)
@@ -34,7 +34,7 @@ class ReclaimAndMove(Rights):
     @property
     def is_relevant(self) -> bool:
         """Whether each right has candidates, and idle and borrowed devices may be enough: a move frees none."""
-        has_both = all(any(tier != FREE for tier in one.tiers.values()) for one in (self.reclaim, self._move))
+        has_both = bool(self.reclaim.victim_attributes and self._move.victim_attributes)
         return has_both and self._move.has_enough_with(self.reclaim.tiers)
 
     def moving(self, uids: Collection[str]) -> "ReclaimAndMove":
@@ -49,11 +49,15 @@ class ReclaimAndMove(Rights):
         exact.reclaim = self.reclaim.at(placed)
         return exact
 
+    def reason_for(self, unit: Unit) -> str:
+        """Return the ground on which the unit goes for good."""
+        return self.reclaim.reason_for(unit)
+
     def must_move(self, unit: Unit) -> bool:
         """Whether the unit is among the `moved`, or else may not be reclaimed even alone."""
         if self.moved is not None and any(one.uid in self.moved for one in unit.occupants):
             return True
-        return bool(_verdict_on(self.reclaim, unit) or self.reclaim.protection(unit))
+        return bool(self.reclaim.why_stays(unit))
 
     def moved_among(self, units: Sequence[Unit]) -> list[Unit]:
         """Return the units that need another place. Until that is settled, also those that are one too many."""
@@ -69,7 +73,10 @@ class ReclaimAndMove(Rights):
         """Return the units that take too much from their queue, or that may not move."""
         moved = self.moved_among(units)
         refused = {unit: why for unit in moved if (why := self._why_unmovable(unit))} or self._move.unjustified(moved)
-        return {**refused, **self.reclaim.unjustified([unit for unit in units if unit not in moved])}
+        lost = [unit for unit in units if unit not in moved]
+        if self._move.refusal and isinstance(self.reclaim, CombinedRights) and self.reclaim.exceeds_share(lost):
+            refused = dict.fromkeys(moved, self._move.refusal)
+        return {**refused, **self.reclaim.unjustified(lost)}
 
     def rules_out(self, nodes: Collection[str], least: Cost) -> Refusal | None:  # noqa: ARG002 - it includes reclaim
         """Return a refusal if no move in the domain is cheap enough. Reclaim alone has been tried."""
@@ -78,10 +85,11 @@ class ReclaimAndMove(Rights):
     def _why_unmovable(self, unit: Unit) -> str:
         return _verdict_on(self._move, unit) or self._move.why_tied(unit) or self._move.why_too_dear(unit)
 
+    def _verdict(self, attributes: VictimAttributes) -> Tier | str:
+        return self.reclaim.tiers.get(attributes) or super()._verdict(attributes)
+
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
-        if (tier := self.reclaim.tiers.get(attributes)) is not None:
-            return tier.queue_rank
-        return why if isinstance(why := self._move.verdicts[attributes], str) else self._last_rank
+        return why if isinstance(why := self._move.verdicts[attributes], str) else OWN_WORK_RANK - 1
 
 
 def _verdict_on(rights: Rights, unit: Unit) -> str:

@@ -10,7 +10,7 @@ from dra_scheduling.charges.protection import Protection
 from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.jobs.job import GUESTS, Job
 from dra_scheduling.jobs.priority_classes import has_default_class
-from dra_scheduling.model.crds.bindrequests import OVERRUN, PREEMPT
+from dra_scheduling.model.crds.bindrequests import OVERRUN, PREEMPT, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
@@ -63,6 +63,11 @@ class Rights:
         return any(not isinstance(self._queue_rank(attributes), str) for attributes in self.verdicts)
 
     @property
+    def victim_attributes(self) -> list[VictimAttributes]:
+        """The attributes of the pods that it may evict, without those that leave anyway."""
+        return [one for one, tier in self.tiers.items() if tier != FREE]
+
+    @property
     def keeps_budgets(self) -> bool:
         """Whether PodDisruptionBudgets hold even where the settings allow violating them."""
         return self.has_moves
@@ -70,6 +75,22 @@ class Rights:
     def protection(self, unit: Unit) -> str:  # noqa: ARG002 - by default the attributes decide
         """Return why the unit stays although its attributes allow an eviction; empty if it may go."""
         return ""
+
+    def why_stays(self, unit: Unit) -> str:
+        """Return why these rights do not reach a unit that others have proposed; empty if they do."""
+        verdicts = (self.verdicts[one.attributes] for one in unit.occupants)
+        return next((why for why in verdicts if isinstance(why, str)), "") or self.protection(unit)
+
+    def reason_for(self, unit: Unit) -> str:  # noqa: ARG002 - by default all victims are alike
+        """Return why the unit goes, unless it moves."""
+        return self.reason
+
+    def reason_of(self, lost: Sequence[Unit]) -> tuple[str, frozenset[str]]:
+        """Return the reason of an eviction of units that do not move, and the UIDs of overruns beside other victims."""
+        reasons = {unit: self.reason_for(unit) for unit in lost if unit.tier != FREE}
+        found = next((one for one in (RECLAIM, PREEMPT, OVERRUN) if one in reasons.values()), self.reason)
+        overruns = (unit for unit, reason in reasons.items() if reason == OVERRUN != found)
+        return found, frozenset(one.uid for unit in overruns for one in unit.occupants)
 
     def must_move(self, unit: Unit) -> bool:  # noqa: ARG002 - by default all victims are alike
         """Whether the unit may go only if it has another place, whoever else goes."""

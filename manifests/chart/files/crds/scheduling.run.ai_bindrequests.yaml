@@ -817,7 +817,7 @@ spec:
                           reason:
                             description: Why this pod has to go, if not for the reason of the promise.
                             type: string
-                            enum: [Consolidate]
+                            enum: [Consolidate, Overrun]
                           violatesBudget:
                             description: The pod goes even if a PodDisruptionBudget forbids its eviction.
                             type: boolean

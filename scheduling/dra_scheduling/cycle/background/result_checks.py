@@ -91,6 +91,7 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
         units=tuple(map(_as_unit, found.units)),
         violating=tuple(sorted(one.uid for one in found.violating)),
         moved=() if found.reason == CONSOLIDATE else tuple(sorted(found.moves)),
+        overruns=tuple(sorted(found.overruns)),
         outages=len(found.outages),
         spared=dict(found.spared),
         pods_on={one.node: _pods_on(occupants.cluster, one.node) for one in found.assignments},
@@ -184,6 +185,7 @@ def checked_victims(
         moves=moves,
         spared=found.spared,
         outages=outages,
+        overruns=frozenset(found.overruns),
     )
     return SearchResult(victims=victims, steps=found.steps)
 

@@ -101,7 +101,7 @@ class DecidedEvictions(LoopPart):
         for unit in units.values():
             self.decided((unit,), now, beneficiaries=nominees.get(unit[0].metadata.uid, ()))
         terms = filter(None, (one.assignment.promise for one in at.promised()))
-        overran = sorted({victim.uid for one in terms if one.reason == OVERRUN for victim in one.victims})
+        overran = sorted({victim.uid for one in terms for victim in one.victims if one.reason_for(victim) == OVERRUN})
         for pod in filter(None, map(at.pod_with, overran)):
             self.note_overrun(pod, now)
 

@@ -16,7 +16,7 @@ from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, Promise
-from dra_scheduling.victims.promises import end_of
+from dra_scheduling.victims.lost_work import end_of
 
 
 def beside_promises(cluster: Cluster, held: Sequence[Promise], search: PlaceSearch, now: float) -> PlaceSearch:

@@ -198,8 +198,9 @@ class Preemption(LoopPart):
         pods = [one.pod for one in found.assignments]
         self._evictions.pass_on((one.pod for one in found.pods if not one.pod.spec.node_name), pods, now)
         self._evictions.decided(units, now, beneficiaries=pods)
-        for unit in filter(None, units) if found.reason == OVERRUN else ():
-            self._evictions.note_overrun(unit[0], now)
+        for first, *_ in filter(None, units):
+            if found.reason_for(first.metadata.uid) == OVERRUN:
+                self._evictions.note_overrun(first, now)
 
     def delayed(self, refused: Sequence[Refused], end: float, lost_to: str = "") -> Sequence[Outcome]:
         """Return the outcomes of a job that may not evict before `end`: its binds fail, or it `lost_to` others."""

@@ -37,7 +37,8 @@ from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Unschedulable
 from dra_scheduling.victims.eviction_backoff import is_being_evicted
-from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, MARGIN_SECONDS, end_of
+from dra_scheduling.victims.lost_work import end_of
+from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, MARGIN_SECONDS
 
 SHOWN_NODES = 3
 

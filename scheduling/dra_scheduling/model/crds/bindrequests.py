@@ -72,7 +72,7 @@ class Victim(Value, frozen=True):
     uid: str
     violates_budget: bool = False
     reason: str = ""
-    """Why it goes, if not for the reason of the promise: `CONSOLIDATE` for a pod that moves during a reclaim."""
+    """Why it goes, if not for the reason of the promise: `CONSOLIDATE` or `OVERRUN` beside other victims."""
 
     @property
     def key(self) -> ObjectKey:

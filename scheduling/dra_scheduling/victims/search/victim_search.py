@@ -19,6 +19,7 @@ import msgspec
 
 from dra_scheduling.basics.refusals import AT_THE_LIMIT, ClusterEvent, Refusal, fold, in_short
 from dra_scheduling.jobs.services import ServiceKey
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_units import (
@@ -71,6 +72,12 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     """The number of other placed pods, by why they stay."""
     outages: Sequence[ServiceKey] = ()
     """The services that lose their last ready replica."""
+    overruns: frozenset[str] = frozenset()
+    """The UIDs of those that go for outrunning a `maxRunTime`, if others go for another `reason`."""
+
+    def reason_for(self, uid: str) -> str:
+        """Return why one of the pods goes."""
+        return CONSOLIDATE if uid in self.moves else OVERRUN if uid in self.overruns else self.reason
 
     @property
     def stops_gang(self) -> bool:
@@ -446,8 +453,10 @@ class VictimSearch:
             solution, moves = larger, self._places_of([unit for unit in moved if unit in larger.units], larger)
         pods = occupants_of(solution.units)
         violating = frozenset(self._budgets.violations(pods))
+        reason, overruns = rights.reason_of([unit for unit in solution.units if unit not in moved])
         return Victims(
-            reason=self._rights.reason,
+            reason=reason,
+            overruns=overruns,
             pods=pods,
             units=solution.units,
             assignments=solution.assignments,

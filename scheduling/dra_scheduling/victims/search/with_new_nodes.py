@@ -152,8 +152,10 @@ class NodesWithVictims:
     def _is_permitted(self, rights: Rights, units: Sequence[Unit], result: ProvisioningResult) -> bool:
         """Whether the last check would pass these victims once the nodes of the plan are there."""
         cluster, pods = self._cluster, occupants_of(units)
+        reason, overruns = rights.reason_of(units)
         victims = self.victims = Victims(
-            reason=rights.reason,
+            reason=reason,
+            overruns=overruns,
             pods=pods,
             units=units,
             assignments=tuple(Assignment(pod=one.pod, node=one.node or one.node_claim) for one in result.nominations),

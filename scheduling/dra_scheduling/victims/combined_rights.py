@@ -1,0 +1,143 @@
+"""All rights of one job to end other pods, as one: to overruns, to borrowers and to lower priorities.
+
+Each victim goes on the first ground that allows it. Those of the job's own queue also make room in its share.
+`ReclaimAndMove` adds moves to this.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.mappings import plus
+from dra_scheduling.model.crds.bindrequests import OVERRUN
+from dra_scheduling.queues.amounts import NO_AMOUNTS
+from dra_scheduling.queues.reclaim_rights import ReclaimRights
+from dra_scheduling.victims.eviction_units import FREE, Tier, Unit, occupants_of
+from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.protections import Budgets
+from dra_scheduling.victims.reclaim import Reclaim
+from dra_scheduling.victims.rights import EvictOverruns, Preempt, Rights
+
+OVERRUN_RANK, PREEMPT_RANK = -2, -1
+OWN_WORK_RANK = 1_000_000
+"""A job within its quota takes the work of its own queue last."""
+LOSES_OVERRUN = "of a queue that loses an overrun too"
+
+
+class CombinedRights(Reclaim):
+    """The right to reclaim, with the `grounds` on which pods go whatever their queue holds."""
+
+    title = "all victims together"
+
+    def __init__(
+        self,
+        occupants: Occupants,
+        preemptor: Preemptor,
+        own: Sequence[Occupant] | None = None,
+        grounds: Sequence[Rights] | None = None,
+    ) -> None:
+        """`own` are the pods of the job's queue that may go; by default all that the grounds allow."""
+        queue = preemptor.job.queue
+        self.grounds = other_grounds(occupants, preemptor) if grounds is None else grounds
+        self._own_rank = OWN_WORK_RANK if preemptor.is_within_quota(occupants.cluster) else PREEMPT_RANK
+        if own is None:
+            kinds = {one for ground in self.grounds for one in ground.victim_attributes if one.queue == queue}
+            own = [one for one in occupants.by_uid.values() if one.attributes in kinds] if kinds else ()
+        freed = occupants.cluster.charges.freed_by([one.pod for one in own]) if own else {}
+        super().__init__(occupants, preemptor, freed.get(queue, NO_AMOUNTS))
+        # It concerns only the pods that would be reclaimed, whose verdicts say so.
+        self.refusal = ""
+
+    @property
+    def is_relevant(self) -> bool:
+        """Whether pods could go on more than one ground."""
+        return bool(self.has_payers or self._stranding) + sum(bool(one.victim_attributes) for one in self.grounds) > 1
+
+    @property
+    def may_free_quota(self) -> bool:
+        """Whether the job is not preemptible.
+
+        Such victims can return at once, and take the queue above its share again. The other queue could then reclaim
+        a preemptible job, which would start over.
+        """
+        return not self._preemptor.is_preemptible
+
+    def reason_for(self, unit: Unit) -> str:
+        """Return the reason of the ground on which the unit goes."""
+        return ground.reason if (ground := self._ground(unit)) else self.reason
+
+    def protection(self, unit: Unit) -> str:
+        """Return why the unit may go on no ground."""
+        if self._ground(unit):
+            return ""
+        if unit.job.queue in self._ranks:
+            verdicts = (Reclaim._verdict(self, one.attributes) for one in unit.occupants)  # noqa: SLF001 - its base
+            return next((why for why in verdicts if isinstance(why, str)), "") or super().protection(unit)
+        return next(filter(None, (one.why_stays(unit) for one in self.grounds)), "of the same queue")
+
+    def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+        """Return the units that may not go with the others. Own pods that were put back justify nothing."""
+        reclaimed = self._reclaimed(units)
+        overruns = [unit for unit in units if self.reason_for(unit) == OVERRUN]
+        refused = self._kept_from_borrower([unit for unit in units if unit not in overruns])
+        refused = refused or self._beside_overruns(units, overruns, reclaimed)
+        return refused or self._refused(self._with_own(units, reclaimed), reclaimed)
+
+    def exceeds_share(self, units: Sequence[Unit]) -> bool:
+        """Whether the job takes its queue further above its fair share than these victims take it back."""
+        table, queue = self._table, self._job.queue
+        change = plus(self._reclaimer.demand, self._freed(queue, occupants_of(units)), -1)
+        growth, leaf = {name: amount for name, amount in change.items() if amount > 0}, table.tree.leaf(queue)
+        return bool(table.above_share(leaf, growth, table.entitled(leaf)))
+
+    def makes_up_for_guess(self, units: Sequence[Unit]) -> bool:
+        """Whether the queue's share calls for victims of its own, while a part of what it holds is only guessed."""
+        others = [unit for unit in units if unit.job.queue != self._job.queue]
+        is_guessed = len(others) < len(units) and self._job.queue in self._cluster.charges.guessed()
+        return is_guessed and bool(self.unjustified(others))
+
+    def _reclaimed(self, units: Sequence[Unit]) -> list[Unit]:
+        return [unit for unit in super()._reclaimed(units) if unit.job.queue in self._ranks and not self._ground(unit)]
+
+    def _with_own(self, units: Sequence[Unit], reclaimed: Sequence[Unit]) -> ReclaimRights:
+        """Return the right to the reclaimed units, once the own ones are gone."""
+        queue = self._job.queue
+        released = self._freed(queue, occupants_of(unit for unit in units if unit.job.queue == queue))
+        queues = frozenset(unit.job.queue for unit in reclaimed)
+        return ReclaimRights(self._table, replace(self._reclaimer, released=released), queues)
+
+    def _beside_overruns(
+        self, units: Sequence[Unit], overruns: Collection[Unit], reclaimed: Sequence[Unit]
+    ) -> dict[Unit, str]:
+        """Return the overruns that a budget keeps, else the units whose replacements could take the place back."""
+        if not overruns:
+            return {}
+        violating = Budgets(self._occupants).violations(occupants_of(sorted(units, key=overruns.__contains__)))
+        if kept := {unit: violating[one] for unit in overruns for one in unit.occupants if one in violating}:
+            return kept
+        queues = () if self._own_rank == OWN_WORK_RANK else {unit.job.queue for unit in overruns}
+        return {unit: LOSES_OVERRUN for unit in reclaimed if unit.job.queue in queues}
+
+    def _ground(self, unit: Unit) -> Rights | None:
+        return next((one for one in self.grounds if unit.tier != FREE and not one.why_stays(unit)), None)
+
+    def _verdict(self, attributes: VictimAttributes) -> Tier | str:
+        for ground in self.grounds:
+            if (tier := ground.tiers.get(attributes, FREE)) != FREE:
+                is_own = attributes.queue == self._job.queue and attributes.priority >= 0
+                rank = OVERRUN_RANK if ground.reason == OVERRUN else self._own_rank if is_own else PREEMPT_RANK
+                return tier._replace(queue_rank=rank)
+        if attributes.queue == self._job.queue and self.grounds:
+            return self.grounds[-1].verdicts[attributes]
+        return super()._verdict(attributes)
+
+
+def overrun_grounds(occupants: Occupants, preemptor: Preemptor) -> list[Rights]:
+    """Return the right to evict overruns, if there are any."""
+    return [EvictOverruns(occupants, preemptor)] if EvictOverruns.may_apply(occupants) else []
+
+
+def other_grounds(occupants: Occupants, preemptor: Preemptor) -> list[Rights]:
+    """Return the job's rights besides reclaim, the one that harms least first."""
+    return [*overrun_grounds(occupants, preemptor), Preempt(occupants, preemptor)]

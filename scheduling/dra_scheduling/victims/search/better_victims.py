@@ -1,0 +1,65 @@
+"""Says when the victims of a second search replace those of the first.
+
+A search orders victims one by one. What only a whole set does takes another search under narrower rights: it stops a
+service, leaves a queue below its quota, or is slow to leave.
+"""
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.victims.lost_work import end_of
+from dra_scheduling.victims.search.victim_search import Victims
+
+SLOW_SECONDS = 300.0
+"""Victims that take longer to leave give way to quicker ones, if the job is within its quota."""
+
+
+def disrupts_more(other: Victims, first: Victims) -> bool:
+    """Whether more budgets are violated, or more services stop."""
+    return len(other.violating) > len(first.violating) or len(other.outages) > len(first.outages)
+
+
+def stopped_priority(cluster: Cluster, found: Victims) -> int:
+    """Return the highest priority of the services that the victims stop."""
+    replicas = ((one, cluster.jobs.services.replica_of(one.pod)) for one in found.pods)
+    return max(one.attributes.priority for one, replica in replicas if replica and replica.service in found.outages)
+
+
+def may_replace_outage(other: Victims, first: Victims, priority: int) -> bool:
+    """Whether no more budgets are violated, and no more pods go that are above the stopped services' priority."""
+
+    def higher(found: Victims) -> int:
+        return sum(one.attributes.priority > priority and not one.is_leaving for one in found.pods)
+
+    return not disrupts_more(other, first) and higher(other) <= higher(first)
+
+
+def may_replace_for_share(sparing: Victims, first: Victims) -> bool:
+    """Whether budgets and services are kept, no gang goes for one pod, and no victim would preempt a spared one."""
+    if disrupts_more(sparing, first) or (sparing.stops_gang and first.cost.pods == 1):
+        return False
+    return not _passes_eviction_on(sparing, first) and not sparing.violating
+
+
+def may_replace_for_quota(keeping: Victims, first: Victims) -> bool:
+    """Whether no more budgets are violated, and no victim would preempt a spared one."""
+    return len(keeping.violating) <= len(first.violating) and not _passes_eviction_on(keeping, first)
+
+
+def may_replace_for_time(sooner: Victims, first: Victims, queue: str) -> bool:
+    """Whether no more budgets are violated, and the job's own queue loses no more pods."""
+
+    def own(found: Victims) -> int:
+        lost = (one for one in found.pods if not (one.is_leaving or one.uid in found.moves))
+        return sum(one.job.queue == queue and one.uid not in found.overruns for one in lost)
+
+    return len(sooner.violating) <= len(first.violating) and own(sooner) <= own(first)
+
+
+def seconds_to_leave(found: Victims, now: float) -> float:
+    """Return how long the last victim may take. A nominee has nothing to end."""
+    return max((end_of(one.pod, now) - now for one in found.pods if one.pod.spec.node_name), default=0.0)
+
+
+def _passes_eviction_on(other: Victims, first: Victims) -> bool:
+    spared = {one.attributes for one in set(first.pods).difference(other.pods)}
+    taken = {one.attributes for one in set(other.pods).difference(first.pods) if not one.is_leaving}
+    return any(one.queue == rest.queue and one.priority > rest.priority for one in taken for rest in spared)
