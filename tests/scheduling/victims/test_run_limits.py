@@ -285,3 +285,63 @@ def test_a_refused_pod_starts_once_its_sweep_is_seen_to_run_in_that_queue(queue,
     old = running(1, gpus=2, metadata={"annotations": {KEPT_QUEUE: queue}})
     world.put(*objects({"pods": {"old": of_job("a", old)}}))
     assert limits(world) == placed
+
+
+BORROWER = {"gpus": 2, "queue": "other", "runs": "a"}
+MIXED = {"long": of_job("a", running(3, gpus=2, priority=100)), "job": {"gpus": 4, "queue": "team", "priority": 5}}
+BESIDE_AN_OVERRUN = {
+    "Reclaim": {"near": BORROWER},
+    "Preempt": {"near": BORROWER | {"queue": "team"}},
+    "Consolidate": {"near": BORROWER | {"queue": "small", "moves": True}},
+}
+
+
+def mixed_world(pods, team=8, **more):
+    quotas = {"own": {"quota": 4, "spec": {"maxRunTime": "2h"}}, "other": 0, "small": 2, "team": team}
+    said = {"nodes": {"a": {"gpus": 4}, "b": {"gpus": 2}}, "quotas": quotas, "objects": batch_jobs("a"), **more}
+    return world_of(MIXED | pods, **said)
+
+
+def reasons(world):
+    promise = world.requests["job"].spec.promise
+    return {one.name: promise.reason_for(one) for one in promise.victims}
+
+
+@pytest.mark.parametrize("is_record_lost", [False, True])
+@pytest.mark.parametrize("reason", BESIDE_AN_OVERRUN)
+def test_an_overrun_goes_together_with_another_victim_and_each_for_its_own_reason(reason, is_record_lost):
+    world = mixed_world(BESIDE_AN_OVERRUN[reason])
+    world.run()
+    assert reasons(world) == {"long": "Overrun", "near": reason}
+
+    if is_record_lost:
+        world.restart([one for one in world.objects if not isinstance(one, EvictionRecord)])
+        world.run()
+    world.finish_evictions()
+    world.put(*objects({"pods": {"again": of_job("a", OWN)}}))
+    world.run(3)
+
+    assert world.placed == {"job": "a"}
+    assert "it was evicted for outrunning its queue's maxRunTime" in world.says["again"]
+
+
+def test_a_budget_keeps_an_overrun_beside_a_borrower_even_if_budgets_are_best_effort():
+    world = mixed_world({"near": BORROWER, "long": running(3, gpus=2, budget="none")}, budgets={"none": 0})
+    world.run()
+    assert world.victims == []
+
+
+def test_a_borrowers_budget_is_best_effort_beside_an_overrun():
+    world = mixed_world({"near": BORROWER | {"budget": "none"}}, budgets={"none": 0})
+    world.run()
+    assert reasons(world) == {"long": "Overrun", "near": "Reclaim"}
+
+
+@pytest.mark.parametrize(("seconds", "victims"), [(60, []), (3_600, ["near"])])
+def test_a_job_within_its_quota_awaits_a_terminating_pod_only_if_that_ends_soon(seconds, victims):
+    ending = {"gpus": 2, "queue": "other", "runs": "b", "metadata": {"deletionTimestamp": time_of(NOW + seconds)}}
+    world = mixed_world(
+        {"long": running(1, gpus=2), "near": BORROWER, "old": ending, "job": MIXED["job"] | {"gpus": 2}}
+    )
+    world.run()
+    assert (world.victims, "job" in world.requests) == (victims, True)
