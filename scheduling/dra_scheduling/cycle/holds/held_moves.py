@@ -15,6 +15,7 @@ from dra_scheduling.jobs.members.membership import GroupSource
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.crds.holds import MOVE, Beneficiary, Hold
+from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_backoff import is_being_evicted
@@ -87,7 +88,11 @@ class HeldMoves(OldHeldMoves):
         if victim is None:
             return hold
         until = move.until + jobs.replacement_seconds(victim)
-        hold = replace(hold, charge=charge_for(cluster, victim), until=until, former_pod=victim.key)
+        charge = charge_for(cluster, victim)
+        if cluster.charges.why_protected(victim):
+            # Whoever could not evict the pod cannot take its new place either.
+            charge = replace(charge, preemptibility=NON_PREEMPTIBLE)
+        hold = replace(hold, charge=charge, until=until, former_pod=victim.key)
         job, member = jobs.job_of(victim), jobs.membership(victim)
         if member is None or member.source is GroupSource.MEMORY or member.job != job.key:
             return hold

@@ -98,3 +98,20 @@ def test_a_held_place_counts_for_topology_spread(seconds: int, placed: Json) -> 
     world.run()
     world.run(seconds)
     assert world.placed == placed
+
+
+@pytest.mark.parametrize("group", [{}], ids=["lone"])
+def test_a_higher_priority_does_not_take_the_place_of_a_replica_within_quota(group: Json) -> None:
+    replica = {"gpus": 2, "replicaOf": "web", "queue": "q"}
+    pods = {"stays": {**replica, "runs": "a"}, "l": {**replica, **group, "runs": "b", "started": 5}}
+    start = {"nodes": {"a": {"gpus": 4}, "b": {"gpus": 3}}, "quotas": {"p": 3, "q": 4}, "groups": {"g": {"queue": "q"}}}
+    job = {"gpus": 3, "queue": "p", "selector": {HOSTNAME: "b"}}
+    world = VictimWorld(objects_of({**start, "pods": {**pods, "h": job}}))
+    world.run()
+    assert world.victims == ["l"]
+    world.finish_evictions()
+    world.put(*objects_of({"pods": {"rival": {"gpus": 1, "queue": "q", "priority": 60}}}))
+    world.run(5)
+    world.put(*objects_of({"pods": {"z": {**replica, **group}}}))
+    world.run(5)
+    assert world.placed == {"h": "b", "z": "a"}
