@@ -13,6 +13,7 @@ from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of, written_duration
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
 from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.jobs.run_times import overlong_seconds, queue_run_times, too_long_refusal
 from dra_scheduling.model.ids import ObjectKey
@@ -125,7 +126,7 @@ class RunLimits:
         return end <= now
 
     def _read_gang(self, key: JobKey) -> list[Pod]:
-        members = self._jobs.members(Job(key=key))
+        members = self._members(Job(key=key))
         running = list(filter(_runs, members))
         late = [pod for pod in running if pod.key in self._late]
         is_over = len(late) == len(running) if late else None
@@ -161,8 +162,11 @@ class RunLimits:
             self._touched_gangs.update(job.key for job in self._jobs if job.queue in queues)
             self._jobs.retime(keys)
 
+    def _members(self, job: Job) -> list[Pod]:
+        return [pod for pod in self._jobs.members(job) if not is_foreign_launcher(self._jobs, pod)]
+
     def _of_members(self, job: Job) -> str | None:
-        members = [pod for pod in self._jobs.members(job) if not self._jobs.is_left_over(pod)]
+        members = [pod for pod in self._members(job) if not self._jobs.is_left_over(pod)]
         if not all(_annotated(pod) for pod in members if _runs(pod) or has_completed(pod)):
             return ""
         if not (limits := list(filter(None, map(_annotated, filter(_runs, members))))):

@@ -17,6 +17,7 @@ from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey, MemberGroup
+from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
 from dra_scheduling.jobs.members.readiness import has_been_ready
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
@@ -152,7 +153,7 @@ def _placed_members(cluster: Cluster, job: Job) -> list[Pod]:
 def left_behind(cluster: Cluster, job: Job, victims: Sequence[Pod]) -> list[Pod]:
     """Return the members, bound or being bound, that would have to go with these victims."""
     jobs, gone = cluster.jobs, {pod.key for pod in victims}
-    rest = [pod for pod in _placed_members(cluster, job) if pod.key not in gone]
+    rest = [pod for pod in _placed_members(cluster, job) if pod.key not in gone and not is_foreign_launcher(jobs, pod)]
     if not rest or job.disruption is DisruptionMode.ALL:
         return rest
     lost = Counter(jobs.leaf_of(job, pod) for pod in victims)

@@ -345,3 +345,18 @@ def test_a_job_within_its_quota_awaits_a_terminating_pod_only_if_that_ends_soon(
     )
     world.run()
     assert (world.victims, "job" in world.requests) == (victims, True)
+
+
+LAUNCHER = {"cpu": 1, "group": "g", "runs": "a", "scheduler": "other"}
+
+
+def test_a_launcher_of_another_scheduler_stays_and_does_not_shield_its_workers():
+    pods = {"launcher": LAUNCHER, "w1": running(3, **MEMBER), "w2": running(3, **MEMBER), "job": OTHER}
+    world = world_of(pods, groups={"g": {"min": 3, "queue": "own"}})
+    world.run()
+    assert sorted(world.victims) == ["w1", "w2"]
+
+
+def test_workers_get_the_limit_although_such_a_launcher_runs_without_it():
+    world = world_of({"launcher": LAUNCHER, "w1": MEMBER, "w2": MEMBER}, groups={"g": {"min": 3, "queue": "own"}})
+    assert limits(world) == {"w1": "2h", "w2": "2h"}

@@ -20,3 +20,8 @@ def is_cpu_pod(pod: Pod) -> bool:
 def is_cpu_job(jobs: JobIndex, job: Job) -> bool:
     """Whether none of the job's members has devices, nor any that its controller is known to create later."""
     return all(map(is_cpu_pod, (*jobs.members(job), *(one.template for one in jobs.later_members(job)))))
+
+
+def is_foreign_launcher(jobs: JobIndex, pod: Pod) -> bool:
+    """Whether a member has no devices and is left to another scheduler. It is never evicted, and shields no other."""
+    return not jobs.is_ours(pod) and is_cpu_pod(pod)
