@@ -23,7 +23,14 @@ from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.reclaim import BranchReclaim, Reclaim, SparingReclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.reclaim_delay import reclaim_delay
-from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, preemption_rights
+from dra_scheduling.victims.rights import (
+    AwaitLeaving,
+    EvictPlaceholders,
+    PlaceholdersForNode,
+    Preempt,
+    Rights,
+    preemption_rights,
+)
 from dra_scheduling.victims.search.better_victims import (
     SLOW_SECONDS,
     disrupts_more,
@@ -142,6 +149,24 @@ def find_leaving(
     return SearchResult(victims=victims, steps=searches.steps)
 
 
+def find_placeholders(
+    occupants: Occupants,
+    preemptor: Preemptor,
+    settings: EvictionSettings,
+    now: float,
+    turn: SearchAttempt = FIRST_ATTEMPT,
+    is_late: IsLate = never,
+) -> SearchResult:
+    """Return the placeholders that spare the job a new node, if there are any."""
+    occupants.refresh(now)
+    if ineligible(preemptor, now) is not None or not PlaceholdersForNode.may_apply(occupants, preemptor.job):
+        return SearchResult()
+    budget = SearchBudget(steps=settings.steps // SMALLEST_PART + MEMBER_STEPS * preemptor.count, is_late=is_late)
+    searches = _Searches(occupants, preemptor, settings, now, budget, turn)
+    found = searches.under(PlaceholdersForNode(occupants, preemptor))
+    return SearchResult(victims=found if isinstance(found, Victims) else None, steps=searches.steps)
+
+
 def _part(title: str, failure: NoVictims) -> RemarkPart:
     forms = tuple(f"{title}: {one}" for one in failure.forms or (failure.message,))
     return RemarkPart(forms, Topic.MOVES if title == Consolidate.title else Topic.OTHER)
@@ -188,8 +213,9 @@ class _Searches(msgspec.Struct):
             return delayed_result(delay, self.steps)
         # One that took several attempts stays at its end. If it started over, two of them might never end together.
         searched = {name: one.searched for name, one in failures.items() if one.is_cut or name in self.attempt.searched}
-        # Reclaim has said already who stays.
-        parts = tuple(_part(title, one) for title, one in failures.items() if title != ReclaimAndMove.title)
+        # Other rights have said already who stays.
+        silent = {ReclaimAndMove.title, EvictPlaceholders.title}
+        parts = tuple(_part(title, one) for title, one in failures.items() if title not in silent)
         parts += (RemarkPart((f"a pod in its way is {min(unmoved)}",), Topic.REPLICAS),) if unmoved else ()
         return SearchResult(
             message="; ".join(part.forms[-1] for part in parts),
@@ -386,6 +412,8 @@ def rights_of(
         yield preemption_rights(occupants, preemptor)
         return
     has_queue = bool(occupants.cluster.queues) and not preemptor.job.is_guest
+    if has_queue and EvictPlaceholders.may_apply(occupants, preemptor.job):
+        yield EvictPlaceholders(occupants, preemptor)
     grounds = overrun_grounds(occupants, preemptor) if has_queue else []
     yield from grounds
     has_others = any(one.victim_attributes for one in grounds)

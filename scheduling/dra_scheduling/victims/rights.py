@@ -26,6 +26,7 @@ IN_QUOTA = "serving within their queue's quota"
 EQUAL_OR_HIGHER = "of equal or higher priority"
 GUEST = "guests, which are outside the queues"
 LAST_REPLICA = "the last ready replica of their service"
+NO_PLACEHOLDER = "of priority 0 or higher"
 RANKED_ABOVE = "ranked above the victims by"
 _EXEMPTIONS = {Protection.QUOTA: IN_QUOTA, Protection.CLASS: NOT_PREEMPTIBLE, Protection.INFRASTRUCTURE: INFRASTRUCTURE}
 
@@ -181,12 +182,18 @@ class Rights:
         rank = attributes.immunity or self._exemption(attributes) or self._queue_rank(attributes)
         if isinstance(rank, str):
             return rank
+        if self._job.priority < min(attributes.priority, 0):
+            # Its victim could take the place back.
+            return "not evicted for a placeholder"
         harm = attributes.harm if self.weighs_harm and not self._job.is_guest else Harm.RESTART
         return BEING_BOUND if state is OccupantState.BINDING else Tier(state, rank, attributes.priority, harm)
 
 
 class Preempt(Rights):
-    """The right to evict pods of a lower priority, and if there are queues, of the same queue."""
+    """The right to evict pods of a lower priority, and if there are queues, of the same queue or placeholders.
+
+    A *placeholder* is a pod of negative priority. It keeps a node ready for others, so no quota protects it.
+    """
 
     reason = PREEMPT
     title = "preemption"
@@ -202,7 +209,17 @@ class Preempt(Rights):
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         is_of_other = attributes.queue != self._job.queue and attributes.state is not OccupantState.FOREIGN
-        return "of other queues" if is_of_other and self._cluster.queues else self._by_priority(attributes)
+        is_kept = is_of_other and self._cluster.queues and not self._replaces(attributes)
+        return "of other queues" if is_kept else self._by_priority(attributes)
+
+    def _exemption(self, attributes: VictimAttributes) -> str:
+        if self._replaces(attributes):
+            return _EXEMPTIONS.get(attributes.protection, "")
+        return super()._exemption(attributes)
+
+    def _replaces(self, attributes: VictimAttributes) -> bool:
+        """Whether such pods are placeholders for the job."""
+        return attributes.priority < min(self._job.priority, 0)
 
     def _by_priority(self, attributes: VictimAttributes) -> int | str:
         if not self._preemptor.outranks(attributes.priority):
@@ -211,8 +228,31 @@ class Preempt(Rights):
         return "without a named priority, like this job" if is_peer else 0
 
 
-class AdmittedPreempt(Preempt):
-    """The right of a job that Kueue has admitted: to evict placeholders, which Kueue does not see, in any queue."""
+class EvictPlaceholders(Preempt):
+    """The right to evict placeholders alone, which comes before all others."""
+
+    title = "placeholders"
+
+    @staticmethod
+    def may_apply(occupants: Occupants, job: Job) -> bool:
+        """Whether any pod is a placeholder for the job."""
+        return any(one.priority < min(job.priority, 0) for one in occupants.attribute_counts)
+
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
+        return self._by_priority(attributes) if attributes.priority < 0 else NO_PLACEHOLDER
+
+
+class PlaceholdersForNode(EvictPlaceholders):
+    """The same in place of a new node. That may come sooner than other terminating pods are gone."""
+
+    def _verdict(self, attributes: VictimAttributes) -> Tier | str:
+        return super()._verdict(attributes) if attributes.priority < 0 else NO_PLACEHOLDER
+
+
+class AdmittedPreempt(EvictPlaceholders):
+    """The only right of a job that Kueue has admitted. Kueue does not see placeholders."""
+
+    title = Preempt.title
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
         super().__init__(occupants, preemptor)
@@ -222,10 +262,7 @@ class AdmittedPreempt(Preempt):
     @property
     def is_relevant(self) -> bool:
         """Whether any pod has a lower priority, so that a user could expect an eviction."""
-        return self.may_apply(self._occupants, self._job)
-
-    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
-        return self._by_priority(attributes) if attributes.priority < 0 else "of priority 0 or higher"
+        return Preempt.may_apply(self._occupants, self._job)
 
 
 class SystemPreempt(Preempt):
@@ -262,8 +299,8 @@ class EvictOverruns(Rights):
         return "the pod may work for them" if may_be_served or any(one.key in drivers for one in unit.pods) else ""
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
-        if self._job.manager or self._job.priority < min(attributes.priority, 0):
-            return "not evicted for a placeholder or a job without a queue"
+        if self._job.manager:
+            return "not evicted for a job without a queue"
         return 0 if attributes.is_overrun else "not over a maxRunTime"
 
     def _exemption(self, attributes: VictimAttributes) -> str:

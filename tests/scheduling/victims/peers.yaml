@@ -172,10 +172,10 @@
     p: &half {resources: {cpu: {quota: 6000, limit: 12000, overQuotaWeight: 1}, memory: {quota: 3000, limit: 6000, overQuotaWeight: 1}}}
     q: *half
   pods:
-    own: {runs: a, queue: p, cpu: 3, memory: 3G, priority: -1}
-    l: {runs: a, queue: q, cpu: 3}
-    m: {runs: a, queue: q, cpu: 6, priority: 1}
-    h: {queue: p, cpu: 3, memory: 0, priority: 1}
+    own: {runs: a, queue: p, cpu: 3, memory: 3G}
+    l: {runs: a, queue: q, cpu: 3, priority: 1}
+    m: {runs: a, queue: q, cpu: 6, priority: 2}
+    h: {queue: p, cpu: 3, memory: 0, priority: 2}
   victims: [l]
 - name: K15 a job that borrows memory reclaims cpu
   decidedOtherwise: Kueue lets a borrower evict only in its own queue. Here memory that nobody else wants is within the fair share.

@@ -319,8 +319,8 @@ class JobAttempts:
         self, pods: Sequence[Pod], budget: SearchBudget, now: float, refused: Sequence[Refused]
     ) -> FoundVictims | None:
         """Return the victims that `decide` would find, None if it would not search. Nothing is promised."""
-        may_search = not self._promises.held_by(pods) and self._may_evict(refused, now)
-        if not may_search or self._fits_soon(refused, budget, TO_THE_END):
+        may_search = not self._promises.held_by(pods) and self._may_evict(refused)
+        if not may_search or self._prefers_node(refused, now) or self._fits_soon(refused, budget, TO_THE_END):
             return None
         return self._preemption.look_ahead(refused, now, budget.is_late)
 
@@ -345,32 +345,48 @@ class JobAttempts:
             return found, steps
         found = self._releases.after_attempt(found, now)
         refused = refused_among(self.cluster, found)
-        if not self._may_evict(refused, now):
+        if not self._may_evict(refused):
             return found, steps
-        lost = self._lost and self._lost.delay(pods, now)
-        if now < (end := lost.until if lost else max(self._pods.evicts_from(one.pod) for one in refused)):
-            searched, more = self._preemption.delayed(refused, end, lost.lost_to if lost else ""), 0
-        elif self._fits_soon(refused, budget, search or TO_THE_END):
-            searched, more = self._preemption.needless(refused), 0
-        else:
-            find = find_victims if search is None else search.find_victims
-            searched, more = self._preemption.search(refused, now, budget.is_late, find)
-            has_none = all(isinstance(one, Refused) and not reclaim_delay_of(one) for one in searched)
-            if self._both and not self._searches.is_planning and has_none:
-                self._both.without_victims(refused, now)
+        searched, more = self._with_victims(pods, refused, budget, now, search)
         return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
 
-    def _may_evict(self, refused: Sequence[Refused], now: float) -> bool:
+    def _with_victims(
+        self,
+        pods: Sequence[Pod],
+        refused: Sequence[Refused],
+        budget: SearchBudget,
+        now: float,
+        search: ForegroundSearch | None,
+    ) -> tuple[Sequence[Outcome], int]:
+        """Return the outcomes of the refused pods after a search for victims, if one is due, and its steps."""
+        lost = self._lost and self._lost.delay(pods, now)
+        end = lost.until if lost else max(self._pods.evicts_from(one.pod) for one in refused)
+        if self._prefers_node(refused, now):
+            return self._preemption.before_new_node(refused, now, budget.is_late) if end <= now else (refused, 0)
+        if now < end:
+            return self._preemption.delayed(refused, end, lost.lost_to if lost else ""), 0
+        if self._fits_soon(refused, budget, search or TO_THE_END):
+            return self._preemption.needless(refused), 0
+        find = find_victims if search is None else search.find_victims
+        searched, steps = self._preemption.search(refused, now, budget.is_late, find)
+        has_none = all(isinstance(one, Refused) and not reclaim_delay_of(one) for one in searched)
+        if self._both and not self._searches.is_planning and has_none:
+            self._both.without_victims(refused, now)
+        return searched, steps
+
+    def _may_evict(self, refused: Sequence[Refused]) -> bool:
         # Only the BindRequest of a real pod can carry evictions.
         if not any(map(self._preemption.may_help, refused)) or all(is_stand_in(one.pod) for one in refused):
             return False
         if self.cluster.lone_leader and self.cluster.jobs.job_of(refused[0].pod).key == self.cluster.lone_leader:
             return False
-        if self._provisioner is None:
-            return True
-        if any(nominated_nodeclaim(self.cluster, one.pod) for one in refused):
+        return self._provisioner is None or not any(nominated_nodeclaim(self.cluster, one.pod) for one in refused)
+
+    def _prefers_node(self, refused: Sequence[Refused], now: float) -> bool:
+        """Whether a new node is tried before the eviction of any pod but a placeholder."""
+        if self._provisioner is None or self._preemption.settings.prefer is Prefer.EVICT:
             return False
-        return self._preemption.settings.prefer is Prefer.EVICT or self._provisioner.has_given_up(refused[0], now)
+        return not self._provisioner.has_given_up(refused[0], now)
 
     def _fits_soon(self, refused: Sequence[Refused], budget: SearchBudget, search: PlaceSearch) -> bool:
         """Whether the job fits once the devices in cool-down are free."""

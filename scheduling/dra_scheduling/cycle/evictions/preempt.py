@@ -47,6 +47,7 @@ from dra_scheduling.victims.actions import (
     SearchResult,
     delayed_result,
     find_leaving,
+    find_placeholders,
     find_victims,
     rights_of,
 )
@@ -140,12 +141,7 @@ class Preemption(LoopPart):
         self._end_holds(now)
         result = self._result(preemptor, now, is_late, find)
         if result.victims is not None:
-            if not result.victims.pods:
-                # Nothing else would wake a gang for which the search found a place that is free already.
-                self._cluster.holds.wake()
-            waiting = self.promises.make(preemptor.pods, result.victims, now, refused)
-            self.follow(result.victims, now)
-            return waiting, result.steps + PROMISE_STEPS
+            return self._promised(preemptor, result.victims, refused, now), result.steps + PROMISE_STEPS
         if result.retry_at < inf:
             self.promises.retries[refused[0].pod.metadata.uid] = result.retry_at
         if not result.message:
@@ -155,6 +151,31 @@ class Preemption(LoopPart):
             return woken, result.steps
         noted = _explained(refused, result.message, result.parts)
         return _as_delayed(noted, result.delay) if result.is_delayed else noted, result.steps
+
+    def before_new_node(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> tuple[Sequence[Outcome], int]:
+        """Like `search`, but only for placeholders. Without any, the outcomes stay as they are."""
+        cluster = self._cluster
+        if self.settings.mode is not EvictionMode.ON or cluster.placements.lowest_priority >= 0:
+            return refused, 0
+        if (preemptor := preemptor_of(cluster, refused)) is None:
+            return refused, 0
+        self._end_holds(now)
+        if (key := (find_placeholders, preemptor.signature, cluster.changes.end)) in self._results:
+            return refused, 0
+        with self._timed_step("preempt"):
+            result = self.checked(preemptor, now, is_late, find=find_placeholders)
+        if result.victims is None:
+            self._results[key] = result
+            return refused, result.steps
+        return self._promised(preemptor, result.victims, refused, now), result.steps + PROMISE_STEPS
+
+    def _promised(self, job: Preemptor, found: Victims, refused: Sequence[Refused], now: float) -> list[Outcome]:
+        if not found.pods:
+            # Nothing else would wake a gang for which the search found a place that is free already.
+            self._cluster.holds.wake()
+        waiting = self.promises.make(job.pods, found, now, refused)
+        self.follow(found, now)
+        return waiting
 
     def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
         """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
