@@ -21,7 +21,7 @@ TEST = $(TOOLS) exec $(PY) -m dra_test --servers $(SERVERS) $(SAMPLE)
 unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo announce-build test test-all test-rest test-unit test-server verify verify-table coverage test-workloads test-machines test-nvidia e2e node lint fmt docs example screenshot bench brute-force histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
+.PHONY: help sync lock demo announce-build test test-all test-rest test-unit test-server verify verify-table coverage test-workloads test-machines test-nvidia e2e node lint fmt docs example screenshot bench brute-force guarantee histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -120,6 +120,10 @@ brute-force: sync ## compare victims, gangs and fair shares with exhaustive solv
 	@DRA_VICTIM_WORLDS=2000 DRA_GANG_WORLDS=2000 DRA_TREES=5000 DRA_SCENARIOS=full $(BIN)/pytest -rP --timeout 1800 \
 		tests/scheduling/victims tests/scheduling/gangs tests/scheduling/queues tests/scenarios/test_scenarios.py \
 		-k "brute_force or rational_solver or S27" $(PYTEST_ARGS)
+
+guarantee: sync ## judge WORLDS=5000 random small worlds by the promise of quotas (FIRST, WORKERS; SEED=7 tells one, and YAML=file writes it)
+	@$(TOOLS) $(PY) -m dra_guarantee --worlds $(or $(WORLDS),5000) $(if $(FIRST),--first $(FIRST)) \
+		$(if $(WORKERS),--workers $(WORKERS)) $(if $(SEED),--seed $(SEED)) $(if $(YAML),--yaml $(YAML))
 
 histories: sync ## play HISTORIES=1000 random histories and check them (FIRST, WORKERS; SEED=7 tells one; AGAINST=commit plays that scheduler)
 	@$(TOOLS) $(PY) -m dra_histories --histories $(or $(HISTORIES),1000) $(if $(FIRST),--first $(FIRST)) \

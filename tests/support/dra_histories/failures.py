@@ -2,7 +2,7 @@
 
 import traceback
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from itertools import groupby
 
 from dra_histories.checker import events as ev
@@ -12,31 +12,32 @@ from dra_histories.play import play
 
 CRASH = "crash"
 MOST_LINES = 70
+Judged = tuple[ev.History, list[ev.Violation]]
 
 
-def judged(plan: Plan, waited: Counter | None = None) -> tuple[ev.History, list[ev.Violation]]:
+def judged(plan: Plan, waited: Counter | None = None, check: Callable = violations) -> Judged:
     try:
         history = play(plan)
     except Exception:  # noqa: BLE001  one history is not to end a long run
         return [], [ev.Violation(CRASH, 0, traceback.format_exc(limit=-4).strip())]
-    return history, violations(history, waited)
+    return history, check(history, waited)
 
 
-def shrunk(plan: Plan, invariant: str) -> Plan:
+def shrunk(plan: Plan, invariant: str, judge: Callable[[Plan], Judged] = judged) -> Plan:
     """Return a plan that breaks the same invariant, and from which nothing more can be left out."""
     position, futile = 0, 0
     while futile < len(candidates := list(_smaller(plan))):
         candidate = candidates[position % len(candidates)]
-        if _defines_its_models(candidate) and any(one.invariant == invariant for one in judged(candidate)[1]):
+        if _defines_its_models(candidate) and any(one.invariant == invariant for one in judge(candidate)[1]):
             plan, futile = candidate, 0
         else:
             position, futile = position + 1, futile + 1
     return plan
 
 
-def story(plan: Plan, invariant: str) -> str:
+def story(plan: Plan, invariant: str, judge: Callable[[Plan], Judged] = judged) -> str:
     """Return the history up to the violation, a line for what happens at once."""
-    history, found = judged(plan)
+    history, found = judge(plan)
     violation = next(one for one in found if one.invariant == invariant)
     lines = [_fields(one) for one in plan.wishes] + [str(one) for one in plan.steps if invariant == CRASH]
     before = [(time, one) for time, one in history if time <= violation.time and not isinstance(one, ev.Submitted)]

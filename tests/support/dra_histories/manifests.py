@@ -2,7 +2,7 @@
 
 from math import ceil, inf
 
-from dra_histories.checker.events import BY_LABEL, BY_SELECTOR, NODE_CPUS, ModelTerms, NodeSet, QueueSet
+from dra_histories.checker.events import BY_LABEL, BY_SELECTOR, NODE_CPUS, UNLIMITED, ModelTerms, NodeSet, QueueSet
 from dra_histories.plans import INFERENCE, PLACEHOLDER, PRIORITIES, SYSTEM_CLASS, SYSTEM_PRIORITY, TRAIN
 from dra_scheduling.basics.times import seconds_of, time_of
 
@@ -130,7 +130,8 @@ def queue_object(queue: QueueSet) -> dict:
     terms = {"quota": queue.quota, "limit": -1 if queue.limit == inf else queue.limit, "overQuotaWeight": queue.weight}
     runtimes = {"preemptMinRuntime": queue.preempt_after, "reclaimMinRuntime": queue.reclaim_after}
     runtimes |= {"defaultRunTime": queue.default_run_time, "maxRunTime": queue.max_run_time}
-    spec = {"parentQueue": queue.parent, "resources": {"gpu": terms}}
+    resources = ("gpu", "cpu", "memory") if queue.quota == UNLIMITED else ("gpu",)
+    spec = {"parentQueue": queue.parent, "resources": dict.fromkeys(resources, terms)}
     spec |= {name: f"{seconds}s" for name, seconds in runtimes.items() if seconds is not None}
     spec |= {"stopPolicy": queue.stop_policy} if queue.stop_policy else {}
     sharing = {"by": "Namespace"} if queue.fair_by == "Namespace" else {"by": "Label", "label": queue.fair_by}

@@ -89,6 +89,9 @@ class Wish(NamedTuple):
     further_completions: int = 0
     """A Job has so many more than its parallelism."""
     user: str = ""
+    may_evict: bool = True
+    leaves_launcher: bool = False
+    """The launcher of an MPIJob names no scheduler, so the second one places it."""
 
 
 class Step(NamedTuple):
@@ -141,6 +144,8 @@ class Plan(NamedTuple):
     """The scheduler's setting, unless it is the default."""
     optional_classes: tuple[str, ...] = (TRAIN,)
     """Those that exist of the PriorityClasses for placeholders and for pods that name none."""
+    rest_seconds: float = 0.0
+    """Unless it is 0, the history ends after so long without an event."""
 
 
 def random_plan(seed: int) -> Plan:

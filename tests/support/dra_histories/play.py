@@ -1,5 +1,6 @@
 """Plays a plan, and goes on until the cluster is at rest."""
 
+from collections.abc import Callable
 from functools import partial
 
 from dra_histories.as_manifests import AsManifests
@@ -11,9 +12,10 @@ from dra_histories.controllers.jobs import BatchJob
 from dra_histories.controllers.jobset import JobSet
 from dra_histories.controllers.lws import LeaderWorkerSet
 from dra_histories.controllers.mpi import MpiJob
-from dra_histories.controllers.pods import LonePod, Notebook, Stream
+from dra_histories.controllers.pods import LonePod, Notebook, PodsOfGroup, Stream
 from dra_histories.controllers.ray import RayCluster, RayService
 from dra_histories.controllers.spark import SparkApplication
+from dra_histories.controllers.stateful_sets import StatefulSet
 from dra_histories.controllers.workload import Workload
 from dra_histories.maintenance_plans import ANNOUNCE, REOPEN, maintained
 from dra_histories.manifests import mig_classes, queue_object
@@ -29,6 +31,8 @@ CONTROLLERS = {
     "Pod": LonePod,
     "System": LonePod,
     "Deployment": Deployment,
+    "StatefulSet": StatefulSet,
+    "Group": PodsOfGroup,
     "Job": BatchJob,
     "Gang": BatchJob,
     "Ray": RayCluster,
@@ -49,7 +53,8 @@ MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 """A loop of evictions, or a scheduler that never sleeps, ends the history early."""
 
 
-def play(plan: Plan) -> ev.History:
+def play(plan: Plan, watch: Callable[[World], None] = lambda _: None) -> ev.History:
+    """Return what happened. `watch` is shown the world before each thing that happens."""
     world = World(settings_of(plan), plan.optional_classes)
     for raw in mig_classes() if any(one.has_mig for one in plan.nodes) else ():
         world.save(raw)
@@ -66,9 +71,10 @@ def play(plan: Plan) -> ev.History:
     for step in plan.steps:
         world.after(step.time, partial(outside.act, step))
     last, history, idle = max((one.time for one in plan.steps), default=0), world.history, 0
-    rest = CLOUD_REST_SECONDS if plan.cloud else REST_SECONDS
+    rest = plan.rest_seconds or (CLOUD_REST_SECONDS if plan.cloud else REST_SECONDS)
     while len(history) < MOST_EVENTS and idle < MOST_IDLE_TURNS and history[-1][0] < last + LONGEST_UNREST:
         end, known = max(last, history[-1][0]) + rest, len(history)
+        watch(world)
         if not world.advance(end):
             return [*history, (end, ev.Stopped(reserved=world.stage.reserved()))]
         idle = idle + 1 if known == len(history) else 0
@@ -191,6 +197,9 @@ class Outside:
             workload.sync()
         elif step.verb in {"roll", "misroll"}:
             workload.roll(is_broken=step.verb == "misroll")
+            workload.sync()
+        elif step.verb == "raise":
+            workload.wish = workload.wish._replace(surplus=0)
             workload.sync()
         elif step.verb == "finish":
             workload.finished_at = world.now

@@ -190,6 +190,11 @@ class World:
         if (stored := self._object(pod)) is not None:
             self.stage.api.remove(stored)
 
+    @property
+    def custom_workloads(self) -> list[dict]:
+        """The stored objects of the kinds that only the role `podgroups` reads."""
+        return [raw for (kind, _), raw in self._stored.items() if kind in CUSTOM_KINDS]
+
     def _identity(self) -> dict:
         return {"uid": f"u{next(self._serial):04}", "creationTimestamp": time_of(self.stage.api.time)}
 
@@ -205,8 +210,7 @@ class World:
 
     def _start_operator(self) -> None:
         objects = [read(write(one)) for one in self.stage.api.objects.values()]
-        workloads = [raw for (kind, _), raw in self._stored.items() if kind in CUSTOM_KINDS]
-        self.stage = Stage(objects, workloads, self.stage.api.time, self, self._settings)
+        self.stage = Stage(objects, self.custom_workloads, self.stage.api.time, self, self._settings)
         self.down_until = self._told = 0
         self._note_evictions()
 

@@ -59,6 +59,7 @@ SUITES = (
     Suite("machines", ("make", "test-machines", f"ONLY={MACHINE_LIVES}"), MACHINES.check),
     Suite("e2e", ("make", "e2e", "DRA_CHURN_SECONDS=180"), machine.check),
     Suite("oracle", ("make", "oracle", "WORLDS=1000")),
+    Suite("guarantee", ("make", "guarantee")),
     Suite("histories", ("make", "histories", "HISTORIES=500")),
     Suite("upstream", ("make", "upstream-tests", "ONLY=quick")),
     *_on_other_servers("smoke", "PYTEST_ARGS=tests/cluster -m smoke"),
@@ -72,6 +73,7 @@ LONG_SUITES = (
     Suite("machines-long", ("make", "test-machines"), MACHINES.check),
     Suite("e2e-long", ("make", "e2e"), machine.check),
     Suite("oracle-long", ("make", "oracle")),
+    Suite("guarantee-long", ("make", "guarantee", "WORLDS=20000")),
     *(
         Suite(f"histories-{part}", ("make", "histories", f"FIRST={first}", f"HISTORIES={HISTORIES_PER_PART}"))
         for part, first in enumerate(range(0, HISTORIES, HISTORIES_PER_PART), start=1)

@@ -138,6 +138,7 @@ class Books:
         self._mistyped: set[str] = set()
         self.nodes: dict[str, ev.NodeSet] = {}
         self.workloads: dict[str, ev.Submitted] = {}
+        self.submitted_at: dict[str, float] = {}
         self.gangs: dict[str, Gang] = {}
         self.pods: dict[str, Member] = {}
         self.known: dict[str, Member] = {}
@@ -180,7 +181,7 @@ class Books:
                 if event.is_cordoned or event.tainted or not event.gpus:
                     self._shrink(event.name)
             case ev.Submitted():
-                self.workloads[event.workload] = event
+                self.workloads[event.workload], self.submitted_at[event.workload] = event, self.now
             case ev.Needs():
                 self._edit(self._gang(event.gang), event)
             case ev.Created():

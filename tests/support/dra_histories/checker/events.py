@@ -8,6 +8,8 @@ STALE, MOVED, GANG_MOVED = "Stale", "Consolidate", "GangMoved"
 HOLD, DRAIN, DRAINED = "Hold", "HoldAndDrain", "QueueDrained"
 BY_LABEL, BY_SELECTOR = "nodeSelector", "selectors"
 NODE_CPUS = 64
+DEFAULT_QUEUE, UNLIMITED = "default-queue", -1
+"""The queue of the pods that name none, and its quota as it is shipped."""
 
 
 class ModelTerms(NamedTuple):
@@ -134,6 +136,8 @@ class Submitted(NamedTuple):
     """Its pods are no gang, and of a kind that serves. Whatever its label says, no run time of its queue applies."""
     user: str = ""
     """The label `user` of its pod. All workloads that have one are equal lone pods of one queue."""
+    may_evict: bool = True
+    """False with `preemptionPolicy: Never`."""
 
 
 SMALL_SECONDS = 600

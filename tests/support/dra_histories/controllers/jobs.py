@@ -3,7 +3,7 @@
 from collections import Counter
 
 from dra_histories.checker import events as ev
-from dra_histories.controllers.workload import SEMI, Workload
+from dra_histories.controllers.workload import Workload
 from dra_histories.manifests import GROUPS, RACK, VALUES
 from dra_histories.plans import COSCHEDULING, KUBERNETES, VOLCANO
 from dra_histories.world import LivePod
@@ -155,10 +155,7 @@ class BatchJob(Workload):
             elif wish.source == KUBERNETES:
                 self.save(GROUPS, "PodGroup", self.name, None, stale, spec=self._kubernetes_group(minimum))
             elif wish.has_pod_group:
-                spec = {"minMember": minimum, "queue": wish.queue, "priorityClassName": wish.priority}
-                spec |= {"topologyConstraint": {"requiredTopologyLevel": RACK}} if wish.in_one_rack else {}
-                spec |= {"preemptibility": SEMI} if wish.is_semi else {}
-                self.save("scheduling.run.ai/v2alpha2", "PodGroup", self.name, spec=spec)
+                self.save_pod_group(minimum)
                 annotations = {"pod-group-name": self.name}
             elif not self.kueue:
                 metadata = {"annotations": {"kai.scheduler/batch-min-member": str(minimum)}}

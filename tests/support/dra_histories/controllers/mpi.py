@@ -3,20 +3,33 @@
 from dra_histories.checker import events as ev
 from dra_histories.controllers.jobs import Job
 from dra_histories.controllers.workload import Workload
+from dra_histories.plans import RIVAL, Wish
 
 PREFIX = "training.kubeflow.org/"
+
+
+class LeftLauncher(Workload):
+    """The launcher as a workload of the second scheduler. Its MPIJob keeps it up to date."""
+
+    def sync(self) -> None:
+        pass
 
 
 class MpiJob(Workload):
     """A worker is created again once it is gone. The launcher's Job stays, and replaces its pod by itself."""
 
-    _launcher: Job | None = None
+    def __init__(self, world, wish) -> None:
+        super().__init__(world, wish)
+        self._launcher: Job | None = None
+        left = Wish(f"{wish.name}l", "Job", priority=wish.priority, gpus=0, source=RIVAL)
+        self._launching = LeftLauncher(world, left) if wish.leaves_launcher else self
 
     def sync(self) -> None:
         wish = self.wish
-        self.needs(self.name, {"launcher": 1, "worker": wish.size}, {"launcher": 0} if wish.is_staged else {})
+        minimum = {"launcher": int(not wish.leaves_launcher), "worker": wish.size}
+        self.needs(self.name, minimum, {"launcher": 0} if wish.is_staged else {})
         parts = {
-            "Launcher": {"replicas": 1, "template": self.template(0, "OnFailure")},
+            "Launcher": {"replicas": 1, "template": self._launching.template(0, "OnFailure")},
             "Worker": {"replicas": wish.size, "template": self.template(wish.gpus, "Never")},
         }
         policy = "WaitForWorkersReady" if wish.is_staged else "AtStartup"
@@ -31,10 +44,11 @@ class MpiJob(Workload):
             made = ev.Created(f"{self.name}-worker-{index}", self.name, self.name, wish.gpus, "worker")
             self.create(made, self.template(wish.gpus, "Never", labels), owner, index)
         if self._launcher is None and (not wish.is_staged or sum(one.is_ready for one in self.pods) >= wish.size):
-            self._launcher = Job(self, f"{self.name}-launcher", "launcher", 0)
+            self._launcher = Job(self._launching, f"{self.name}-launcher", "launcher", 0)
         if self._launcher is not None:
             job = {"parallelism": 1, "completions": 1, "backoffLimit": wish.retries, "podReplacementPolicy": "Failed"}
-            self._launcher.sync(job | {"template": self.template(0, "OnFailure", self._labels("launcher"))}, owner)
+            template = self._launching.template(0, "OnFailure", self._labels("launcher"))
+            self._launcher.sync(job | {"template": template}, owner)
             if self._launcher.state:
                 self.end(has_failed=self._launcher.state == "Failed")
 

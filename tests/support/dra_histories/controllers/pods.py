@@ -45,3 +45,27 @@ class Stream(Workload):
             self.world.note(ev.Acted("submit", name))
             self._last = LonePod(self.world, self.wish._replace(name=name, kind="Pod", size=1))
             self._last.sync()
+
+
+class PodsOfGroup(Workload):
+    """A user's PodGroup with pods that nobody replaces. The first has `head_gpus`, starts first, and ends first."""
+
+    _first = None
+
+    def sync(self) -> None:
+        wish, minimum = self.wish, self.wish.size - self.wish.surplus
+        self.needs(self.name, {"": minimum - bool(self._first and self._first.phase == "Succeeded")})
+        if self._first is None:
+            self.save_pod_group(minimum)
+            self._first, *_ = [self._create(index) for index in range(wish.size)]
+
+    def _create(self, index: int):
+        gpus = self.wish.gpus if index else self.wish.head_gpus
+        labels = {"kai.scheduler/task-priority": "0" if index else "9"}
+        template = self.template(gpus, "Never", labels, {"pod-group-name": self.name})
+        return self.create(ev.Created(f"{self.name}-{index}", self.name, self.name, gpus), template, None)[0]
+
+    def finish(self) -> None:
+        if self._first.is_ready:
+            self.world.end(self._first, "Succeeded", stays=True)
+            self.sync()

@@ -32,5 +32,5 @@ class SparkApplication(Workload):
             self.end()
 
     def _template(self, role: str, gpus: int) -> dict:
-        queue = {"kai.scheduler/queue": self.wish.queue} if self.wish.queue else {}
+        queue = {"kai.scheduler/queue": self.named_queue} if self.named_queue else {}
         return self.template(gpus, "Never", {"spark-app-selector": self.name, "spark-role": role} | queue)

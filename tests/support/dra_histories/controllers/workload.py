@@ -22,7 +22,7 @@ from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
 
 RUN_TIME = "dra-scheduler.dev/expected-run-time"
-SERVICES = {"Deployment", "LWS", "RayService", "Notebook"}
+SERVICES = {"Deployment", "StatefulSet", "LWS", "RayService", "Notebook"}
 GANGS = {"LWS", "Ray", "RayService", "MPI", "JobSet"}
 SEMI = "semi-preemptible"
 
@@ -71,6 +71,7 @@ class Workload:
                 never_ends=wish.kind in SERVICES - GANGS,
                 names_priority=bool(wish.priority),
                 is_semi=wish.is_semi and wish.source not in {KUEUE, GUEST},
+                may_evict=wish.may_evict,
             )
         )
         self._working: LivePod | None = None
@@ -88,10 +89,15 @@ class Workload:
         return self.has_ended or bool(self.kueue and self.kueue.is_taken_back)
 
     @property
+    def named_queue(self) -> str:
+        """The queue that its objects name. A pod that named one would be no guest."""
+        return "" if self.wish.source == GUEST or self.wish.queue == ev.DEFAULT_QUEUE else self.wish.queue
+
+    @property
     def top_labels(self) -> dict[str, str]:
         """The labels of the object that its user has written."""
         wish = self.wish
-        labels = {"kai.scheduler/queue": wish.queue, "kai.scheduler/preemptibility": SEMI * wish.is_semi}
+        labels = {"kai.scheduler/queue": self.named_queue, "kai.scheduler/preemptibility": SEMI * wish.is_semi}
         labels["dra-scheduler.dev/serves"] = wish.serves_label
         labels["user"] = wish.user
         return {name: value for name, value in labels.items() if value}
@@ -170,6 +176,13 @@ class Workload:
             meta["annotations"] = meta.get("annotations", {}) | {"kai.scheduler/topology-required-placement": RACK}
         return self.world.save(manifest(api_version, kind, name, meta, **fields))
 
+    def save_pod_group(self, minimum: int) -> None:
+        wish = self.wish
+        spec = {"minMember": minimum, "queue": self.named_queue, "priorityClassName": wish.priority}
+        spec |= {"topologyConstraint": {"requiredTopologyLevel": RACK}} if wish.in_one_rack else {}
+        spec |= {"preemptibility": SEMI} if wish.is_semi else {}
+        self.save("scheduling.run.ai/v2alpha2", "PodGroup", self.name, spec=spec)
+
     def template(self, gpus: int, restart_policy: str = "Always", labels=None, annotations=None) -> dict:
         wish, limits = self.wish, {"cpu": str(self.wish.cpus or "100m")}
         spec = {
@@ -179,6 +192,7 @@ class Workload:
             "terminationGracePeriodSeconds": wish.linger + 10,
             "containers": [{"name": "main", "image": "app", "resources": {"limits": limits, "requests": limits}}],
         }
+        spec |= {} if wish.may_evict else {"preemptionPolicy": "Never"}
         spec |= on_model(wish.model) if wish.model and not wish.has_claims else {}
         if wish.share_by == ANNOTATION:
             annotations = (annotations or {}) | {FRACTION: str(gpus)}

@@ -1,0 +1,187 @@
+"""The judge finds each planted fault, and accepts each excuse of the promise and no other."""
+
+import pytest
+
+from dra_guarantee.judge import FINDINGS, findings
+from dra_histories.checker import events as ev
+
+NODE, SECOND = ev.NodeSet("n", 4), ev.NodeSet("m", 4)
+A, B = ev.QueueSet("a", 2), ev.QueueSet("b", 2)
+SERVICE = {"serves": True, "names_priority": False}
+
+
+def history(*story):
+    """Return the events on one node with two queues, and ten minutes more. A number lets so many seconds pass."""
+    now, found = 0, []
+    for one in (NODE, A, B, *story, 600, ev.Stopped()):
+        if isinstance(one, int):
+            now += one
+        else:
+            found.append((now, one))
+    return found
+
+
+def waiting(name, queue, *sizes, minimum=0, **terms):
+    """Return a gang with this minimum, or else pods that are each a job."""
+    pods = (ev.Created(f"{name}{at}", name, name if minimum else f"{name}{at}", one) for at, one in enumerate(sizes))
+    return [ev.Submitted(name, queue, **terms), *[ev.Needs(name, {"": minimum})] * bool(minimum), *pods]
+
+
+def running(name, queue, *sizes, on="n", **terms):
+    bound = (ev.Bound(f"{name}{at}", on, is_ready=True) for at in range(len(sizes)))
+    return [*waiting(name, queue, *sizes, **terms), *bound, 10]
+
+
+def evicting(*pods, on="n", reason="Reclaim", seconds=1):
+    """Return how new0 gets its place."""
+    evicted, gone = (ev.Evicted(one, reason, "new0") for one in pods), map(ev.Gone, pods)
+    return [ev.Nominated("new0", on), *evicted, seconds, *gone, ev.Bound("new0", on)]
+
+
+def reserved(pod):
+    return ev.Held((("n", (pod,)),))
+
+
+NEW = waiting("new", "a", 2)
+LENT = running("old", "b", 1, 1, 1, 1)
+LARGE_AND_SMALL = [B._replace(quota=3), A._replace(quota=1), *running("big", "b", 3), *running("small", "b", 1)]
+SCATTERED = [SECOND, A._replace(quota=4), *running("x", "b", 1), *running("y", "b", 1, on="m"), *waiting("new", "a", 4)]
+MOVE = [*SCATTERED, *evicting("x0", reason=ev.MOVED), ev.Created("x1", "x", "x1", 1)]
+RAISED = [*running("old", "b", 1, 1, 1, 1, minimum=2, is_semi=True), ev.Needs("old", {"": 4}), 10]
+AGAIN = [ev.Created("v0", "v", "v0", 1), 1, ev.Bound("v0", "n"), 1, ev.Evicted("v0", "Preempt", "p0"), ev.Gone("v0")]
+PLANTED = {
+    "borrowers stay": ("late", [*LENT, *NEW]),
+    "idle room stays idle": ("late", NEW),
+    "a guest stays": ("late", [*running("old", "", 4, is_guest=True), *NEW]),
+    "the default queue stays": (
+        "late",
+        [ev.QueueSet(ev.DEFAULT_QUEUE, ev.UNLIMITED), *running("old", ev.DEFAULT_QUEUE, 2, 2), *NEW],
+    ),
+    "a placeholder stays": ("late", [*running("old", "b", 2), *running("spare", "a", 2, priority=-10), *NEW]),
+    "an overrun and a borrower stay": (
+        "late",
+        [
+            SECOND,
+            ev.QueueSet("c", 2, max_run_time=60),
+            A._replace(quota=4),
+            *running("fixed", "b", 2, on="m", priority=100),
+            *running("long", "c", 2),
+            *running("old", "b", 2),
+            *waiting("new", "a", 4),
+        ],
+    ),
+    "replicas above the quota stay": ("late", [*running("old", "b", 1, 1, 1, 1, **SERVICE), *NEW]),
+    "a raised minimum shields": ("late", [*RAISED, *NEW]),
+    "pods without GPUs stay": ("late", [*running("old", "b", 0, cpus=60), *waiting("new", "a", 2, cpus=30)]),
+    "a reservation above quota shields": ("late", [*LENT, *waiting("big", "a", 4), reserved("big0"), 10, *NEW]),
+    "a reservation that may not evict shields": (
+        "late",
+        [*LENT, *waiting("meek", "a", 2, may_evict=False), reserved("meek0"), 10, *NEW],
+    ),
+    "a minimum runtime never ends": ("late", [B._replace(reclaim_after=300), *LENT, *NEW]),
+    "a promise outlasts its victims": ("late", [*LENT, *NEW, *evicting("old0", "old1")[:-1]]),
+    "a victim too many": (
+        "needless",
+        [B._replace(quota=0), *LENT, *NEW, *evicting("old0", "old1", "old2")],
+    ),
+    "a whole gang for its surplus": (
+        "needless",
+        [B._replace(quota=0), *running("old", "b", 2, 2, minimum=1), *NEW, *evicting("old0", "old1")],
+    ),
+    "a non-preemptible victim": ("protected", [*running("old", "b", 4, priority=100), *NEW, *evicting("old0")]),
+    "a granted replica goes for a later one": (
+        "protected",
+        [*running("old", "b", 2, **SERVICE), *running("late", "b", 2, **SERVICE), *NEW, *evicting("old0")],
+    ),
+    "an equal priority is preempted": (
+        "protected",
+        [*running("x", "b", 2), *running("old", "a", 2), *NEW, *evicting("old0", reason="Preempt")],
+    ),
+    "a queue within its quota pays": (
+        "quota",
+        [*running("old", "b", 2), *waiting("new", "a", 4), *evicting("old0")],
+    ),
+    "the large job goes where the small one would do": (
+        "quota",
+        [*LARGE_AND_SMALL, *waiting("new", "a", 1), *evicting("big0")],
+    ),
+    "a guest goes for a borrower": (
+        "quota",
+        [*running("old", "", 4, is_guest=True), *waiting("new", "a", 3), *evicting("old0")],
+    ),
+    "own work goes before a borrower": (
+        "own",
+        [
+            *running("old", "b", 1, 1, 1),
+            *running("own", "a", 1),
+            *waiting("new", "a", 1, priority=1),
+            *evicting("own0", reason="Preempt"),
+        ],
+    ),
+    "half a gang goes": ("part", [*running("old", "b", 2, 2, minimum=2), *NEW, *evicting("old0")]),
+    "a moved pod loses its place": ("moved", [*MOVE, *waiting("z", "b", 3), ev.Bound("z0", "m")]),
+    "a pod is evicted again and again": (
+        "endless",
+        [*waiting("p", "b", 8, priority=1), ev.Submitted("v", "b"), *AGAIN * 3],
+    ),
+}
+RIGHT = {
+    "borrowers go": [*LENT, *NEW, *evicting("old0", "old1")],
+    "victims take their grace period": [*LENT, *NEW, *evicting("old0", "old1", seconds=3000)],
+    "one indivisible job goes": [*running("old", "b", 2, 2, minimum=2), *NEW, *evicting("old0", "old1")],
+    "the lower priority goes": [
+        *LARGE_AND_SMALL[:2],
+        *running("big", "b", 3),
+        *running("small", "b", 1, priority=1),
+        *waiting("new", "a", 1),
+        *evicting("big0"),
+    ],
+    "what a raised minimum added goes": [*RAISED, *NEW, *evicting("old2", "old3")],
+    "a moved pod runs again": [*MOVE, ev.Bound("x1", "m")],
+    "only a move would help": SCATTERED,
+    "the job is above its quota": [*LENT, *waiting("new", "a", 3)],
+    "the quotas do not fit": [A._replace(quota=3), *LENT, *NEW],
+    "another scheduler has the room": [*running("old", "", 4, is_rivals=True), *NEW],
+    "guests have only the remainder": [
+        SECOND,
+        *running("old", "", 3, is_guest=True),
+        *running("old2", "", 1, on="m", is_guest=True),
+        *running("x", "b", 2, on="m"),
+        *NEW,
+    ],
+    "an earlier job within quota has reserved": [
+        *running("old", "", 1, is_rivals=True),
+        *running("x", "b", 1),
+        A._replace(quota=1),
+        B._replace(quota=1),
+        ev.QueueSet("c", 2),
+        *running("y", "", 1, is_rivals=True),
+        *waiting("first", "c", 2),
+        reserved("first0"),
+        10,
+        *waiting("new", "a", 1),
+    ],
+    "a budget": [*running("old", "b", 1, 1, 1, 1, budget=3), *NEW],
+    "a minimum runtime": [B._replace(reclaim_after=3000), *LENT, *NEW],
+    "a pause": [A._replace(stop_policy=ev.HOLD), *LENT, *NEW],
+    "a limit": [A._replace(limit=1), *LENT, *NEW],
+    "a maintenance": [SECOND, *running("old", "", 4, is_rivals=True), SECOND._replace(is_cordoned=True), *NEW],
+    "its owner forbids evictions": [*LENT, *waiting("new", "a", 2, may_evict=False)],
+    "no scheduler runs": [*LENT, *NEW, ev.Down(1000)],
+}
+
+
+@pytest.mark.parametrize("name", PLANTED)
+def test_a_planted_fault_is_found(name):
+    finding, story = PLANTED[name]
+
+    assert [one.invariant for one in findings(history(*story))] == [finding]
+
+
+@pytest.mark.parametrize("name", RIGHT)
+def test_what_the_promise_allows_is_no_finding(name):
+    assert findings(history(*RIGHT[name])) == []
+
+
+def test_each_finding_has_a_planted_fault():
+    assert {finding for finding, _ in PLANTED.values()} == FINDINGS.keys()

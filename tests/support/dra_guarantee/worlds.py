@@ -1,0 +1,44 @@
+"""A seed gives a world: which kinds it has, and a plan for the histories' harness with the default settings."""
+
+from random import Random
+
+from dra_guarantee.draft import CLAIM, TEAM, Draft
+from dra_guarantee.kinds import KINDS, Make, job
+from dra_histories.plans import RIVAL, Plan
+
+MOST_FILLERS = 5
+
+
+def kinds_of(seed: int) -> list[str]:
+    dice = Random(f"kinds {seed}")
+    return dice.sample([*KINDS], dice.randint(2, 4))
+
+
+def world_of(seed: int) -> Plan:
+    dice, kinds = Random(f"world {seed}"), [KINDS[one] for one in kinds_of(seed)]
+    draft, makers = Draft(dice), [one.make for one in kinds if one.make]
+    for kind in kinds:
+        kind.before(draft)
+    for make in makers:
+        draft.add(make(draft, draft.lender(), draft.free))
+    idle = dice.choice([0, 0, 0, 1, 2])
+    for _ in range(MOST_FILLERS):
+        if draft.free > idle:
+            draft.add(dice.choice([job, *makers])(draft, draft.lender(), draft.free - idle))
+    for kind in kinds:
+        kind.after(draft)
+    for index in range(dice.choice([1, 1, 2, 3])):
+        _claim(draft, dice.choice([job, *makers]), dice.choice(draft.teams) if index else TEAM)
+    if all(one.has_dra for one in draft.nodes):
+        ours = [one for one in draft.wishes if one.gpus and one.source != RIVAL]
+        for wish in dice.sample(ours, len(ours) // 2):
+            draft.change(wish, has_claims=True)
+    return draft.plan()
+
+
+def _claim(draft: Draft, make: Make, queue: str) -> None:
+    """Add a job that mostly fits what its queue's quota has left, and is the larger of two."""
+    most = draft.quota_left(queue) + (draft.dice.random() < 0.1)
+    wish = max((make(draft, queue, most) for _ in range(2)), key=lambda one: one.gpus * one.size)
+    has_cpus = wish.kind in {"Job", "Pod", "Gang"} and any(one.cpus for one in draft.wishes)
+    draft.add(wish._replace(name=f"new{wish.name}", cpus=30 * has_cpus), CLAIM)

@@ -1,0 +1,152 @@
+"""Which running pods a quota protects.
+
+Where a quota is too small for all that ask for its protection, the promise leaves a choice. So every choice is tried:
+a job is owed a start only if each leaves it victims, and an eviction is wrongful only if none allows it.
+"""
+
+from collections.abc import Collection, Iterator
+from itertools import combinations, product
+from typing import NamedTuple
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus, has
+from dra_histories.checker.promise.quotas import Quotas, is_placeholder
+
+
+class Claim(NamedTuple):
+    """A service's replica, which is these `pods`; or without pods, so many members of a semi-preemptible gang."""
+
+    gang: Gang
+    gpus: float
+    pods: frozenset[Member] = frozenset()
+    members: tuple[tuple[str, int], ...] = ()
+
+    def is_broken_by(self, gone: Collection[Member]) -> bool:
+        if self.pods:
+            return not self.pods.isdisjoint(gone)
+        left, minimum = [one for one in self.gang.running if one not in gone], dict(self.members)
+        return not has(left, minimum) or gpus(core_of(left, minimum)) > self.gpus
+
+
+Choice = frozenset[Claim]
+
+
+def core_of(pods: list[Member], minimum: dict[str, int]) -> list[Member]:
+    """Return the smallest of the pods that make up the minimum. A driver comes before its children."""
+    ordered = sorted(pods, key=lambda one: (bool(one.made.parent), one.made.gpus))
+    return [pod for part, count in minimum.items() for pod in [one for one in ordered if one.made.part == part][:count]]
+
+
+def pieces_of(pods: list[Member]) -> list[tuple[Member, ...]]:
+    """Return the pods as they can leave: one by one, or with the other hosts of their replica."""
+    found: dict[str, list[Member]] = {}
+    for pod in pods:
+        found.setdefault(pod.made.replica or pod.made.pod, []).append(pod)
+    return [tuple(one) for one in found.values()]
+
+
+def asks_to_be_safe(job: ev.Submitted) -> bool:
+    """Whether it is a service that has not asked to be preemptible."""
+    return job.serves and (job.is_semi or not job.names_priority or job.priority >= NON_PREEMPTIBLE)
+
+
+class Grants:
+    """Remembers what was within its quota at some time, and with which minimum each gang began."""
+
+    def __init__(self, books: Books) -> None:
+        self._books = books
+        self._granted: set[Claim] = set()
+        self._began_with: dict[Gang, dict[str, int]] = {}
+
+    def update(self, quotas: Quotas) -> None:
+        gangs = running_gangs(self._books)
+        self._began_with = {
+            gang: {part: min(count, self._began_with.get(gang, {}).get(part, count)) for part, count in minimum.items()}
+            for gang in gangs
+            if gang.workload.is_semi and gang.reached is not None and (minimum := gang.floor)
+        }
+        for pool, claims in self._claims(quotas).items():
+            if self._taken(quotas, pool) + sum(one.gpus for one in claims) <= quotas.most[pool]:
+                self._granted.update(claims)
+        self._granted = {one for one in self._granted if one.gang in gangs}
+
+    def minimum(self, gang: Gang) -> dict[str, int]:
+        """Return the members without which the gang goes as a whole. An edit adds none to a semi-preemptible one."""
+        return self._began_with.get(gang, gang.floor)
+
+    def is_fixed(self, job: ev.Submitted) -> bool:
+        """Whether none of its pods ever borrows: it is not ours to evict, or is non-preemptible in its user's words."""
+        if job.is_system or job.is_kueues or job.is_rivals:
+            return True
+        may_surge = job.serves and job.workload in self._books.rollouts
+        return job.priority >= NON_PREEMPTIBLE and job.names_priority and not (job.is_semi or may_surge)
+
+    def generous(self, quotas: Quotas) -> Iterator[Choice]:
+        """Yield the ways to protect as much as a user could expect."""
+        per_pool = []
+        for pool, claims in self._claims(quotas).items():
+            choices = self._choices(claims, quotas.most[pool] - self._taken(quotas, pool))
+            granted = frozenset(one for one in claims if one in self._granted)
+            per_pool.append(choices if any(granted <= one for one in choices) else [*choices, granted])
+        raised = (_minimum_of(one, one.floor) for one in self._began_with if not one.workload.serves)
+        # A raised minimum that the quota has covered may have been granted anew.
+        also = [one for one in raised if dict(one.members) != self.minimum(one.gang) and self._covers(quotas, one)]
+        return (frozenset(also).union(*parts) for parts in product(*per_pool))
+
+    def grudging(self, quotas: Quotas, pool: str) -> list[Choice]:
+        """Return the ways to protect the least that the pool's users can demand."""
+        books = self._books
+        coming = [one for one in books.pods.values() if not one.runs and (one.node or one.is_nominated)]
+        coming = [one for one in coming if self.is_fixed(one.gang.workload) or _may_claim(one.gang.workload)]
+        room = quotas.least[pool] - self._taken(quotas, pool) - quotas.used(pool, coming) - quotas.held(pool)
+        return self._choices(self._claims(quotas).get(pool, []), room)
+
+    def _covers(self, quotas: Quotas, raised: Claim) -> bool:
+        return all(raised.gpus <= quotas.most[one] for one in quotas.pools(raised.gang.workload))
+
+    def _choices(self, claims: list[Claim], room: float) -> list[Choice]:
+        """Return the largest sets that fit. If they can, they keep something of each workload that had a grant."""
+        room = max(room, 0)
+        if sum(one.gpus for one in claims) <= room:
+            return [frozenset(claims)]
+        found = []
+        for chosen in (one for size in range(len(claims)) for one in combinations(claims, size)):
+            left = room - sum(one.gpus for one in chosen)
+            if left >= 0 and all(one.gpus > left for one in claims if one not in chosen):
+                found.append(frozenset(chosen))
+        first = {one.gang.workload for one in claims if one in self._granted}
+        return [one for one in found if first <= {claim.gang.workload for claim in one}] or found
+
+    def _taken(self, quotas: Quotas, pool: str) -> float:
+        pods = self._books.pods.values()
+        return quotas.used(pool, (one for one in pods if one.runs and self.is_fixed(one.gang.workload)))
+
+    def _claims(self, quotas: Quotas) -> dict[str, list[Claim]]:
+        found: dict[str, list[Claim]] = {}
+        for gang in running_gangs(self._books):
+            job = gang.workload
+            if _may_claim(job) and not self.is_fixed(job):
+                claims = _replicas(gang) if job.serves else self._of_training(gang)
+                found.setdefault(quotas.pools(job)[0], []).extend(one for one in claims if one.gpus)
+        return found
+
+    def _of_training(self, gang: Gang) -> list[Claim]:
+        return [_minimum_of(gang, self.minimum(gang))] if gang.workload.is_semi else _replicas(gang)
+
+
+def running_gangs(books: Books) -> list[Gang]:
+    return list(dict.fromkeys(one.gang for one in books.pods.values() if one.runs))
+
+
+def _may_claim(job: ev.Submitted) -> bool:
+    return not is_placeholder(job) and (job.is_semi or asks_to_be_safe(job) or job.priority >= NON_PREEMPTIBLE)
+
+
+def _minimum_of(gang: Gang, minimum: dict[str, int]) -> Claim:
+    return Claim(gang, gpus(core_of(gang.running, minimum)), members=tuple(minimum.items()))
+
+
+def _replicas(gang: Gang) -> list[Claim]:
+    core = core_of(gang.running, gang.floor)
+    parts = [core, *pieces_of([one for one in gang.running if one not in core])]
+    return [Claim(gang, gpus(one), frozenset(one)) for one in parts if one]

@@ -1,0 +1,137 @@
+"""Finds the jobs within their quota that borrowed work could make room for, and that do not start."""
+
+from collections import Counter
+from collections.abc import Collection, Iterator
+from math import inf
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.asks import Ask, ask_of
+from dra_histories.checker.books import Books, Gang, Member, gpus
+from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, overrun_at
+from dra_histories.checker.promise.grants import Grants
+from dra_histories.checker.promise.quotas import Quotas
+from dra_histories.checker.promise.room import Room
+
+ALLOWANCE_SECONDS = 120.0
+"""So long a job may be owed a start, beside the time in which its victims terminate."""
+
+
+def is_within_quota(books: Books, quotas: Quotas, ask: Ask, own: Collection[Member] = ()) -> bool:
+    """Whether the job asks for GPUs that its queue's quota has left. Its `own` promises are part of the ask."""
+    job = ask.job
+    placed = (one for one in books.pods.values() if one.node or (one.is_nominated and one not in own))
+    if not (quotas.has_own(job) and sum(ask.sizes)):
+        return False
+    return quotas.used(job.queue, placed) + quotas.held(job.queue) + sum(ask.sizes) <= quotas.most[job.queue]
+
+
+def may_evict(books: Books, job: ev.Submitted) -> bool:
+    """Whether neither its owner nor its queue's maximum run time has taken that right."""
+    return job.may_evict and not books.has_yielded(job)
+
+
+def room_behind_earlier_jobs(
+    books: Books, quotas: Quotas, ask: Ask, own: Collection[Member] = (), leaving: Collection[Member] = ()
+) -> Room | None:
+    """Return the job's room, less what earlier jobs within quota have reserved; None if they need its quota."""
+    is_idle = Room(books, ask, own).fits(())
+    reserved = {
+        node: gang
+        for node, gang in books.reserving.items()
+        if gang is not ask.gang and _is_earlier(books, gang, ask.gang) and (is_idle or may_evict(books, gang.workload))
+    }
+    waiting = {gang: [one for one in gang.members if not (one.node or one.is_nominated)] for gang in reserved.values()}
+    asks = (ask_of(books, gang) or Ask(gang, [gpus(pods)]) for gang, pods in waiting.items())
+    earlier = {one.gang: sum(one.sizes) for one in asks if is_within_quota(books, quotas, one)}
+    first = [amount for gang, amount in earlier.items() if gang.workload.queue == ask.job.queue]
+    if not is_within_quota(books, quotas, ask._replace(sizes=[*ask.sizes, *first]), own):
+        return None
+    closed = (node for node, gang in reserved.items() if gang in earlier)
+    return Room(books, ask, own, closed, leaving, [one for gang in earlier for one in waiting[gang]])
+
+
+def _is_earlier(books: Books, one: Gang, other: Gang) -> bool:
+    """Whether the one may be the older job, or its queue puts it first. A gang keeps its age when pods are replaced."""
+    if one.workload.queue == other.workload.queue and one.workload.priority > other.workload.priority:
+        return True
+    came = books.submitted_at[one.workload.workload]
+    return came <= max(pod.created_at for pod in other.members) + ROUNDING
+
+
+class Lateness:
+    """Keeps a clock for each job that is owed a start. `owed` has those for which pods had to leave."""
+
+    def __init__(self, books: Books, grants: Grants) -> None:
+        self._books, self._grants = books, grants
+        self._clocks: dict[Gang, float] = {}
+        self.owed = Counter[Gang]()
+
+    @property
+    def has_suspects(self) -> bool:
+        return bool(self._clocks)
+
+    def started(self, gang: Gang) -> None:
+        self._clocks.pop(gang, None)
+
+    def until(self, end: float) -> Iterator[tuple[str, str]]:
+        """Let time pass without an event. The books' clock is left as it was."""
+        books, began = self._books, self._books.now
+        try:
+            while books.now < end:
+                then = min((one for one in self._turning_points() if one > books.now), default=inf)
+                then = min(then, end)
+                yield from self._wait(then - books.now)
+                books.now = then
+        finally:
+            books.now = began
+
+    def _turning_points(self) -> Iterator[float]:
+        """Yield when the scheduler returns, an owner's back-off or a minimum runtime ends, or a pod overruns."""
+        books = self._books
+        yield books.down_until
+        terms = {time for one in books.queues.values() for time in (one.preempt_after, one.reclaim_after) if time}
+        for pod in books.pods.values():
+            yield pod.gang.waits_until
+            if pod.runs:
+                yield from (overrun_at(books, pod), *(pod.bound_at + one for one in terms))
+
+    def _wait(self, seconds: float) -> Iterator[tuple[str, str]]:
+        books = self._books
+        before, self._clocks = self._clocks, {}
+        if books.now < books.down_until or not (waiting := books.waiting_gangs) or not (quotas := Quotas(books)).fit:
+            return
+        for gang in waiting:
+            if self._awaits_grace_period(gang):
+                self._clocks |= {gang: before[gang]} if gang in before else {}
+            elif (victims := self.victims_for(gang, quotas)) is not None:
+                self._clocks[gang] = before.get(gang, 0) + seconds
+                self.owed[gang] += bool(victims)
+                if self._clocks[gang] > ALLOWANCE_SECONDS:
+                    way = f"{' '.join(one.made.pod for one in victims)} could leave" if victims else "it has room"
+                    yield "late", f"{gang.name} waits within its quota, though {way}"
+
+    def _awaits_grace_period(self, gang: Gang) -> bool:
+        """Whether it is promised a place that a pod is still leaving, on a node or in a queue."""
+        books = self._books
+        if not (nodes := {one.nomination[1] for one in gang.members if one.is_nominated and not one.node}):
+            return False
+        victims = {one for one, by in books.evictions if by and by.gang is gang}
+        return any(
+            one in victims or one.node in nodes or books.share_a_queue(gang.workload, one.gang.workload)
+            for one in books.pods.values()
+            if one.node and one.is_leaving
+        )
+
+    def victims_for(self, gang: Gang, quotas: Quotas) -> Pods | None:
+        """Return the borrowed pods, perhaps none, whose room the job is owed now. Moves of other pods are not owed."""
+        books = self._books
+        own = [one for one in gang.members if one.is_nominated]
+        if (ask := ask_of(books, gang)) is None or books.is_too_long(gang):
+            return None
+        if not is_within_quota(books, quotas, ask, own) or not (
+            room := room_behind_earlier_jobs(books, quotas, ask, own)
+        ):
+            return None
+        if not may_evict(books, gang.workload):
+            return () if room.fits(()) else None
+        return Borrowed(books, quotas, self._grants, room).victims()

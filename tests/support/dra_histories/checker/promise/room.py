@@ -1,0 +1,62 @@
+"""Whether a waiting job would have its GPUs, CPUs and limits once some pods are gone."""
+
+from collections import Counter
+from collections.abc import Collection, Iterable
+from math import inf
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.asks import Ask, fits
+from dra_histories.checker.books import Books, Member, gpus
+
+
+class Room:
+    """Terminating pods keep their room, as do the promises and places of other jobs. The `closed` nodes are no option.
+
+    The pods `leaving` are about to terminate for other jobs, and those `ahead` wait and count against limits.
+    """
+
+    def __init__(
+        self,
+        books: Books,
+        ask: Ask,
+        own: Collection[Member] = (),
+        closed: Iterable[str] = (),
+        leaving: Collection[Member] = (),
+        ahead: Collection[Member] = (),
+    ) -> None:
+        self._books, self.ask, self.leaving = books, ask, leaving
+        self._bound = [one for one in books.pods.values() if one.node]
+        promised = [one for one in books.promised if one not in own]
+        coming = Counter[str]()
+        for node, amount in ((one.nomination[1], one.made.gpus) for one in promised):
+            coming[node] += amount
+        for place in books.held.places:
+            coming[place.node] += place.gpus or inf
+        for pod in (one for one in self._bound if one.is_leaving or one in leaving):
+            coming[pod.node] -= pod.made.gpus
+        self._kept = {**+coming, **dict.fromkeys(closed, inf)}
+        self._cpus = [Member(one.made._replace(gpus=0), one.gang, one.nomination[1]) for one in promised]
+        self._unbound = [*promised, *ahead]
+        self._answers: dict[tuple, bool] = {}
+
+    def fits(self, gone: Collection[Member]) -> bool:
+        key = likeness(gone)
+        if key not in self._answers:
+            staying = [one for one in self._bound if one not in gone]
+            is_allowed = all(self._is_below_limit(one, staying) for one in self._books.path(self.ask.job.queue))
+            self._answers[key] = is_allowed and fits(self._books, self.ask, [*staying, *self._cpus], self._kept)
+        return self._answers[key]
+
+    def _is_below_limit(self, queue: ev.QueueSet, staying: list[Member]) -> bool:
+        books = self._books
+        if queue.limit == inf:
+            return True
+        held = sum(one.gpus for one in books.held.places if queue in books.path(one.queue))
+        return gpus(books.below(queue, [*staying, *self._unbound])) + held + sum(self.ask.sizes) <= queue.limit
+
+
+def likeness(pods: Iterable[Member]) -> tuple:
+    """Return what is equal for sets of pods that free the same room, of the same workloads."""
+    return tuple(
+        sorted((one.made.workload, one.node, one.made.gpus, one.devices * (one.made.gpus < 1)) for one in pods)
+    )

@@ -1,0 +1,214 @@
+"""Finds the evictions of one moment that break the promise, in the cluster as it was before them."""
+
+from collections import Counter
+from collections.abc import Callable, Iterator
+from functools import cached_property
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.asks import Ask
+from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
+from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods
+from dra_histories.checker.promise.grants import Grants, asks_to_be_safe, core_of, pieces_of
+from dra_histories.checker.promise.late import is_within_quota, room_behind_earlier_jobs
+from dra_histories.checker.promise.quotas import REMAINDER, Quotas, is_placeholder
+from dra_histories.checker.promise.room import Room
+
+Faults = Iterator[tuple[str, str]]
+
+
+def names(pods) -> str:
+    return " ".join(one.made.pod for one in pods)
+
+
+class Wrongs:
+    """A pod's reason counts only where it claims a move. All else is told from who goes for whom."""
+
+    def __init__(self, books: Books, grants: Grants, evicted: list[ev.Evicted]) -> None:
+        self.books, self.grants, self.quotas = books, grants, Quotas(books)
+        self._all = {books.pods[one.pod]: one for one in evicted}
+        self.taken_by = {pod: books.known[one.preemptor] for pod, one in self._all.items() if one.preemptor}
+        self.moved = [pod for pod in self.taken_by if self._all[pod].reason == ev.MOVED]
+        self._wanted = [pod for pod, by in self.taken_by.items() if self._is_wanted(pod, by.gang.workload)]
+        self.lost = [one for one in self._wanted if one not in self.moved]
+        """The victims that a quota or a priority has to justify."""
+
+    def faults(self) -> Faults:
+        yield from self._parts()
+        yield from self._protected()
+        yield from self._below_quota()
+        for decision in self.decisions:
+            yield from decision.faults()
+
+    @cached_property
+    def decisions(self) -> list["Decision"]:
+        """A gang that starts decides as one, and any other pod by itself."""
+        found: dict[Gang | Member, list[Member]] = {}
+        for pod, by in self.taken_by.items():
+            is_alone = by.gang.is_whole or sum(by.gang.needs.minimum.values()) <= 1
+            found.setdefault(by if is_alone else by.gang, []).append(pod)
+        return [Decision(self, by, victims) for by, victims in found.items()]
+
+    def _is_wanted(self, pod: Member, job: ev.Submitted) -> bool:
+        """Whether it is real work within its run time, and does not go for a system pod."""
+        has_overrun = self.books.now + ROUNDING >= sum(pod.run)
+        return not (job.is_system or has_overrun or is_placeholder(pod.gang.workload))
+
+    def is_own(self, pod: Member) -> bool:
+        """Whether it goes for a job of its own pool."""
+        return self.quotas.pools(pod.gang.workload)[:1] == self.quotas.pools(self.taken_by[pod].gang.workload)[:1]
+
+    def _parts(self) -> Faults:
+        for gang in dict.fromkeys(one.gang for one in self.taken_by):
+            left = [one for one in gang.running if one not in self._all]
+            if left and gang.is_whole and (halves(left) or not has(left, self.grants.minimum(gang))):
+                yield "part", f"the evictions leave a part of {gang.name} running"
+
+    def _protected(self) -> Faults:
+        books, grants = self.books, self.grants
+        for pod in self._wanted:
+            if why := self._protection(pod):
+                yield "protected", f"{pod.made.pod} is evicted, though {why}"
+        # A replica that is safe only by default may move, and so may any pod of a gang that has failed.
+        gone = [one for one in self._wanted if one in self.lost or one.gang.workload.is_semi]
+        gone += [pod for pod, one in self._all.items() if one.reason == ev.STALE and pod.gang.lost_at > books.now]
+        pools = {pool for one in gone for pool in self.quotas.pools(one.gang.workload)[:1]}
+        for pool in sorted(pools) if self.quotas.add_up else ():
+            choices = grants.grudging(self.quotas, pool)
+            if all(any(claim.is_broken_by(gone) for claim in one) for one in choices):
+                its = (one for one in gone if pool in self.quotas.pools(one.gang.workload))
+                yield "protected", f"{names(its)} cannot go, since the quota of {pool} has granted them"
+
+    def _protection(self, pod: Member) -> str:
+        job, by = pod.gang.workload, self.taken_by[pod].gang.workload
+        left = [one for one in self.books.pods.values() if one.runs and one not in self._all]
+        is_last = asks_to_be_safe(job) and not any(one.gang.workload is job for one in left)
+        if self.grants.is_fixed(job) and not (job.is_guest and by.is_guest):
+            return "it is not preemptible"
+        if is_last and (pod in self.moved or (self.books.has_only_cpus(job) and not self.is_own(pod))):
+            return "it is the last replica of a service"
+        if pod in self.lost and self.is_own(pod) and by.priority + by.serves <= job.priority:
+            return f"the priority of {by.workload} is not higher"
+        return ""
+
+    def _below_quota(self) -> Faults:
+        quotas = self.quotas
+        for pod in (one for one in self.lost if one.made.gpus and not self.is_own(one)):
+            if quotas.pools(pod.gang.workload) == (REMAINDER,) and not self._may_be_within(self.taken_by[pod]):
+                yield "quota", f"{pod.made.pod} has no written quota, and goes for a job that is not within its own"
+        for pool, (after, lost) in self.fallen.items():
+            gangs = {one.gang: [pod for pod in lost if pod.gang is one.gang] for one in lost}
+            if after + max(self._indivisible(*one) for one in gangs.items()) <= quotas.least[pool]:
+                yield "quota", f"{names(lost)} go, though {pool} is within its quota before the last of them"
+
+    def _may_be_within(self, pod: Member) -> bool:
+        job = pod.gang.workload
+        staying = (one for one in self.books.pods.values() if one.runs and one not in self._all)
+        pool = next(iter(self.quotas.pools(job)), REMAINDER)
+        most = self.quotas.most[job.queue if job.queue in self.quotas.most else pool]
+        return pool != REMAINDER and self.quotas.used(pool, staying) + pod.made.gpus <= most
+
+    def _indivisible(self, gang: Gang, lost: list[Member]) -> float:
+        is_one_job = sum(gang.floor.values()) > 1 or any(one.made.parent for one in lost)
+        return gpus(lost) if is_one_job and self._all.keys() >= {*gang.running} else max(map(gpus, pieces_of(lost)))
+
+    @cached_property
+    def fallen(self) -> dict[str, tuple[float, list[Member]]]:
+        """The pools that end below their quotas, each with what it keeps and the pods that others take from it."""
+        books, quotas, lost = self.books, self.quotas, {}
+        for pod in (one for one in self.lost if one.made.gpus and quotas.add_up):
+            above = quotas.pools(self.taken_by[pod].gang.workload)
+            for pool in (one for one in quotas.pools(pod.gang.workload) if one not in above):
+                lost.setdefault(pool, []).append(pod)
+        # A promise that is withdrawn at this moment was charged, too.
+        charged = [one for one in books.pods.values() if one.runs or one.is_nominated or one.nomination[0] == books.now]
+        charged = [one for one in charged if not one.is_leaving]
+        after = {pool: quotas.used(pool, charged) + quotas.held(pool) - gpus(pods) for pool, pods in lost.items()}
+        return {pool: (after[pool], pods) for pool, pods in lost.items() if after[pool] < quotas.least[pool]}
+
+
+class Decision:
+    """The victims of one job."""
+
+    def __init__(self, wrongs: Wrongs, by: Gang | Member, victims: list[Member]) -> None:
+        self._wrongs, self._books, self._victims = wrongs, wrongs.books, victims
+        self.gang = gang = by if isinstance(by, Gang) else by.gang
+        pods = gang.members if by is gang else [by]
+        self._own = [one for one in pods if one.is_nominated and not one.node]
+        begun = {one.made.part for one in gang.members}
+        later = [each for part, each in gang.needs.later.items() if part not in begun for _ in range(gang.floor[part])]
+        self._ask = Ask(gang, [*(one.made.gpus for one in self._own), *later])
+        self._others = [one for one in wrongs.taken_by if one not in victims]
+
+    @cached_property
+    def is_within_quota(self) -> bool:
+        return bool(self._own) and is_within_quota(self._books, self._wrongs.quotas, self._ask, self._own)
+
+    def faults(self) -> Faults:
+        wrongs, name = self._wrongs, self.gang.name
+        if not self._own:
+            return
+        if needless := next(filter(self._is_needless, self._units()), None):
+            yield "needless", f"{name} would also have room if {names(needless)} stayed"
+        if not (wrongs.quotas.fit and self.is_within_quota):
+            return
+        own = [one for one in self._victims if one in wrongs.lost and wrongs.is_own(one)]
+        if own and (instead := self._instead(lambda _: False)) is not None:
+            yield "own", f"{name} preempts {names(own)} within the quota, though {names(instead) or 'nobody'} would do"
+        fallen = [one for _, lost in wrongs.fallen.values() for one in lost if one in self._victims]
+        if fallen and (instead := self._instead(lambda pod: self._would_pass_on(pod, fallen))) is not None:
+            yield (
+                "quota",
+                f"{names(fallen)} leave a queue below its quota, though {names(instead) or 'nobody'} would do",
+            )
+
+    def _instead(self, spared: Callable[[Member], bool]) -> Pods | None:
+        """Return borrowed pods that would make room and leave every queue its quota."""
+        books, quotas = self._books, self._wrongs.quotas
+        room = room_behind_earlier_jobs(books, quotas, self._ask, self._own, self._others)
+        return room and Borrowed(books, quotas, self._wrongs.grants, room, keep_quotas=True, spared=spared).victims()
+
+    def _would_pass_on(self, pod: Member, fallen: list[Member]) -> bool:
+        """Whether the pod's replacement could take the place of one that has gone, by their queue's own priorities."""
+        pools, job = self._wrongs.quotas.pools, pod.gang.workload
+        return pod not in self._victims and any(
+            pools(one.gang.workload) == pools(job) and one.gang.workload.priority < job.priority for one in fallen
+        )
+
+    def _units(self) -> Iterator[list[Member]]:
+        """Yield the victims that could have stayed without the others: a gang's all, its minimum, or a surplus."""
+        for gang in dict.fromkeys(one.gang for one in self._victims):
+            gone, minimum = [one for one in self._victims if one.gang is gang], self._wrongs.grants.minimum(gang)
+            left = [one for one in gang.running if one not in self._wrongs.taken_by]
+            candidates = [*map(list, pieces_of(gone)), core_of(gone, minimum), gone]
+            for unit in filter(None, candidates):
+                staying = {one.made.pod for one in (*left, *unit)}
+                if has([*left, *unit], minimum) and all(one.made.parent in {"", *staying} for one in unit):
+                    yield unit
+
+    def _is_needless(self, unit: list[Member]) -> bool:
+        books, wrongs = self._books, self._wrongs
+        gone = [one for one in self._victims if one not in unit]
+        moved = [one for one in gone if one in wrongs.moved]
+        if self._frees_quota(unit, gone) or any(_ties(one.gang.workload) != _ties(self._ask.job) for one in moved):
+            return False
+        sizes = [
+            *self._ask.sizes,
+            *(one.made.gpus for one in moved),
+            *[self._ask.job.child_gpus] * (not self.gang.running),
+        ]
+        promised = Counter(one.nomination[1] for one in self._own)
+        closed = (node for node, gang in books.reserving.items() if gang is not self.gang and node not in promised)
+        return Room(books, self._ask._replace(sizes=sizes), self._own, closed, self._others).fits(gone)
+
+    def _frees_quota(self, unit: list[Member], gone: list[Member]) -> bool:
+        """Whether the job would be above a quota beside these pods, which may cost it a right."""
+        books, quotas = self._books, self._wrongs.quotas
+        placed = [one for one in books.pods.values() if (one.node or one.is_nominated) and one not in gone]
+        later = sum(self._ask.sizes) - gpus(self._own)
+        shared = {*quotas.pools(unit[0].gang.workload)} & {*quotas.pools(self._ask.job)}
+        return any(quotas.used(one, placed) + quotas.held(one) + later > quotas.least[one] for one in shared)
+
+
+def _ties(job: ev.Submitted) -> tuple:
+    """Return what keeps its pods from some nodes. Moved pods are placed with the job only if that is the same."""
+    return job.needs_dra, job.needs_mig, job.model, job.cpus, job.in_one_rack and job.workload
