@@ -16,6 +16,13 @@ groups:
       severity: info
     annotations:
       summary: 'Pods have been pending for an hour: {{ $labels.reason }}. dra explain pod NAME says more.'
+  - alert: DraSchedulerQuotaNotKept
+    expr: max by (queue, cause) (dra_scheduler_queue_waiting_within_quota{cause!="QueuePaused"}) > 0
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: 'A job waits within the quota of {{ $labels.queue }}: {{ $labels.cause }}. dra queues says more.'
   - alert: DraSchedulerBindsFail
     expr: sum(rate(dra_scheduler_binds_total{result=~"failed|unfinished"}[10m])) > 0.2 * sum(rate(dra_scheduler_binds_total[10m]))
     for: 10m

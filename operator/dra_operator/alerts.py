@@ -40,6 +40,13 @@ ALERTS = (
         summary="Pods have been pending for an hour: {{ $labels.reason }}. dra explain pod NAME says more.",
     ),
     Alert(
+        name="DraSchedulerQuotaNotKept",
+        condition='max by (queue, cause) (%queue_waiting_within_quota{cause!="QueuePaused"}) > 0',
+        minutes=10,
+        severity="warning",
+        summary="A job waits within the quota of {{ $labels.queue }}: {{ $labels.cause }}. dra queues says more.",
+    ),
+    Alert(
         name="DraSchedulerBindsFail",
         condition='sum(rate(%binds_total{result=~"failed|unfinished"}[10m])) > 0.2 * sum(rate(%binds_total[10m]))',
         minutes=10,

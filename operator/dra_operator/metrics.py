@@ -90,6 +90,12 @@ QUEUE_CHARGED = _gauge("queue_charged", "What a Queue and its descendants hold."
 QUEUE_REQUESTED = _gauge(
     "queue_requested", "What the running and pending pods of a Queue ask for.", "queue", "resource"
 )
+QUEUE_WAITING_WITHIN_QUOTA = _gauge(
+    "queue_waiting_within_quota",
+    "1 while a job has waited within the quota of a Queue for five minutes, else absent.",
+    "queue",
+    "cause",
+)
 DEVICE_SECONDS = _counter(
     "device_seconds",
     "Devices in use times seconds. Only the active replica has it, and it survives restarts.",

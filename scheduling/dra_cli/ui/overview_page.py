@@ -14,6 +14,7 @@ from dra_cli.ui.queue_pages import (
     top_queues,
     tree_page,
     waiting_reasons,
+    waits_within_quota,
 )
 
 
@@ -28,6 +29,7 @@ def overview_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
         "waiting": waiting,
         "reasons": request.paged(waiting, SHORT_ROWS, "reasons", REASON_KEYS),
         "degraded": degraded_jobs(snapshot, request),
+        "within_quota": waits_within_quota(snapshot, request),
         "evictions": filtered_evictions(snapshot, request),
     }
     return Rendering("overview.html", values)

@@ -29,6 +29,7 @@ from dra_cli.reports.jobs_of_model import jobs_of_model
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import bounded_positions
 from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, QueueAmounts, QueueSummary
+from dra_cli.reports.quota_waits import bounded_quota_waits
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.plots.daily_plot import daily_plot
@@ -38,6 +39,7 @@ from dra_scheduling.model.crds.device_usage import DailyUsageEntry, DeviceUsageE
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
+from dra_scheduling.queues.quota_waits import QuotaWait
 
 LINE_ROWS, SHORT_ROWS = 50, 20
 DEEPEST_INDENT = 6
@@ -170,6 +172,12 @@ def degraded_jobs(snapshot: Snapshot, request: PageRequest) -> list[JobSummary]:
     return _filtered(snapshot, request, map(summaries.by_key.__getitem__, sorted(summaries.troubles)))
 
 
+def waits_within_quota(snapshot: Snapshot, request: PageRequest) -> list[tuple[str, QuotaWait]]:
+    """Return the queues that pass the filter and have a job which is kept from its quota."""
+    is_wanted, waits = queue_test(snapshot, request.queue), bounded_quota_waits(snapshot)
+    return [(name, waits[name]) for name in sorted(waits) if not request.queue or is_wanted(name)]
+
+
 def top_queues(snapshot: Snapshot, request: PageRequest, most: int = 12) -> Sequence[TreeRow]:
     """Return as many levels of the tree as fit into so many rows, or the beginning of the first one."""
     rows = _tree(snapshot, request, _filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
@@ -226,6 +234,7 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
     hours = sorted(summed_hours(wanted, ("queue", "namespace", "resource")), key=lambda one: -one.hours)
     return {
         "tree": tree_page(request, _tree(snapshot, request, waiting)),
+        "within_quota": waits_within_quota(snapshot, request),
         "loans": request.paged(loans, SHORT_ROWS, "loans"),
         "line": _waiting_jobs(snapshot, request, waiting),
         "is_cut": bool(waiting) and bounded_positions(snapshot).forecast.is_cut,

@@ -44,6 +44,8 @@ class PlannedMaintenance:
         self._objects: dict[str, Node] = {}
         self._starts: tuple[float, ...] = ()
         self._is_move = False
+        self.is_ignored = False
+        """Whether a trial asks what would fit without any maintenance. Shares do not change."""
         self._was_short: dict[JobKey, set[bool]] = {}
         """By gang, the answers of `_is_short` that are in the tolerations of its members."""
         self.touched_gangs: set[JobKey] = set()
@@ -98,6 +100,8 @@ class PlannedMaintenance:
 
     def closed_to(self, pod: Pod) -> list[MaintenanceWindow]:
         """Return the windows whose nodes refuse the pod, sorted."""
+        if self.is_ignored:
+            return []
         if self._is_move:
             soon = self.now + self.lead_seconds + MOVE_SECONDS
             return sorted([one for one in self.windows if one.start <= soon])
@@ -112,7 +116,7 @@ class PlannedMaintenance:
 
     def refuses(self, node: str, pod: Pod, time: float) -> bool:
         """Whether the node would refuse the pod at that time."""
-        return node in self.by_node and bool(self._closed(pod, (self.by_node[node],), time))
+        return node in self.by_node and not self.is_ignored and bool(self._closed(pod, (self.by_node[node],), time))
 
     def is_under_way(self, node: str) -> bool:
         """Whether the node's window has begun, and is not over."""

@@ -42,6 +42,10 @@ class HarmChanges:
         """Whether each service had several cohorts, and its indispensable pods."""
         jobs.services.watchers.append(self._touch)
 
+    def detach(self) -> None:
+        """Cease to follow the services."""
+        self._services.watchers.remove(self._touch)
+
     def take(self) -> Iterator[ObjectKey]:
         """Yield these pods since the last call."""
         services = self._services

@@ -281,13 +281,23 @@ class Occupants:
         self._stale: set[str] = set()
         self._touched_groups: set[JobKey] = set()
         self._harm_changes = HarmChanges(cluster.jobs)
-        cluster.jobs.replacement_watchers.append(self._jobs_changed)
-        cluster.placements.node_watchers.append(self._touch)
-        cluster.placements.pod_watchers.append(self._pod_changed)
-        cluster.jobs.watchers.append(self._jobs_changed)
-        cluster.charges.protection.watchers.append(self._protection_changed)
-        cluster.jobs.time_watchers.append(self._jobs_changed)
-        cluster.jobs.group_watchers.append(self._group_touched)
+        self._watches: list[tuple[list[Any], object]] = [
+            (cluster.jobs.replacement_watchers, self._jobs_changed),
+            (cluster.placements.node_watchers, self._touch),
+            (cluster.placements.pod_watchers, self._pod_changed),
+            (cluster.jobs.watchers, self._jobs_changed),
+            (cluster.charges.protection.watchers, self._protection_changed),
+            (cluster.jobs.time_watchers, self._jobs_changed),
+            (cluster.jobs.group_watchers, self._group_touched),
+        ]
+        for watchers, watcher in self._watches:
+            watchers.append(watcher)
+
+    def detach(self) -> None:
+        """Cease to follow the cluster, for good."""
+        self._harm_changes.detach()
+        for watchers, watcher in self._watches:
+            watchers.remove(watcher)
 
     def refresh(self, now: float | None = None, *, only_new: Container[str] | None = None) -> None:
         """Read the nodes again that have changed, and set the time.

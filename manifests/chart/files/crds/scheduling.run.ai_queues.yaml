@@ -245,7 +245,7 @@ spec:
                         type: object
                         additionalProperties: {type: number, minimum: 0}
                 conditions:
-                  description: Valid, Orphan and OverQuota.
+                  description: Valid, Orphan, OverQuota, and while it is true, WaitingWithinQuota.
                   type: array
                   items:
                     type: object

@@ -27,6 +27,7 @@ from dra_operator.roles.scheduler.samplers.held_nodes import HeldNodeSampler
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionSampler
 from dra_operator.roles.scheduler.samplers.queues import QueueSampler
+from dra_operator.roles.scheduler.samplers.quota_waits import QuotaWaitSampler
 from dra_operator.roles.scheduler.scheduling_thread import Calls, CaughtUp, SchedulingThread, Stop
 from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter
 from dra_operator.roles.scheduler.writers.collisions import report_collisions
@@ -143,7 +144,8 @@ class SchedulerRole:
         self._leadership_news = asyncio.Event()
         self._recording = RecordingFiles(settings.record) if settings.record is not None else None
         self._background, self._reporter = CopyBackground(self._observe), MetricsReporter()
-        loop = _loop(_loop_settings(settings, served, unread), self._reporter, self._background, self._recording)
+        of_loop = _loop_settings(settings, served, unread)
+        loop = _loop(of_loop, self._reporter, self._background, self._recording)
         self._cluster, self._creates = loop.cluster, settings.nodeclaims.creates
         self._is_beside_karpenter = False
         self._scale_ups = AutoscalerEvents(api, self._observe, is_on=settings.autoscaler is not AutoscalerMode.IGNORE)
@@ -155,11 +157,14 @@ class SchedulerRole:
         self._stores_holds = HOLD_SETS in served
         if not self._stores_holds:
             log("holds").warning("the CRD holdsets.dra-scheduler.dev is not installed, so a restart loses all holds")
-        self._queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit), settings.gpu)
+        background = self._background if settings.background_searches else None
+        mark_pods = partial(self._call, self._status.wait_within_quota)
+        waits = QuotaWaitSampler(loop.cluster, of_loop.eviction, self._may_sample_waits, mark_pods, background)
+        deliver_queues = partial(self._call, self._queues.submit)
+        self._queue_sampler = QueueSampler(loop.cluster, deliver_queues, settings.gpu, waits.run)
         self._models_in_use = loop.cluster.charges.models_in_use if settings.usage_days else None
         self._usage_sampler = DeviceUsageSampler(loop.cluster, self._deliver_usage)
         self._is_loaded = self._has_lists = False
-        background = self._background if settings.background_searches else None
         positions = QueuePositionSampler(loop.cluster, settings.reservation_seconds, background=background)
         deliver_groups, note = partial(self._call, self._groups.submit), partial(self._call, self._groups.note)
         self._group_sampler = GroupSampler(loop.cluster, deliver_groups, positions, settings.own_shard, note)
@@ -346,6 +351,9 @@ class SchedulerRole:
         return min(
             one.run(now) for one in (self._queue_sampler, self._usage_sampler, self._group_sampler, self._demand)
         )
+
+    def _may_sample_waits(self) -> bool:
+        return self._is_loaded and self._term.has_taken_over()
 
     def _deliver_usage(self, in_use: DevicesInUse, now: float) -> None:
         # Pods that the thread has not taken in yet after a start would lose the time of the restart.

@@ -32,6 +32,7 @@ from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob, OwnerObject
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.queue_warnings import parent_warning, queue_warnings
+from dra_scheduling.queues.quota_waits import WaitCause, stored_wait
 from dra_scheduling.wire import KubernetesObject
 
 JOB_KINDS = (Pod, *get_args(JobObject | OwnerObject))
@@ -88,6 +89,24 @@ def _suspicious_queues(objects: Sequence[KubernetesObject], shard: Shard | None)
         for name in sorted(tree.objects):
             for problem in queue_warnings(tree, name, classes):
                 yield Diagnosis(Health.WARNING, f"queue {name}: {problem}", "correct the Queue, unless that is meant")
+
+
+async def check_quotas(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+    """Return the jobs that the scheduler reports as waiting within quota; nothing before installing."""
+    return quota_findings(cluster.objects(Queue)) if installation.is_expected else []
+
+
+def quota_findings(objects: Iterable[KubernetesObject]) -> list[Diagnosis]:
+    """Return a finding for each Queue with the condition. A pause is meant, and is only noted."""
+    waits = {one.name: wait for one in objects if isinstance(one, Queue) and (wait := stored_wait(one.status))}
+    return [
+        Diagnosis(
+            Health.NOTE if one.cause is WaitCause.QUEUE_PAUSED else Health.WARNING,
+            f"queue {name}: {one} ({one.cause.value})",
+            one.cause.remedy,
+        )
+        for name, one in sorted(waits.items())
+    ]
 
 
 async def check_resources(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:

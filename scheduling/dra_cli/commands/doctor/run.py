@@ -17,7 +17,7 @@ from dra_cli.commands.doctor.device_checks import check_devices
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.field_checks import check_fields
 from dra_cli.commands.doctor.fraction_checks import check_fractions
-from dra_cli.commands.doctor.job_checks import check_gangs, check_queues, check_resources
+from dra_cli.commands.doctor.job_checks import check_gangs, check_queues, check_quotas, check_resources
 from dra_cli.commands.doctor.karpenter_checks import check_karpenter
 from dra_cli.commands.doctor.leader_checks import check_leaders
 from dra_cli.commands.doctor.maintenance_checks import check_maintenance
@@ -49,6 +49,7 @@ CHECKS: Mapping[str, Check] = {
     "maintenance": check_maintenance,
     "resources": check_resources,
     "queues": check_queues,
+    "quotas": check_quotas,
     "gangs": check_gangs,
     "fractions": check_fractions,
     "opt-in": check_opt_in,

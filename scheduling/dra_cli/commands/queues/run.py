@@ -1,7 +1,9 @@
 """`dra queues`: shows the queues of a cluster or of files as a tree, and changes nothing."""
 
 import argparse
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+
+import msgspec
 
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.queues.device_hours import run_usage
@@ -10,6 +12,7 @@ from dra_cli.reports import queue_tables
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
 from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states
+from dra_cli.reports.quota_waits import quota_waits
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.output import Block, Table
@@ -18,6 +21,7 @@ from dra_scheduling.cycle.status.waiting_jobs import WaitingJob
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.quota_waits import QuotaWait
 
 NO_QUEUES = "No Queues: pods are scheduled by priority and age."
 
@@ -46,11 +50,13 @@ def _listing(snapshot: Snapshot) -> Listing:
     records = {key: _line_record(one, found.places.get(key), snapshot) for key, one in found.jobs.items()}
     waiting = {name: {one.job.key: one.pods for one in line} for name, line in lines.items()}
     states = {one.name: one for one in seen_queue_states(snapshot, labels)}
+    waits = {name: one for name, one in quota_waits(snapshot).items() if name in labels}
     items = {
         name: {
             **queue_tables.queue_record(one, waiting[name]),
             "created": one.created,
             "line": [records[each.job.key] for each in lines[name]],
+            **({"withinQuota": msgspec.to_builtins(waits[name])} if name in waits else {}),
         }
         for name, one in states.items()
     }
@@ -63,6 +69,7 @@ def _listing(snapshot: Snapshot) -> Listing:
             *queue_tables.queue_blocks(
                 queue_tables.QueueReport([states[name] for name in names], labels, waiting), ages
             ),
+            _waits_table({name: waits[name] for name in names if name in waits}),
             _line_table(shown, [records[one.job.key] for one in shown], snapshot.now),
             *not_shown(sum(len(lines[name]) for name in names) - len(shown)),
         ]
@@ -87,6 +94,11 @@ def _without_queues(snapshot: Snapshot) -> Listing:
         return [Table(headers=("QUEUE", "WAITING", "JOB"), rows=tuple(rows))]
 
     return Listing(items, blocks_of, [UNSEEN_QUEUES], ["No job waits.", UNSEEN_QUEUES])
+
+
+def _waits_table(waits: Mapping[str, QuotaWait]) -> Table:
+    rows = ((name, one.job, one.cause.value, f"{one.detail}; {one.cause.remedy}") for name, one in waits.items())
+    return Table(headers=("QUEUE", "WAITS WITHIN QUOTA", "CAUSE", "DETAILS"), rows=tuple(rows))
 
 
 def _line_record(one: WaitingJob, place: QueuePosition | None, snapshot: Snapshot) -> Item:

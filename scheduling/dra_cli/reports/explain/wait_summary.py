@@ -41,6 +41,7 @@ from dra_cli.reports.explain.position_rows import PositionRow
 from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
 from dra_cli.reports.explain.workload_pods import ignored_keys
 from dra_cli.reports.instance_type_tables import reasons_text
+from dra_cli.reports.quota_waits import quota_wait_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.allocation.claims.validation import CLASS_MISSING
@@ -75,6 +76,7 @@ from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
+from dra_scheduling.queues.quota_waits import QuotaWait
 from dra_scheduling.state.assignments import Refused
 from dra_scheduling.state.gang_refusals import ObstacleKind
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings
@@ -116,6 +118,7 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
     no_remedy: str = ""
     note: str = ""
     warnings: tuple[str, ...] = ()
+    within_quota: QuotaWait | None = None
 
     @property
     def may_wait(self) -> bool:
@@ -125,7 +128,10 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
     @property
     def rows(self) -> Iterator[tuple[str, str]]:
         """The labels and their texts, in the order in which they are shown."""
-        yield from (("Why", self.cause), ("Start", self.start))
+        yield "Why", self.cause
+        if wait := self.within_quota:
+            yield "Quota", f"within it, but {wait.detail} ({wait.cause.value}: {wait.cause.remedy})"
+        yield "Start", self.start
         step, label = ("Would help", "To start sooner") if self.may_wait else ("First step", "Would help")
         if self.first_step:
             yield step, self.first_step
@@ -152,6 +158,9 @@ def summary_in(
     else:
         kept, eviction = explain_cache(snapshot), snapshot.settings.eviction
         summary = wait_summary(kept, found, snapshot.now, eviction, siblings=siblings, effort=effort)
+    # A node that a NodePool offers is not planned yet in files.
+    may_search = effort > 0 and not (found.supply and not found.supply.refusals)
+    summary = replace(summary, within_quota=quota_wait_of(snapshot, pod, may_search=may_search))
     if snapshot.shard and (mistake := in_other_shard(cluster, pod, snapshot.shard.scope.other_shard_of)):
         return replace(summary, cause=mistake.cause, start=UNTIL_MENDED, first_step=mistake.remedy)
     ignored = ignored_keys(snapshot, pod)

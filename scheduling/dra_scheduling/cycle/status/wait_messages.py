@@ -39,6 +39,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.plan import NOT_PLANNED
 from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
 from dra_scheduling.queues.queue_tree import NO_QUEUE, no_other_shard
+from dra_scheduling.queues.quota_waits import EXPECTED_START
 from dra_scheduling.state.assignments import (
     Nominated,
     OutOfBudget,
@@ -76,7 +77,7 @@ class Keep(IntEnum):
     REST = 8
 
 
-_EXPECTED, _AT_ITS_LIMIT = "expected to start by", "the search reached its limit"
+_AT_ITS_LIMIT = "the search reached its limit"
 _POINTER = (Form(Keep.ESSENTIAL, "see `dra explain`"), Form(Keep.REST, "`dra explain` says what would help"))
 
 
@@ -136,7 +137,7 @@ def wait_message(
     named = partial(cluster.jobs.named, namespace=pod.metadata.namespace, reason=reason)
     if not isinstance(outcome, Refused):
         until = _awaited_until(cluster, outcome)
-        text, start = named(_of_template(cluster, outcome)), until and f"; {_EXPECTED} {until}"
+        text, start = named(_of_template(cluster, outcome)), until and f"; {EXPECTED_START} {until}"
         room = LONGEST_MESSAGE - len(start)
         if len(text) > room and outcome.reasons and outcome.reasons[0].facts.wordings:
             text = in_words(outcome.reasons[0], Wording.BRIEF)
@@ -329,7 +330,7 @@ def _start(cluster: Cluster, pod: Pod) -> Iterator[Form]:
     reservation = cluster.reservations.of(cluster.jobs.job_of(pod).key)
     if reservation is not None and reservation.free_at is not None:
         time = time_of(reservation.free_at)
-        yield Form(Keep.ESSENTIAL, f"{_EXPECTED} {time}")
+        yield Form(Keep.ESSENTIAL, f"{EXPECTED_START} {time}")
         yield Form(Keep.DETAIL, f"room is reserved for it, and is expected to be free by {time}")
     elif reservation is not None:
         yield Form(Keep.OTHER_CAUSE, "room is reserved for it")

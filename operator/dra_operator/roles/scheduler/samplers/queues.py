@@ -17,6 +17,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.queues.amounts import INFINITE, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_status import QueueFigures, figures_of
+from dra_scheduling.queues.quota_waits import QuotaWait
 from kube_cel.quantity import NANO_PER_UNIT
 
 SAMPLE_SECONDS = 2.0
@@ -42,12 +43,21 @@ class QueueSample(msgspec.Struct, frozen=True):
     """By queue with `fairSharing`, what each user holds."""
     gpu_setting: str = ""
     """`DRA_GPU`, unless it is the default."""
+    waits: Mapping[str, QuotaWait] | None = None
+    """By queue, the job that waits within quota. With None, what the Queues say of that stays."""
 
 
 class QueueSampler:
     """Delivers samples while the cluster has Queues."""
 
-    def __init__(self, cluster: Cluster, deliver: Callable[[QueueSample], None], gpu: str = DEFAULT_GPU_TEXT) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        deliver: Callable[[QueueSample], None],
+        gpu: str = DEFAULT_GPU_TEXT,
+        waits: Callable[[float], Mapping[str, QuotaWait] | None] = lambda _now: None,
+    ) -> None:
+        self._waits = waits
         self._gpu_setting = "" if gpu == DEFAULT_GPU_TEXT else gpu
         self._cluster = cluster
         self._deliver = deliver
@@ -73,8 +83,8 @@ class QueueSampler:
             self._count += count
             if count == READS_AT_ONCE:
                 return now
-            users = self._cluster.users.sample()
-            self._deliver(QueueSample(now, self._cluster.charges.total(), dict(self._queues), users, self._gpu_setting))
+            total, users = self._cluster.charges.total(), self._cluster.users.sample()
+            self._deliver(QueueSample(now, total, dict(self._queues), users, self._gpu_setting, self._waits(now)))
         except Exception as error:  # noqa: BLE001  scheduling goes on without a report
             self._table = None
             _log.error("the figures of the queues could not be read", exc_info=error)

@@ -33,6 +33,7 @@ from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, PodCondition
 from dra_scheduling.model.shards import NO_LEADER
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, WAITING_FOR_NODE
+from dra_scheduling.queues.quota_waits import WaitCause, stored_cause, with_cause
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Waiting
 
 NOT_MARKED = NOT_SCHEDULED
@@ -106,6 +107,20 @@ class PodStatusWriter(Writer):
         self._wake = asyncio.Event()
         self._bucket = TokenBucket(rate=WRITES_PER_SECOND, burst=WRITES_AT_ONCE, clock=clock)
         self._throttled_until = -math.inf
+        self._causes: Mapping[str, WaitCause] | None = None
+        """By UID, why pods wait within quota. Until a new leader knows that, each pod keeps what it says."""
+
+    def on_leadership(self, *, has_taken_over: bool) -> None:
+        """Forget the causes of an earlier term."""
+        if not has_taken_over:
+            self._causes = None
+
+    def wait_within_quota(self, causes: Mapping[str, WaitCause]) -> None:
+        """Let exactly these pods, by UID, name a cause at the end of their message."""
+        before, self._causes = self._causes, causes
+        for uid in self._reports if before is None else {**before, **causes}:
+            if (report := self._reports.get(uid)) is not None:
+                self._enqueue(report)
 
     def decided(self, outcome: Outcome | Nominated, unmarked: Container[str] = (), shown: str = UNSCHEDULABLE) -> None:
         """Take note of what a cycle decided about a pod.
@@ -283,7 +298,13 @@ class PodStatusWriter(Writer):
         present = _scheduled_condition(pod)
         if present is None or (present.status, present.reason) != ("False", report.reason):
             return False
-        return present.message == report.message and pod.status.nominated_node_name == report.node
+        return present.message == self._message(report, pod) and pod.status.nominated_node_name == report.node
+
+    def _message(self, report: _PodReport, pod: Pod) -> str:
+        if self._causes is not None:
+            return with_cause(report.message, self._causes.get(pod.metadata.uid), LONGEST_MESSAGE)
+        present = _scheduled_condition(pod)
+        return with_cause(report.message, stored_cause(present.message) if present else None, LONGEST_MESSAGE)
 
     async def _write(self, report: _PodReport) -> None:
         cached = self._cached(report)
@@ -326,9 +347,9 @@ class PodStatusWriter(Writer):
         self._enqueue(report)
 
     def _patch(self, report: _PodReport, cached: Pod | None) -> Json:
-        condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": report.reason, "message": report.message}
         pod = cached or report.pod
-        before = _scheduled_condition(pod)
+        before, message = _scheduled_condition(pod), self._message(report, pod)
+        condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": report.reason, "message": message}
         if before is None or before.status != "False":
             condition["lastTransitionTime"] = timestamp()
         # The uid makes the server refuse the patch for another pod of that name.

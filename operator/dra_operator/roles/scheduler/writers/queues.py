@@ -20,6 +20,7 @@ from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueStatus, QueueUsage
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.queues.queue_status import OVER_QUOTA, VALID, QueueFigures, queue_status
+from dra_scheduling.queues.quota_waits import WAITING_WITHIN_QUOTA, stored_wait, with_wait
 from dra_scheduling.queues.usage_decay import UsageMeter, sample_users
 from dra_scheduling.wire import write
 
@@ -61,11 +62,14 @@ class QueueWriter(Writer):
     def submit(self, sample: QueueSample) -> None:
         """Take a sample; it replaces one that is not written yet."""
         if self._is_leading():
-            before, self._sample = self._sample.queues, sample
+            before, waits, self._sample = self._sample.queues, self._sample.waits, sample
             self._usage.add(self._record)
             self._user_meters = sample_users(self._user_meters, sample.total, sample.users, sample.time)
             for name in {**before, **sample.queues}:
                 if before.get(name) is not sample.queues.get(name) or name in sample.users:
+                    self._outdated.add(name)
+            if sample.waits is not None and sample.waits != waits:
+                for name in sample.queues if waits is None else {**waits, **sample.waits}:
                     self._outdated.add(name)
 
     def _is_leading(self) -> bool:
@@ -84,9 +88,12 @@ class QueueWriter(Writer):
             return
         meter, record = self._user_meters.get(name), self._cache.get(QueueUsage, ObjectKey("", self._record))
         users = meter.averaged_into(queue.status.users, record) if meter else None
-        if written != (queue.metadata.uid, figures) or users is not queue.status.users:
+        stored = stored_wait(queue.status)
+        wait = stored if self._sample.waits is None else self._sample.waits.get(name)
+        if written != (queue.metadata.uid, figures) or users is not queue.status.users or wait != stored:
             now, setting = time_of(self._sample.time), self._sample.gpu_setting
             status = replace(queue_status(figures, queue.status, now, setting), users=users)
+            status = status if wait == stored else with_wait(status, wait, now)
             if status != queue.status:
                 await self._put(replace(queue, status=status))
                 self._announce(queue, status)
@@ -101,6 +108,9 @@ class QueueWriter(Writer):
             if now is not None and now.reason != (before.reason if before else usual):
                 event = warning if kind == VALID and now.reason != usual else normal
                 self._report_event(event(queue, now.reason, now.message or f"Queue {queue.name} {text} again"))
+        stored, wait = stored_wait(queue.status), stored_wait(status)
+        if wait is not None and (stored is None or stored.cause is not wait.cause):
+            self._report_event(warning(queue, WAITING_WITHIN_QUOTA, f"{wait} ({wait.cause.value})"))
 
     async def _record_usage(self, name: str) -> None:
         record, sample = self._cache.get(QueueUsage, ObjectKey("", name)), self._sample

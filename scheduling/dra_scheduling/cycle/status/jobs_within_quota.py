@@ -1,0 +1,112 @@
+"""The waiting jobs that their queue's quota covers. Pods are read only for queues that ask for unused quota.
+
+Only a quota that is a number promises anything. A job that waits for its own gates, claims or members does not count.
+"""
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from itertools import islice
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import grouped, plus
+from dra_scheduling.charges.queue_sums import Figure
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import other_members
+from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import INFINITE, Amounts
+from dra_scheduling.victims.preemptor import waiting_preemptor
+
+MOST_EXAMINED, MOST_FOUND = 100, 10
+"""Jobs of one queue, by priority and age."""
+
+
+class JobWithinQuota(NamedTuple):
+    """The pending `pods` of a job that start together, and what they add to its queue."""
+
+    job: Job
+    name: str
+    pods: Sequence[Pod]
+    demand: Amounts
+
+    @property
+    def key(self) -> JobKey:
+        """What identifies the wait. Each of a job's independent pods has its own."""
+        return self.job.key if self.job.is_gang else JobKey(*self.pods[0].key, LONE_POD)
+
+
+@contextmanager
+def without_kept_answers(cluster: Cluster) -> Iterator[None]:
+    """Keep the block from the loop's caches. Answers that it left there would save steps, and change decisions."""
+    kept = cluster.pod_classes, cluster.node_signatures, cluster.runs
+    cluster.forget_answers()
+    try:
+        yield
+    finally:
+        cluster.pod_classes, cluster.node_signatures, cluster.runs = kept
+
+
+def jobs_within_quota(cluster: Cluster) -> dict[str, list[JobWithinQuota]]:
+    """Return the first few of each queue that has any. The cluster stays as it is; no statement may be open."""
+    unbound = cluster.placements.unbound.values()
+    asking = {name for name in cluster.queues.objects if _may_have_any(cluster, name)} if unbound else ()
+    if not asking:
+        return {}
+    jobs = ((cluster.jobs.job_of(pod), pod) for pod in unbound if cluster.is_pending(pod) and not is_stand_in(pod))
+    lines = grouped((job.queue, (job, pod)) for job, pod in jobs if job.charged_queue in asking)
+    with without_kept_answers(cluster):
+        found = {name: list(islice(_of_queue(cluster, line), MOST_FOUND)) for name, line in lines.items()}
+    return {name: some for name, some in found.items() if some}
+
+
+def within_quota(cluster: Cluster, pod: Pod) -> JobWithinQuota | None:
+    """Return the job of a pending pod, if that is ready to start and within quota."""
+    job, charges = cluster.jobs.job_of(pod), cluster.charges
+    if job.charged_queue not in cluster.queues.objects or cluster.queues.refusal(job.queue):
+        return None
+    pods: Sequence[Pod] = (pod, *other_members(cluster, pod))
+    if cluster.pauses.refusal(pod) and not pod.spec.scheduling_gates:
+        count = job.root.lacking(cluster.jobs.tally(job).counts) if pods[1:] else 1
+        needed, demand = pods[:count], charges.paused_demand(pods[:count])
+    elif preemptor := waiting_preemptor(cluster, pods):
+        pods, needed = preemptor.pods, preemptor.needed_pods
+        demand = charges.preferred_demand(needed)
+    else:
+        return None
+    # A promised place is charged already.
+    promised = charges.held_by(one for one in needed if cluster.placements.promise_of(one.metadata.uid))
+    table, leaf, demand = cluster.shares.current(), cluster.queues.leaf(job.queue), plus(demand, promised)
+    quota, held = table.deserved(leaf), plus(charges.staying(leaf), promised, -1)
+    is_promise = not _numbered(cluster, leaf).isdisjoint(cluster.queues.models.judged(demand))
+    if not is_promise or table.above_share(leaf, demand, quota, held):
+        return None
+    return JobWithinQuota(job, workload_name(cluster, pod), pods, demand)
+
+
+def workload_name(cluster: Cluster, pod: Pod) -> str:
+    """Return the pod's job by the name that its user knows."""
+    jobs, member = cluster.jobs, cluster.jobs.membership(pod)
+    return str(jobs.name_of(member.job if member else jobs.job_of(pod).key))
+
+
+def _numbered(cluster: Cluster, leaf: str) -> set[str]:
+    """Return the resources of which the queue has a quota above 0 that is not unlimited."""
+    return {name for name, one in cluster.queues.terms(leaf).allowances.items() if 0 < one.quota < INFINITE}
+
+
+def _may_have_any(cluster: Cluster, queue: str) -> bool:
+    tree, book = cluster.queues, cluster.charges.book()
+    if book is None or queue in tree.paused or book.sums.get(leaf := tree.leaf(queue), Figure.PROMISED):
+        return True
+    held, requested = book.sums.get(leaf, Figure.STAYING), book.sums.get(leaf, Figure.REQUESTED)
+    if held == requested:
+        return False
+    return any(held.get(name, 0) < tree.terms(leaf).allowance(name).quota for name in _numbered(cluster, leaf))
+
+
+def _of_queue(cluster: Cluster, line: list[tuple[Job, Pod]]) -> Iterator[JobWithinQuota]:
+    firsts: dict[JobKey, Pod] = {}
+    for job, pod in sorted(line, key=lambda one: (-one[0].priority, one[1].rank)):
+        firsts.setdefault(job.key, pod)
+    return filter(None, (within_quota(cluster, pod) for pod in islice(firsts.values(), MOST_EXAMINED)))

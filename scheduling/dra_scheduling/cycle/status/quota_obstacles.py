@@ -1,0 +1,482 @@
+"""Finds out why a job within its queue's quota does not start, by asking the scheduler's own placement and search.
+
+One kind of obstacle after the other is taken away by trial, those that pass by themselves first. The cause is the one
+after which there is room, free or by victims. So it is really in the way, although earlier ones may be too.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from copy import copy
+from functools import cache
+from typing import NamedTuple
+
+from msgspec.structs import asdict, replace
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.short_texts import shortened
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.charges.protection import Protection
+from dra_scheduling.charges.queue_limits import OVER_LIMIT
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.statement import EvictedAs
+from dra_scheduling.cycle.attempts.lost_room import written_loss
+from dra_scheduling.cycle.holds.lent_holds import passing_reservations, places_for
+from dra_scheduling.cycle.status.jobs_within_quota import JobWithinQuota, without_kept_answers
+from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets, budgets_left
+from dra_scheduling.fit.plugins.other_schedulers import YIELDING
+from dra_scheduling.gangs.job_placement import JobPlacement, place_job
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.system_pods import is_agent
+from dra_scheduling.model.crds.holds import QUOTA, RESERVATION, Hold
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.node_selectors import Toleration
+from dra_scheduling.model.pods import CORDON_TAINT, Pod
+from dra_scheduling.provisioning import nominated_nodeclaim
+from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
+from dra_scheduling.queues.quota_waits import LONGEST_DETAIL, QuotaWait, WaitCause
+from dra_scheduling.queues.tree_repair import ROOT
+from dra_scheduling.state.assignments import OutOfBudget, Refused
+from dra_scheduling.state.refused_evictions import RefusedEvictions
+from dra_scheduling.topology.pod_terms import terms_of
+from dra_scheduling.victims.actions import SearchAttempt, find_victims, ineligible
+from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
+from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_preemptor
+from dra_scheduling.victims.search.trials import EVICTION_STEPS
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+
+SHOWN, SEARCH_ATTEMPTS, FIRST_EMPTIED = 2, 3, 8
+UNAVAILABLE = (CORDON_TAINT, "node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+
+
+class _Obstacle(NamedTuple):
+    cause: WaitCause
+    detail: str
+
+
+class _Room(NamedTuple):
+    """Where the job would go, and who would have to leave."""
+
+    nodes: frozenset[str]
+    victims: Sequence[Occupant] = ()
+
+    @property
+    def running(self) -> list[Occupant]:
+        """The victims that would have to be evicted, by name."""
+        return sorted((one for one in self.victims if not one.is_leaving), key=lambda one: one.pod.key)
+
+
+_Blame = Callable[[_Room], _Obstacle]
+
+
+class _Permitted(Preemptor, frozen=True, kw_only=True):
+    """A job that searches victims even if it may not evict them."""
+
+    @property
+    def prohibition(self) -> str:
+        """Nothing."""
+        return ""
+
+
+class QuotaObstacles:
+    """The causes in one state of a cluster, at one time. `steps` is what they have cost, in those of a search."""
+
+    def __init__(self, occupants: Occupants, settings: EvictionSettings, now: float) -> None:
+        self.occupants, self.settings, self.now, self.steps = occupants, settings, now, 0
+
+    def of(self, waiting: JobWithinQuota) -> QuotaWait:
+        """Return why the job waits. The cause is `UNKNOWN` also for a job that is about to start or to evict."""
+        cause, detail = _decided(self.occupants.cluster, waiting) or self._tried(waiting)
+        detail = self.occupants.cluster.jobs.named(detail)
+        return QuotaWait(job=waiting.name, cause=cause, detail=shortened(detail, LONGEST_DETAIL))
+
+    def _tried(self, waiting: JobWithinQuota) -> _Obstacle:
+        with ExitStack() as lifted:
+            return _Trial(self, waiting, lifted).obstacle()
+
+
+@contextmanager
+def quota_obstacles(cluster: Cluster, settings: EvictionSettings, now: float) -> Iterator[QuotaObstacles]:
+    """Yield the finder of causes. Afterwards the cluster is as before, with its caches. No statement may be open."""
+    occupants = Occupants(cluster)
+    try:
+        with without_kept_answers(cluster):
+            yield QuotaObstacles(occupants, settings, now)
+    finally:
+        occupants.detach()
+
+
+def _decided(cluster: Cluster, waiting: JobWithinQuota) -> _Obstacle | None:
+    """Return the obstacle of a job that is paused, or has its place already."""
+    placements = cluster.placements
+    if paused := cluster.pauses.refusal(waiting.pods[0]):
+        return _Obstacle(WaitCause.QUEUE_PAUSED, paused.message)
+    if claims := sorted({claim.name for pod in waiting.pods if (claim := nominated_nodeclaim(cluster, pod))}):
+        return _Obstacle(WaitCause.NEW_NODE, f"NodeClaim {in_short(claims, SHOWN)} is on its way")
+    if not (promises := [one for pod in waiting.pods if (one := placements.promise_of(pod.metadata.uid))]):
+        return None
+    victims = list(filter(None, map(placements.pod_with, {uid for one in promises for uid in one.victims})))
+    running = [pod for pod in victims if not pod.metadata.is_deleting]
+    refusal = _refused_eviction(cluster.refused_evictions, running) or _budget(PodBudgets(cluster.budgets), running)
+    return refusal or _terminating(victims)
+
+
+def _named(pods: Iterable[Pod]) -> str:
+    names = sorted({str(pod.key) for pod in pods})
+    return f"pod{'s' * (len(names) > 1)} {in_short(names, SHOWN)}"
+
+
+def _terminating(pods: Sequence[Pod]) -> _Obstacle:
+    if not pods:
+        return _Obstacle(WaitCause.GRACE_PERIOD, "pods that have ended still have to release their claims or volumes")
+    end = max(pod.metadata.deletion_timestamp for pod in pods)
+    return _Obstacle(WaitCause.GRACE_PERIOD, f"{_named(pods)} must terminate first{end and f', which is due by {end}'}")
+
+
+def _refused_eviction(refusals: RefusedEvictions, pods: Iterable[Pod]) -> _Obstacle | None:
+    for pod in sorted(pods, key=lambda one: one.key):
+        if (last := refusals.of(pod.metadata.uid)).count:
+            return _Obstacle(WaitCause.EVICTION_REFUSED, f"the eviction of pod {pod.key} was refused: {last.answer}")
+    return None
+
+
+def _budget(budgets: PodBudgets, pods: Sequence[Pod]) -> _Obstacle | None:
+    refusals = budgets.refusals(sorted(pods, key=lambda one: one.key))
+    return next((_Obstacle(WaitCause.DISRUPTION_BUDGET, f"pod {key} is {why}") for key, why in refusals.items()), None)
+
+
+@contextmanager
+def _set_to(owner: object, name: str, value: object) -> Iterator[None]:
+    before = getattr(owner, name)
+    setattr(owner, name, value)
+    try:
+        yield
+    finally:
+        setattr(owner, name, before)
+
+
+class _Trial:
+    """The trials for one job. What is taken away stays away until `lifted` is closed.
+
+    Each `_without...` takes one kind away and returns how to name it, or returns None if there is nothing of the kind.
+    """
+
+    def __init__(self, finder: QuotaObstacles, waiting: JobWithinQuota, lifted: ExitStack) -> None:
+        self._finder, self._occupants, self._now = finder, finder.occupants, finder.now
+        self._cluster = cluster = finder.occupants.cluster
+        self._job, self._pods, self._lifted = waiting.job, waiting.pods, lifted
+        self._demand = {name: one for name, one in cluster.queues.models.judged(waiting.demand).items() if one}
+        self._ceilings = cluster.limits.ceilings(waiting.pods[0], waiting.demand), waiting.demand
+        self._settings = replace(finder.settings, mode=EvictionMode.ON, reclaim_delay_seconds=0.0)
+        self._table, self._is_cut = cluster.shares.current(), False
+        self._statement = lifted.enter_context(cluster.statement())
+        own = list(places_for(cluster, waiting.pods).values())
+        lifted.enter_context(passing_reservations(cluster, waiting.pods, own))
+        cluster.holds.lift(own)
+
+    def obstacle(self) -> _Obstacle:
+        if found := self._first_of(lambda: self._as_it_is, *self._passing):
+            return found
+        if found := self._limit() or self._first_of(self._without_maintenance, self._with_unavailable_nodes):
+            return found
+        excess = self._excess()
+        held_by = (self._without_former_terms, self._without_protected, self._without_other_schedulers)
+        if not excess and (found := self._first_of(*held_by)):
+            return found
+        if (refusal := self._when_empty().refusal) is not None and not self._exceeds_cluster():
+            if not isinstance(refusal, OutOfBudget):
+                return _Obstacle(WaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
+            self._is_cut = True
+        if excess or self._is_cut:
+            return excess or _Obstacle(WaitCause.UNKNOWN, "the search for room reached its limit")
+        detail = "wherever it could run, pods that are within their quotas are in the way, and cannot be moved"
+        return _Obstacle(WaitCause.FRAGMENTATION, detail)
+
+    @property
+    def _passing(self) -> tuple[Callable[[], _Blame | None], ...]:
+        return (
+            self._without_terminating,
+            self._without_reservations,
+            self._without_holds,
+            self._without_backoff,
+            self._without_refusals,
+            self._without_min_runtimes,
+            self._without_budgets,
+        )
+
+    def _first_of(self, *kinds: Callable[[], _Blame | None]) -> _Obstacle | None:
+        for take_away in kinds:
+            if (blame := take_away()) is not None and (room := self._room()) is not None:
+                return (self._prohibition() if room.running else None) or blame(room)
+        return None
+
+    def _placement(self) -> JobPlacement:
+        with self._cluster.statement() as inner:
+            found = place_job(self._cluster, inner, self._pods, SearchBudget(steps=self._settings.steps))
+        self._finder.steps += found.steps + EVICTION_STEPS * len(self._pods)
+        return found
+
+    def _room(self) -> _Room | None:
+        if (placement := self._placement()).assignments:
+            return _Room(frozenset(one.node for one in placement.assignments))
+        refused = [one for one in placement.refusals if isinstance(one, Refused)]
+        if not refused or (job := preemptor_of(self._cluster, refused)) is None:
+            return None
+        job, attempt = _Permitted(**asdict(job) | {"job": replace(job.job, preemption_delay=0.0)}), SearchAttempt()
+        for _ in range(SEARCH_ATTEMPTS):
+            result = find_victims(self._occupants, job, self._settings, self._now, attempt)
+            self._finder.steps += result.steps + len(self._cluster.nodes)
+            if found := result.victims:
+                return _Room(frozenset(one.node for one in found.assignments), found.pods)
+            if not (attempt := SearchAttempt(searched=result.searched)).searched:
+                break
+        self._is_cut = bool(attempt.searched) or job.is_undecided
+        return None
+
+    def _prohibition(self) -> _Obstacle | None:
+        if (mode := self._finder.settings.mode) is not EvictionMode.ON:
+            return _Obstacle(WaitCause.EVICTION_OFF, f"it needs an eviction, and DRA_EVICTION is {mode.value}")
+        job = waiting_preemptor(self._cluster, self._pods)
+        refusal = job and ineligible(job, self._now)
+        return _Obstacle(WaitCause.MAY_NOT_EVICT, f"it needs an eviction; {refusal.message}") if refusal else None
+
+    def _as_it_is(self, room: _Room) -> _Obstacle:
+        if room.victims and not room.running:
+            return _terminating([one.pod for one in room.victims])
+        # Only the loop knows since when another scheduler's pods are on their way.
+        for one in (one for pod in self._pods for one in pod.status.conditions):
+            if one.reason == YIELDING or written_loss(one.message):
+                return _Obstacle(WaitCause.OTHER_SCHEDULER, "another scheduler's pods come first on its nodes")
+        return _Obstacle(WaitCause.UNKNOWN, "there is room for it, free or by evictions, but it has not taken it")
+
+    def _remove(self, is_in_the_way: Callable[[Occupant], bool]) -> Callable[[_Room], list[Occupant]] | None:
+        """Let such pods be gone; return a function for those of them that were in a room, or None without any."""
+        self._occupants.refresh(self._now)
+        gone = [one for one in self._occupants.by_uid.values() if self._may_remove(one) and is_in_the_way(one)]
+        with_devices = {one for one in gone if one.size}
+        self._evict(gone)
+
+        def in_room(room: _Room) -> list[Occupant]:
+            here = [one for one in gone if one.node in room.nodes] or gone
+            return [one for one in here if one in with_devices] or here
+
+        return in_room if gone else None
+
+    def _may_remove(self, one: Occupant) -> bool:
+        """Whether it is neither an agent that every node has, nor a pod that the job needs."""
+        if one.hold is not None or (one.job.key == self._job.key and self._job.is_gang and not one.is_leaving):
+            return False
+        namespaces, terms = self._cluster.topology.namespaces, terms_of(self._pods[0]).affinity
+        is_wanted = any(term.selector.matches(one.pod, namespaces) for term in terms)
+        return not is_wanted and not (is_agent(one.pod) and not one.size)
+
+    def _evict(self, pods: Sequence[Occupant]) -> None:
+        self._finder.steps += EVICTION_STEPS * len(pods)
+        for one in pods:
+            self._statement.evict(one.pod, EvictedAs.GONE)
+
+    def _without_terminating(self) -> _Blame | None:
+        """Take away the terminating pods, for the sake of those that the search counts on no more."""
+        gone = self._remove(lambda one: one.pod.metadata.is_deleting)
+        return gone and (lambda room: _terminating([one.pod for one in gone(room)]))
+
+    def _without_reservations(self) -> _Blame | None:
+        holds = (one for kind in (RESERVATION, QUOTA) for one in self._cluster.holds.of_kind(kind))
+        if not (others := [one for one in holds if JobKey(*one.beneficiary) != self._job.key]):
+            return None
+        self._lifted.enter_context(self._cluster.reservations.waived())
+        return lambda room: _Obstacle(WaitCause.EARLIER_JOB, f"room is reserved {_nearest(others, room).reason}")
+
+    def _without_holds(self) -> _Blame | None:
+        every = self._cluster.holds
+        if not (holds := [one for one in every if one.pod or one.allocations or one.is_whole_node]):
+            return None
+        every.lift(holds)
+
+        def blame(room: _Room) -> _Obstacle:
+            hold = _nearest(holds, room)
+            return _Obstacle(WaitCause.HELD_ROOM, f"room on node {hold.node} is held {hold.reason}")
+
+        return blame
+
+    def _without_backoff(self) -> _Blame | None:
+        backoff = EvictionBackoff(self._cluster, self._now, self._pods[0])
+        if not (self._settings.brake and backoff.spares_anyone):
+            return None
+        self._settings = replace(self._settings, brake=False)
+
+        def blame(room: _Room) -> _Obstacle:
+            until, pod = max((backoff.spared_until((one.pod,)), one.pod.key) for one in room.victims)
+            return _Obstacle(WaitCause.EVICTION_BACKOFF, f"pod {pod} was {spared_message(until)}")
+
+        return self._of_victims(blame)
+
+    def _without_refusals(self) -> _Blame | None:
+        refusals = copy(self._cluster.refused_evictions)
+        if not refusals.state:
+            return None
+        self._lifted.enter_context(_set_to(self._cluster.refused_evictions, "state", {}))
+        return lambda room: _refused_eviction(refusals, (one.pod for one in room.running)) or self._as_it_is(room)
+
+    def _without_min_runtimes(self) -> _Blame | None:
+        tree, jobs = self._cluster.queues, self._cluster.jobs
+        queues = {one.queue for one in self._occupants.attribute_counts}
+        seconds = {queue: tree.min_runtime(self._job.queue, queue) for queue in queues}
+        if not any(seconds.values()):
+            return None
+        self._lifted.enter_context(_set_to(tree, "min_runtime", lambda *_: 0.0))
+
+        def end_of(one: Occupant) -> float:
+            started = jobs.started_at(one.job) or seconds_of(one.pod.bound_at) or one.started
+            return started + seconds[one.job.queue] if seconds.get(one.job.queue) else 0.0
+
+        def blame(room: _Room) -> _Obstacle:
+            last = max(room.running, key=end_of)
+            detail = f"pod {last.pod.key} is within the minimum runtime of queue {last.job.queue}"
+            return _Obstacle(WaitCause.MIN_RUNTIME, f"{detail} until {time_of(end_of(last))}")
+
+        return self._of_victims(blame)
+
+    def _without_budgets(self) -> _Blame | None:
+        if not self._cluster.budgets:
+            return None
+        budgets = budgets_left(self._cluster)
+        self._lifted.enter_context(_set_to(self._cluster, "budgets", {}))
+        return lambda room: _budget(budgets, [one.pod for one in room.running]) or self._as_it_is(room)
+
+    def _of_victims(self, blame: _Blame) -> _Blame:
+        return lambda room: blame(room) if room.running else self._as_it_is(room)
+
+    def _limit(self) -> _Obstacle | None:
+        ceilings, demand = self._ceilings
+        limits = (self._cluster.limits.without(one, ()) for one in ceilings if one.reason == OVER_LIMIT)
+        found = next((one for one in limits if one.is_exceeded_by(demand) and not one.is_quota), None)
+        if found is None:
+            return None
+        limit = f"{figure(found.resource, found.bound)} {found.resource}"
+        return _Obstacle(WaitCause.QUEUE_LIMIT, f"queue {found.queue} would exceed its limit of {limit}")
+
+    def _without_maintenance(self) -> _Blame | None:
+        planned = self._cluster.maintenance
+        if not planned.windows:
+            return None
+        self._lifted.enter_context(_set_to(planned, "is_ignored", value=True))
+        self._lifted.enter_context(self._cluster.shares.assuming(self._demand))
+
+        def blame(room: _Room) -> _Obstacle:
+            node = min(room.nodes.intersection(planned.by_node) or planned.by_node)
+            return _Obstacle(WaitCause.MAINTENANCE, f"node {node} has a maintenance {planned.by_node[node]}")
+
+        return blame
+
+    def _with_unavailable_nodes(self) -> _Blame | None:
+        nodes = {
+            name
+            for name, state in self._cluster.nodes.items()
+            if state.node.spec.unschedulable or any(one.key in UNAVAILABLE for one in state.node.spec.taints)
+        }
+        if not nodes:
+            return None
+        self._lifted.enter_context(self._cluster.shares.assuming(self._demand))
+        more = tuple(Toleration(key=key, operator="Exists") for key in UNAVAILABLE)
+        self._pods = [replace(x, spec=replace(x.spec, tolerations=x.spec.tolerations + more)) for x in self._pods]
+        return lambda room: _Obstacle(
+            WaitCause.NODES_UNAVAILABLE,
+            f"node {in_short(sorted(nodes & room.nodes or nodes), SHOWN)} is cordoned or not ready",
+        )
+
+    def _capacity(self, resource: str) -> int:
+        charges = self._cluster.charges
+        return charges.total().get(resource, 0) + charges.charged(OTHER_SCHEDULERS).get(resource, 0)
+
+    def _exceeds_cluster(self) -> bool:
+        """Whether the job alone needs more than the cluster has, although that has some."""
+        return any(0 < self._capacity(name) < amount for name, amount in self._demand.items())
+
+    def _excess(self) -> _Obstacle | None:
+        """Return the quotas that promise too much, if what queues hold within theirs leaves no room for the job."""
+        tree, table = self._cluster.queues, self._table
+        for name in sorted(self._demand, key=lambda one: (one in NODE_RESOURCES, one)):
+            for parent in (ROOT, *reversed(tree.path(tree.leaf(self._job.queue))[1:])):
+                below = [leaf for one in tree.attached if parent in (ROOT, *tree.path(leaf := tree.leaf(one)))]
+                quotas = {one: table.deserved(one)[name] for one in below if not self._lacks_quota(one)}
+                kept = sum(min(table.charges.staying(one).get(name, 0), quota) for one, quota in quotas.items())
+                bound = self._capacity(name) if parent == ROOT else table.deserved(parent)[name]
+                if kept + self._demand[name] > bound:
+                    return _too_much(parent, name, sum(quotas.values()), bound)
+        return None
+
+    def _lacks_quota(self, queue: str) -> bool:
+        return queue == DEFAULT_QUEUE and self._cluster.queues.terms(queue).allowance(GPU).quota >= INFINITE
+
+    def _without_former_terms(self) -> _Blame | None:
+        gone = self._remove(lambda one: one.job.is_guest or self._lacks_quota(one.job.queue))
+        return gone and (
+            lambda room: _Obstacle(
+                WaitCause.FORMER_TERMS,
+                f"no queue may reclaim the room of {_named(one.pod for one in gone(room))}, which has no quota",
+            )
+        )
+
+    def _without_protected(self) -> _Blame | None:
+        table, tree = self._table, self._cluster.queues
+
+        @cache
+        def is_above(queue: str) -> bool:
+            kept = ((table.charges.non_preemptible(one), table.deserved(one)) for one in tree.path(tree.leaf(queue)))
+            return any(held.get(name, 0) > quota[name] for held, quota in kept for name in self._demand)
+
+        def is_in_the_way(one: Occupant) -> bool:
+            if _is_of_others(one) or not one.attributes.protection:
+                return False
+            return one.attributes.protection not in {Protection.CLASS, Protection.QUOTA} or is_above(one.job.queue)
+
+        gone = self._remove(is_in_the_way)
+        return gone and (
+            lambda room: _Obstacle(
+                WaitCause.PROTECTED_ABOVE_QUOTA,
+                f"{_named(one.pod for one in gone(room))} may not be evicted, although no quota covers all such pods",
+            )
+        )
+
+    def _without_other_schedulers(self) -> _Blame | None:
+        def blame(pods: Sequence[Occupant]) -> _Obstacle:
+            others = in_short(sorted({one.job.admitted_by or one.pod.spec.scheduler_name for one in pods}), SHOWN)
+            return _Obstacle(
+                WaitCause.OTHER_SCHEDULER, f"its room is held by {_named(x.pod for x in pods)} of {others}"
+            )
+
+        gone = self._remove(_is_of_others)
+        return gone and (lambda room: blame(gone(room)))
+
+    def _when_empty(self) -> JobPlacement:
+        """Return the job's place once enough nodes are empty, or its refusal once all are."""
+        self._lifted.enter_context(self._cluster.limits.waived())
+        self._occupants.refresh(self._now)
+        on = sorted(self._occupants.on.items(), key=lambda one: (not any(each.size for each in one[1]), one[0]))
+        left, count = [pods for _, pods in on], FIRST_EMPTIED
+        while (found := self._placement()).refusal is not None and left:
+            reasons = [one for one in found.refusal.reasons if one.nodes]
+            if reasons and not self._pods[1:] and all(one.is_lasting for one in reasons):
+                break
+            self._evict([one for pods in left[:count] for one in pods if self._may_remove(one)])
+            left, count = left[count:], 4 * count
+        return found
+
+
+def _is_of_others(one: Occupant) -> bool:
+    return one.attributes.state is OccupantState.FOREIGN or bool(one.job.admitted_by)
+
+
+def _nearest(holds: Sequence[Hold], room: _Room) -> Hold:
+    return min(holds, key=lambda one: (one.node not in room.nodes, one.key))
+
+
+def _too_much(parent: str, resource: str, quotas: int, bound: int) -> _Obstacle:
+    total = f"add up to {figure(resource, quotas)}" if quotas < INFINITE else "include an unlimited one"
+    has = figure(resource, bound)
+    if parent == ROOT:
+        return _Obstacle(WaitCause.QUOTAS_EXCEED_CLUSTER, f"the {resource} quotas {total}, but the cluster has {has}")
+    return _Obstacle(WaitCause.QUOTAS_EXCEED_PARENT, f"the {resource} quotas below {parent} {total}, but it has {has}")

@@ -1,0 +1,127 @@
+"""Why a job waits within its queue's quota: the closed list of causes, and how Queues and pods store one.
+
+`cycle/status/quota_obstacles.py` finds the cause. All else only renders it.
+"""
+
+import re
+from enum import StrEnum
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.short_texts import shortened
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
+from dra_scheduling.model.crds.queues import QueueStatus
+
+WAITING_WITHIN_QUOTA = "WaitingWithinQuota"
+"""The condition of a Queue. It is absent unless it is true."""
+PATIENCE_SECONDS = 300.0
+"""The scheduler reports a job that has waited within quota for so long."""
+LONGEST_DETAIL = 400
+EXPECTED_START = "expected to start by"
+_WAITS, _ON_POD = " waits within quota: ", "; waits within quota: "
+_CAUSE_ON_POD = re.compile(rf"{_ON_POD}(\w+)$")
+
+
+class WaitCause(StrEnum):
+    """What keeps a job from its queue's quota, as the reason of the condition."""
+
+    QUOTAS_EXCEED_CLUSTER = "QuotasExceedCluster"
+    QUOTAS_EXCEED_PARENT = "QuotasExceedParent"
+    OTHER_SCHEDULER = "OtherScheduler"
+    PROTECTED_ABOVE_QUOTA = "ProtectedAboveQuota"
+    FORMER_TERMS = "FormerTerms"
+    FRAGMENTATION = "Fragmentation"
+    NO_SUITABLE_NODE = "NoSuitableNode"
+    NODES_UNAVAILABLE = "NodesUnavailable"
+    MAINTENANCE = "Maintenance"
+    DISRUPTION_BUDGET = "DisruptionBudget"
+    MIN_RUNTIME = "MinRuntime"
+    GRACE_PERIOD = "GracePeriod"
+    EVICTION_BACKOFF = "EvictionBackoff"
+    EVICTION_REFUSED = "EvictionRefused"
+    EVICTION_OFF = "EvictionOff"
+    MAY_NOT_EVICT = "MayNotEvict"
+    QUEUE_PAUSED = "QueuePaused"
+    QUEUE_LIMIT = "QueueLimit"
+    EARLIER_JOB = "EarlierJob"
+    HELD_ROOM = "HeldRoom"
+    NEW_NODE = "NewNode"
+    UNKNOWN = "Unknown"
+
+    @property
+    def remedy(self) -> str:
+        """What removes the cause."""
+        return _REMEDIES[self]
+
+
+_REMEDIES = {
+    WaitCause.QUOTAS_EXCEED_CLUSTER: "lower the quotas, or add nodes",
+    WaitCause.QUOTAS_EXCEED_PARENT: "raise the parent's quota, or lower those of its children",
+    WaitCause.OTHER_SCHEDULER: "give those pods to this scheduler, or leave their room out of the quotas",
+    WaitCause.PROTECTED_ABOVE_QUOTA: "end some of those pods, or make them preemptible",
+    WaitCause.FORMER_TERMS: "end or restart those pods, or let queues reclaim from them",
+    WaitCause.FRAGMENTATION: "restart a pod in the way, or set quotas by model or in whole nodes",
+    WaitCause.NO_SUITABLE_NODE: "change what the job asks for, or add such a node",
+    WaitCause.NODES_UNAVAILABLE: "uncordon or repair the nodes",
+    WaitCause.MAINTENANCE: "declare a run time that ends before it, or wait for its end",
+    WaitCause.DISRUPTION_BUDGET: "let the budget allow a disruption",
+    WaitCause.MIN_RUNTIME: "wait, or shorten the minimum runtime",
+    WaitCause.GRACE_PERIOD: "wait, and see what keeps a pod that is overdue",
+    WaitCause.EVICTION_BACKOFF: "wait, or delete the EvictionRecord of that job",
+    WaitCause.EVICTION_REFUSED: "find the webhook or policy that refuses the eviction",
+    WaitCause.EVICTION_OFF: "set DRA_EVICTION to on",
+    WaitCause.MAY_NOT_EVICT: "let the job evict, or wait for free room",
+    WaitCause.QUEUE_PAUSED: "remove the stopPolicy",
+    WaitCause.QUEUE_LIMIT: "raise the limit",
+    WaitCause.EARLIER_JOB: "wait, or see why that job waits",
+    WaitCause.HELD_ROOM: "wait for the end of the hold",
+    WaitCause.NEW_NODE: "wait, or see how far the NodeClaim is",
+    WaitCause.UNKNOWN: "read the pod's message, and report a bug if it names no cause",
+}
+_BY_REASON = {one.value: one for one in WaitCause}
+
+
+class QuotaWait(Value, frozen=True, kw_only=True, omit_defaults=False):
+    """A job that waits within quota, by the name that its user knows. `detail` says who or what is in its way."""
+
+    job: str
+    cause: WaitCause
+    detail: str
+
+    def __str__(self) -> str:
+        return f"{self.job}{_WAITS}{self.detail}"
+
+
+def with_wait(status: QueueStatus, wait: QuotaWait | None, now: str) -> QueueStatus:
+    """Return a Queue's status with this wait, or without any. `now` is RFC 3339 text."""
+    if wait is None:
+        return replace(status, conditions=without_condition(status.conditions, WAITING_WITHIN_QUOTA))
+    condition = Condition(WAITING_WITHIN_QUOTA, "True", wait.cause.value, str(wait), now)
+    return replace(status, conditions=with_condition(status.conditions, condition))
+
+
+def stored_wait(status: QueueStatus) -> QuotaWait | None:
+    """Return the wait in a Queue's status, if any. A cause of a later release is read as unknown."""
+    found = condition_of(status.conditions, WAITING_WITHIN_QUOTA)
+    if found is None or not found.is_true:
+        return None
+    job, _, detail = found.message.partition(_WAITS)
+    return QuotaWait(job=job, cause=_BY_REASON.get(found.reason, WaitCause.UNKNOWN), detail=detail)
+
+
+def with_cause(message: str, cause: WaitCause | None, room: int) -> str:
+    """Return a pod's message with the cause at its end. For that, clauses give way from the end, but for a time."""
+    if cause is None:
+        return message
+    end = _ON_POD + cause.value
+    first, *clauses = message.split("; ")
+    while clauses and len("; ".join((first, *clauses)) + end) > room:
+        if (last := clauses.pop()).startswith(EXPECTED_START):
+            end = f"; {last}{end}"
+    return shortened("; ".join((first, *clauses)), room - len(end)) + end
+
+
+def stored_cause(message: str) -> WaitCause | None:
+    """Return the cause that `with_cause` has added to a message, if any."""
+    return _BY_REASON.get(found[1]) if (found := _CAUSE_ON_POD.search(message)) else None

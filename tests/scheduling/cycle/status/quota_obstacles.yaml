@@ -1,0 +1,152 @@
+# Each world has one obstacle for the pod or gang `job` of queue b. Unless a case says otherwise, the queues a and b have
+# a quota of 4 GPUs each, the node n has 8, and `job` wants 4. Without the obstacle (`mended`) the job gets its room.
+- name: quotas that add up to more than the cluster
+  world: {quotas: {a: 8}, pods: {x: &eight {gpus: 1, queue: a, runs: {n: 8}}}}
+  cause: QuotasExceedCluster
+  detail: the gpu quotas add up to 12, but the cluster has 8
+  mended: {quotas: {a: 4}}
+- name: an unlimited quota
+  world: {quotas: {a: -1}, pods: {x: *eight}}
+  cause: QuotasExceedCluster
+  detail: the gpu quotas include an unlimited one
+  mended: {quotas: {a: 4}}
+- name: a gang that is larger than the cluster
+  world: {quotas: {b: 16}, groups: {job: {min: 3, queue: b}}, pods: {job: {group: job, count: 3}}}
+  cause: QuotasExceedCluster
+  detail: add up to 20, but the cluster has 8
+  mended: {nodes: {m: {gpus: 4}}}
+- name: siblings whose quotas exceed their parent's
+  world:
+    quotas: {top: 4, a: {quota: 4, parent: top}, b: {quota: 4, parent: top}, c: 4}
+    pods: {x: {gpus: 4, queue: a, runs: n}, y: {gpus: 4, queue: c, runs: n}}
+  cause: QuotasExceedCluster
+  detail: add up to 12
+  mended: {quotas: {c: 0, top: 8}}
+- name: a parent that cannot reclaim for a second child
+  world:
+    nodes: {n: {gpus: 12}}
+    quotas: {top: 4, a: {quota: 4, parent: top}, b: {quota: 4, parent: top}, c: {quota: 4, weight: 9}}
+    pods: {x: {gpus: 4, queue: a, runs: n}, y: {gpus: 1, queue: c, runs: {n: 8}}}
+  cause: QuotasExceedParent
+  detail: the gpu quotas below top add up to 8, but it has 4
+  mended: {quotas: {top: 8}}
+- name: a pod of another scheduler
+  world: {pods: {x: {gpus: 4, queue: a, runs: n}, y: {gpus: 1, runs: n, spec: {schedulerName: default-scheduler}}}}
+  cause: OtherScheduler
+  detail: pod default/y of default-scheduler
+  mended: {pods: {y: null}}
+- name: non-preemptible pods above a lowered quota
+  world: {pods: {x: {gpus: 6, queue: a, runs: n, is: non-preemptible}}}
+  cause: ProtectedAboveQuota
+  detail: pod default/x may not be evicted
+  mended: {pods: {x: {is: preemptible}}}
+- name: pods within quota on every node
+  world: &split
+    nodes: {n: {gpus: 4}, m: {gpus: 4}}
+    pods: {x: {gpus: 2, queue: a, runs: {n: 1, m: 1}}}
+  cause: Fragmentation
+  mended: {pods: {x: {runs: {n: 2, m: 0}}}}
+- name: a budget for pods that are within quota anyway
+  world: {nodes: {n: {gpus: 4}, m: {gpus: 4}}, budgets: {all: 0}, pods: {x: {gpus: 2, queue: a, runs: {n: 1, m: 1}, budget: all}}}
+  cause: Fragmentation
+  mended: {pods: {x: {runs: {n: 2, m: 0}}}}
+- name: a label that no node has, in a full cluster
+  world: {quotas: {a: 8}, pods: {x: *eight, job: {selector: {model: h100}}}}
+  cause: NoSuitableNode
+  detail: it would not fit on empty nodes
+  mended: {nodes: {m: {gpus: 4, labels: {model: h100}}}}
+- name: a pod that is larger than any node
+  world: {nodes: {n: {gpus: 3}, m: {gpus: 3}, o: {gpus: 3}}, pods: {x: {gpus: 1, queue: a, runs: n}}}
+  cause: NoSuitableNode
+  mended: {nodes: {m: {gpus: 4}}}
+- name: cpu that the daemons leave to nobody
+  world: {pods: {job: {cpu: 32}, agent: {daemon: agent, runs: n, spec: {schedulerName: default-scheduler}}}}
+  cause: NoSuitableNode
+  detail: Insufficient cpu
+  mended: {pods: {job: {cpu: 31}}}
+- name: a cordoned node
+  world: {nodes: {n: {gpus: 4}, m: {gpus: 4, spec: {unschedulable: true}}}, pods: {x: {gpus: 4, queue: a, runs: n}}}
+  cause: NodesUnavailable
+  detail: node m is cordoned
+  mended: {nodes: {m: {spec: {unschedulable: false}}}}
+- name: a node that is not ready, for a gang
+  world:
+    nodes: {n: {gpus: 4}, m: {gpus: 4, taints: ["node.kubernetes.io/not-ready:NoSchedule"], status: {conditions: [{type: Ready, status: "False"}]}}}
+    groups: {job: {min: 2, queue: b}}
+    pods: {x: {gpus: 4, queue: a, runs: n}, job: {group: job, count: 2, gpus: 2}}
+  cause: NodesUnavailable
+  detail: node m
+  mended: {nodes: {m: {taints: null, status: null}}}
+- name: a maintenance on the node of the borrowers
+  world:
+    nodes: {n: {metadata: {annotations: {dra-scheduler.dev/maintenance-at: SOON}}}}
+    pods: {x: *eight}
+  cause: Maintenance
+  detail: node n has a maintenance from
+  mended: {nodes: {n: {metadata: null}}}
+- name: a budget
+  world: {budgets: {all: 0}, pods: {x: {<<: *eight, budget: all}}}
+  cause: DisruptionBudget
+  detail: is protected by PodDisruptionBudget default/all
+  mended: {budgets: {all: 4}}
+- name: a budget that allows too few
+  world: {budgets: {all: 3}, pods: {x: {<<: *eight, budget: all}}}
+  cause: DisruptionBudget
+  mended: {budgets: {all: 4}}
+- name: a minimum runtime, beside a budget that selects nobody
+  world: {budgets: {all: 0}, quotas: {a: {quota: 4, spec: {reclaimMinRuntime: 2h}}}, pods: {x: *eight}}
+  cause: MinRuntime
+  detail: is within the minimum runtime of queue a until
+  mended: {quotas: {a: {spec: {reclaimMinRuntime: 1m}}}}
+- name: a victim with a long grace period
+  world: {pods: {x: {gpus: 8, queue: a, runs: n, grace: 3600}}}
+  cause: GracePeriod
+  detail: pod default/x must terminate first
+- name: a pod that is overdue
+  world: {pods: {x: {gpus: 8, queue: a, runs: n, metadata: {deletionTimestamp: "2020-01-01T00:00:00Z"}}}}
+  cause: GracePeriod
+  detail: pod default/x must terminate first, which is due by 2020-01-01T00:00:00Z
+  mended: {pods: {x: null}}
+- name: evictions that are off
+  world: {pods: {x: *eight}}
+  mode: "off"
+  cause: EvictionOff
+  detail: DRA_EVICTION is off
+- name: evictions that are only reported
+  world: {pods: {x: *eight}}
+  mode: report
+  cause: EvictionOff
+  detail: DRA_EVICTION is report
+- name: evictions that are off and would not help
+  world: *split
+  mode: "off"
+  cause: Fragmentation
+- name: a job that never preempts
+  world: {pods: {x: *eight, job: {spec: {preemptionPolicy: Never}}}}
+  cause: MayNotEvict
+  detail: preemptionPolicy=Never
+  mended: {pods: {job: {spec: null}}}
+- name: a paused queue
+  world: {quotas: {b: {quota: 4, spec: {stopPolicy: Hold}}}}
+  cause: QueuePaused
+  detail: queue b is paused
+  mended: {quotas: {b: {spec: null}}}
+- name: a limit below the quota
+  world: {quotas: {b: {quota: 4, limit: 2}}}
+  cause: QueueLimit
+  detail: queue b would exceed its limit of 2 gpu
+  mended: {quotas: {b: {limit: 4}}}
+- name: the limit of a parent
+  world:
+    quotas: {top: {quota: 8, limit: 6}, a: {quota: 4, parent: top}, b: {quota: 4, parent: top}}
+    pods: {x: {gpus: 4, queue: a, runs: n}}
+  cause: QueueLimit
+  detail: queue top would exceed its limit of 6 gpu
+  mended: {quotas: {top: {limit: 8}}}
+- name: a node on its way
+  world:
+    nodes: {n: {gpus: 2}}
+    pools: {default: {}}
+    types: {big: {devices: {a: 4}}}
+  cause: NewNode
+  detail: is on its way
