@@ -1,5 +1,4 @@
-# A Queue to copy for each team. Pods that name no queue then need default-queue:
-#   dra install --sample default-queue | kubectl apply -f -
+# A Queue to copy for each team. Pods that name no queue have what the quotas leave, and borrow the rest.
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata:

@@ -64,13 +64,14 @@ spec:
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
         asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
-    # The server fills in default-scheduler before admission. A tenant's pods stay under its quota.
+    # The server fills in default-scheduler before admission. Pods of a tenant or a queue stay under its quota.
     - name: mark
       expression: >-
         object.spec.schedulerName != 'default-scheduler' ? '' :
         namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ? 'opted-in' :
         !variables.allDevices || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
-        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue() ? 'opted-in' : 'guest'
+        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue() ||
+        object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
     - name: ours
       expression: >-
         variables.mark != '' || variables.named && object.spec.schedulerName != 'default-scheduler'

@@ -5,18 +5,20 @@ from dataclasses import replace
 
 import pytest
 
-from dra_builders import manifests
+from dra_builders import gpu_worlds, manifests
 from dra_builders.manifests import from_template
 from dra_builders.shorthand import merged
 from dra_cases.command import dra
 from dra_cluster.mirror import Mirror
-from dra_cluster.world import PODS, World, devices
+from dra_cluster.world import OF_CLUSTER, PODS, World, devices
 from dra_controlplane.client import ApiError
 from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
 from dra_controlplane.installation import OPERATOR_NAMESPACE, apply_crds, trial_pod
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator
+from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
 from dra_scheduling.model.namespaces import OPT_IN_LABEL
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.since("1.36", "MutatingAdmissionPolicy")]
@@ -118,6 +120,47 @@ def test_both_namespaces_get_freed_gpus_in_turn(admin, seen, way, queue, request
         claim_of = World.claim_of if way == "template" else World.special_claim
         held = {(world.node_of(name), *devices(claim_of(world, name))) for world, name in pods[FREED : 2 * FREED]}
         assert len(held) == FREED
+
+
+@pytest.mark.parametrize("holder", ["borrower", "guests", "default-queue", "missing-default-queue"])
+def test_a_team_gets_its_quota_back(admin, seen, holder, request):
+    def create(world, name, queue="", scheduler=KUBE):
+        body = manifests.pod(name, schedulerName=scheduler, limits={"nvidia.com/gpu": 1})
+        world.create(merged(body, {"metadata": {"labels": {"kai.scheduler/queue": queue} if queue else {}}}))
+
+    def leaving():
+        return [
+            one for one in admin.api.items(PODS, namespace=other.namespace) if "deletionTimestamp" in one["metadata"]
+        ]
+
+    # No namespace has opted in: the pods of the team come for their devices, and name only their queue.
+    team, other = (world_in(admin, seen, f"{side}-{holder}", {}) for side in ("team", "other"))
+    request.addfinalizer(team.leave)
+    request.addfinalizer(other.leave)
+    quotas = {"team": 2, "borrower": 0} | ({holder: -1} if holder == "default-queue" else {})
+    for name, quota in quotas.items():
+        team.create(gpu_worlds.queue(name, {"quota": quota}))
+        wait_until(lambda name=name: admin.api.get(OF_CLUSTER["Queue"], name).get("status"), "the Queue's status")
+    node = team.node("a", resources={"nvidia.com/gpu": "3"})
+    for name in ("old-0", "old-1", "old-2"):
+        create(other, name, holder if holder == "borrower" else "", "dra-scheduler" if "default" in holder else KUBE)
+        other.bound(name)
+        assert (GUEST_ANNOTATION in other.find_pod(name)["metadata"].get("annotations", {})) == (holder == "guests")
+
+    for name in ("new-0", "new-1"):
+        create(team, name, "team")
+    wait_until(lambda: len(leaving()) == 2, "two evictions")
+    for victim in leaving():
+        assert any("Reclaim" in one.get("message", "") for one in victim["status"]["conditions"])
+        other.purge(PODS, victim["metadata"]["name"])
+
+    assert [team.bound(name) for name in ("new-0", "new-1")] == [node, node]
+    create(
+        other, "replacement", holder if holder == "borrower" else "", "dra-scheduler" if "default" in holder else KUBE
+    )
+    other.pending("replacement", "0/1 nodes")
+    assert (len(other.bound_pods()), leaving()) == (1, [])
+    assert admin.api.get(OF_CLUSTER["DeviceUsage"], "default")["metadata"]["annotations"][REMAINDER_SINCE]
 
 
 def test_the_operator_gets_its_pods_by_the_quota_and_the_doctor_misses_that(admin):

@@ -92,6 +92,8 @@ OTHERS = (
     {},
     *map(asking, ("cpu", "vpc.amazonaws.com/pod-eni", "amd-com/x")),
     asking("nvidia.com/gpu", "0"),
+    {"metadata": {"labels": {"kai.scheduler/queue": "team"}}},
+    merged(GPU, {"metadata": {"labels": {"kai.scheduler/queue": "team"}}}),
     *(merged(GPU, one) for one in (*LEFT, {"spec": {"priorityClassName": "system-node-critical"}})),
 )
 

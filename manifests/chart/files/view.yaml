@@ -23,6 +23,7 @@ flags:
   DRA_OPT_IN: --opt-in=
   DRA_POD_CONSOLIDATION: --pod-consolidation=
   DRA_PREFER: --prefer=
+  DRA_QUOTA_REMAINDER: --quota-remainder=
   DRA_READY_SECONDS: --ready-seconds=
   DRA_RECLAIM_DELAY_SECONDS: --reclaim-delay-seconds=
   DRA_REPLACEMENT_SECONDS: --replacement-seconds=

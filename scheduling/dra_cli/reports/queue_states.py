@@ -114,7 +114,8 @@ def seen_queue_states(snapshot: Snapshot, names: Collection[str]) -> tuple[Queue
 def tree_lines(tree: QueueTree, named: Iterable[str], top: str | None = None) -> dict[str, str]:
     """Return all queues or those from `top` down, each with its line of the tree. Missing `named` ones come last."""
     names = {*tree.objects, *named}
-    tops = [top] if top is not None else [*sorted(tree.children(ROOT)), *sorted(names - tree.attached.keys())]
+    listed = {name for name, path in tree.attached.items() if path[1:]}.union(tree.children(ROOT))
+    tops = [top] if top is not None else [*sorted(tree.children(ROOT)), *sorted(names - listed)]
     return dict(line for name in tops for line in ((name, name), *_branches(tree, name, "")))
 
 

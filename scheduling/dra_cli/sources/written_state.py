@@ -11,8 +11,9 @@ from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.queues import QueueStatus
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, Amounts
+from dra_scheduling.queues.queue_spec import guaranteed
 from dra_scheduling.queues.queue_status import QueueFigures
-from dra_scheduling.queues.queue_tree import QueueTree, guaranteed
+from dra_scheduling.queues.queue_tree import QueueTree
 from kube_cel.quantity import Quantity
 
 
@@ -35,7 +36,7 @@ def written_state(cluster: Cluster, job: Job) -> Condition:
 
 def written_figures(tree: QueueTree, computed: QueueFigures, status: QueueStatus) -> QueueFigures:
     """Return the figures with the amounts of the queue's status, which count the pods of all namespaces."""
-    terms = tree.terms(computed.name)
+    terms = tree.stated_terms(computed.name)
     names = dict.fromkeys((*BUILT_IN_RESOURCES, *computed.deserved, *status.allocated, *status.requested))
 
     def amounts(written: dict[str, Quantity]) -> Amounts:

@@ -15,7 +15,7 @@ from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.device_measure import ONE_DEVICE, alternatives_of
 from dra_scheduling.charges.entries import PodEntry
 from dra_scheduling.charges.model_match import expressions_of
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Payer
+from dra_scheduling.charges.queue_sums import OUTSIDE_QUEUES, Payer, Stage
 from dra_scheduling.charges.restricted_nodes import ANYWHERE
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import DeviceRequest
@@ -88,7 +88,7 @@ class UserReader:
     ) -> CardUser:
         needs = self._needs(ChargeRange.of_all(parts))
         wish = self._wish_of(pod, payer, requests) if pod and needs else _ANY_CARD
-        if payer.queue == OTHER_SCHEDULERS:
+        if payer.queue in OUTSIDE_QUEUES and payer.stage is not Stage.PENDING:
             wish = wish._replace(node_selector=(), affinity=None, tolerations=ANYWHERE)
         return CardUser(payer.queue, payer.is_preemptible or bool(pod and is_system_pod(pod)), wish, needs)
 

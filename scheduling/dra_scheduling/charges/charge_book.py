@@ -230,7 +230,8 @@ class ChargeBook:
 
     def _is_unused(self, queue: str) -> bool:
         """Whether it is only a name from a label, with nothing requested. Users can make up any number of these."""
-        return queue not in self.reader.sources.tree.objects and not self.sums.get(queue, Figure.REQUESTED)
+        tree = self.reader.sources.tree
+        return not (queue in tree.objects or self.sums.get(queue, Figure.REQUESTED) or tree.takes_remainder(queue))
 
     def _replace(
         self, key: ObjectKey, before: ChargeEntry | None, now: ChargeEntry | None, estimated: set[ObjectKey]

@@ -17,19 +17,19 @@ from dra_scheduling.charges.paused_queues import PausedQueues
 from dra_scheduling.charges.protected_pods import ProtectedPods
 from dra_scheduling.charges.protection import Protection
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
-from dra_scheduling.charges.restricted_nodes import barrier_of, is_down
+from dra_scheduling.charges.restricted_nodes import DOWN, barrier_of, is_down
 from dra_scheduling.charges.usable_requests import UsableRequests
 from dra_scheduling.devices.indexed_slice import Reach
-from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.instancetypes import InstanceType
-from dra_scheduling.model.crds.podgroups import SEMI_PREEMPTIBLE
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, Amounts, DeviceResource
+from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts, DeviceResource
 from dra_scheduling.queues.bottlenecks import Bottleneck
 from dra_scheduling.queues.daily_hours import ModelSample
 from dra_scheduling.queues.device_hours import DevicesInUse
@@ -54,6 +54,7 @@ class ClusterCharges:
         """Whether a pending pod lacks a PersistentVolumeClaim."""
         self._tree_revision = self._class_revision = self._revision = 0
         self._usable: tuple[int, Amounts] = (-1, NO_AMOUNTS)
+        self._measured_at, self._measured = -1, tuple[object, ...]()
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
         self.pauses = PausedQueues(sources, journal)
@@ -93,8 +94,13 @@ class ClusterCharges:
         if book is None or self._capacity is None:
             return NO_AMOUNTS
         if self._usable[0] != revision:
-            usable, kept = book.barriers.usable(self.total(), self._capacity.behind), book.sums.kept_outside
-            self._usable = revision, plus(usable, kept, -1) if kept else usable
+            usable = book.barriers.usable(self.total(), self._capacity.behind)
+            # An omitted quota of cpu is all that is divided, and a job needs that of the guests which it reclaims.
+            guests = book.sums.get(GUEST_QUEUE, Figure.STAYING)
+            guests = guests and {name: one for name, one in guests.items() if name not in NODE_RESOURCES}
+            for kept in filter(None, (book.sums.kept_outside, guests)):
+                usable = plus(usable, kept, -1)
+            self._usable = revision, usable
         return self._usable[1]
 
     def smallest_parts(self) -> Amounts:
@@ -409,9 +415,40 @@ class ClusterCharges:
             self._is_demand_stale = False
             book.touch_pending()
         book.refresh()
-        if not self._journal.is_open:
-            self.protection.settle(book)
+        return book if self._journal.is_open else self._settled(book, self._capacity)
+
+    def _settled(self, book: ChargeBook, capacity: Capacity) -> ChargeBook | None:
+        if self._measured_at != self._revision + book.changes and self._measure_remainder(book, capacity):
+            return self.book()
+        self.protection.settle(book)
         return book
+
+    def _measure_remainder(self, book: ChargeBook, capacity: Capacity) -> bool:
+        """Bring the remainder up to date; return whether all that was derived from the tree's terms is outdated."""
+        tree, sums, barriers = self.sources.tree, book.sums, book.barriers
+        self._measured_at = self._revision + book.changes
+        if not (names := tree.remainder.written):
+            return False
+        total, foreign = capacity.total, sums.get(OTHER_SCHEDULERS, Figure.CHARGED)
+        found = {
+            name: max(total.get(name, 0) - foreign.get(name, 0), barriers.held_in_all.get(name, 0)) for name in names
+        }
+        # Idle room on a node that is being emptied is nobody's.
+        closed = capacity.behind and {one: some for one, some in capacity.behind.items() if one.is_closed}
+        if closed or DOWN in barriers.held:
+            usable = barriers.usable(plus(total, foreign, -1), closed)
+            found = {name: usable.get(name, 0) for name in names}
+        kept = sums.get(GUEST_QUEUE, Figure.NON_PREEMPTIBLE)
+        before, self._measured = self._measured, (tree.remainder, found, kept)
+        if before == self._measured or not (changed := tree.set_capacity(found, kept)):
+            return False
+        self._revision += 1
+        book.touched_queues.add(DEFAULT_QUEUE)
+        # The cpu that other schedulers leave changes all the time.
+        if set(changed).issubset(NODE_RESOURCES) or not sums.get(DEFAULT_QUEUE, Figure.REQUESTED):
+            return False
+        tree.revision += 1
+        return True
 
     def _figure(self, queue: str, figure: Figure) -> Amounts:
         book = self.book()

@@ -18,7 +18,7 @@ from dra_scheduling.charges.demand import ChargeRange, Estimator
 from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure, drawn_from_cards
 from dra_scheduling.charges.maintenance import PlannedMaintenance
 from dra_scheduling.charges.model_match import ModelScope, scope_of
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Payer, Stage
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, OUTSIDE_QUEUES, ChargeEntry, Payer, Stage
 from dra_scheduling.charges.restricted_nodes import ANYWHERE, OPEN, barrier_of, has_capacity, is_down
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import special_owner
@@ -129,18 +129,20 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         job = self.sources.jobs.job_of(pod)
         # Queues divide what the jobs of another manager leave, as with the pods of other schedulers.
         stage, manager = self._stage(pod, commitment), job.manager if is_ours else ""
-        if manager and not self._counts(pod, commitment, is_ours=False):
+        is_guest = job.is_guest and is_ours and self.sources.tree.has_remainder
+        if manager and not is_guest and not self._counts(pod, commitment, is_ours=False):
             if stage in {Stage.PENDING, Stage.PROMISED}:
                 return None
             # It takes nothing from the queues, but its device hours go on.
             stage = Stage.STUCK
-        queue = job.queue if is_ours and not manager else OTHER_SCHEDULERS
+        queue = job.queue if is_guest or (is_ours and not manager) else OTHER_SCHEDULERS
         state = None if commitment is None else self.sources.nodes.get(commitment.node)
         barrier = OPEN if state is None else barrier_of(state.node, self.sources.maintenance)
         tolerations = effective_tolerations(pod, self.sources.pools.features) if commitment is None else ()
         if commitment is None and self.sources.maintenance:
             tolerations += self.sources.maintenance.tolerations_of(pod)
-        payer = Payer(queue, stage, is_preemptible(key, job), barrier, tolerations, manager)
+        may_go = not self.sources.jobs.remainder.is_never_reclaimed(pod, job) if is_guest else is_preemptible(key, job)
+        payer = Payer(queue, stage, may_go, barrier, tolerations, manager)
         if models := self.measure.models:
             scope = scope_of(pod, models.values()) if commitment is None else self.models_on(commitment.node)
             payer = payer.with_models(scope)
@@ -325,7 +327,7 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         if claim is not None and len(queues) > 1:
             for consumer in claim.status.reserved_for:
                 entry = self.of_pod(ObjectKey(claim.metadata.namespace, consumer.name))
-                if entry is not None and entry.own.payer.queue in queues - {OTHER_SCHEDULERS}:
+                if entry is not None and entry.own.payer.queue in queues - OUTSIDE_QUEUES:
                     return entry.own.payer.queue
         return min(queues)
 

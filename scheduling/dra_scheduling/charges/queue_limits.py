@@ -23,9 +23,18 @@ from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.demand import ChargeRange, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure, alternatives_of
 from dra_scheduling.charges.entries import PodEntry, labelled_queue
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Payer, QueueSums, Stage
+from dra_scheduling.charges.queue_sums import (
+    OTHER_SCHEDULERS,
+    OUTSIDE_QUEUES,
+    ChargeEntry,
+    Figure,
+    Payer,
+    QueueSums,
+    Stage,
+)
 from dra_scheduling.charges.rollout_quota import RolloutQuota
 from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.jobs.members.rollouts import RolloutRole
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
@@ -40,6 +49,7 @@ OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE = "OverLimit", "NonPreemptibleOve
 FREES_QUOTA = (
     ClusterEvent.CHARGES | ClusterEvent.QUEUES | ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CLASSES
 )
+_ADDS_CAPACITY = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.SUPPLY
 
 
 class Ceiling(NamedTuple):
@@ -134,6 +144,8 @@ class QueueLimits:
         self._charges, self._sources, self._journal = charges, charges.sources, journal
         self._reserved, self._kept_quotas, self.is_waived = reserved, kept_quotas, False
         self._not_borrowing: str | None = None
+        self.can_be_launched: Callable[[Pod, Amounts, Amounts, DeviceMeasure], bool] | None = None
+        """Whether NodePools can still add some amounts, in nodes that suit a pod which takes the first ones."""
         self._planned_sums, self._rollouts = QueueSums(), RolloutQuota(charges)
         self._planned: dict[tuple[type, ObjectKey], ChargeEntry] = {}
         self._limited: dict[str, bool] = {}
@@ -152,7 +164,10 @@ class QueueLimits:
             return None
         if (self._planned and (Pod, pod.key) in self._planned) or is_system_pod(pod):
             return None
-        refusal = self._queue_refusal(book, entry) or self._foreign_claim(book, entry)
+        is_guest = entry.own.payer.queue == GUEST_QUEUE
+        if is_guest and entry.own.payer.stage is not Stage.PENDING:
+            return None
+        refusal = None if is_guest else self._queue_refusal(book, entry) or self._foreign_claim(book, entry)
         return refusal or (self._when_idle(book, entry) if self.is_waived else self._against_ceilings(book, entry, pod))
 
     def _when_idle(self, book: ChargeBook, pod: PodEntry) -> Headroom | None:
@@ -206,7 +221,10 @@ class QueueLimits:
 
     def has_ceiling(self, pod: Pod) -> bool:
         """Whether a limit, or a quota for non-preemptible pods, may apply to the pod."""
-        job = self._sources.jobs.job_of(pod)
+        job, tree = self._sources.jobs.job_of(pod), self._sources.tree
+        if job.is_guest:
+            is_firm = tree.has_remainder and self._sources.jobs.remainder.is_never_reclaimed(pod, job)
+            return is_firm and not is_system_pod(pod)
         is_bounded = self._has_limit(job.queue) or not self._charges.is_preemptible(pod, job)
         is_bounded = is_bounded or self._charges.protection.is_surge(pod)
         return is_bounded and not (job.manager or is_system_pod(pod))
@@ -262,7 +280,9 @@ class QueueLimits:
             return []
         payer, names = self._payer(entry, pod), sorted(name for name, amount in amounts.items() if amount > 0)
         judged = sorted(self._sources.tree.models.judged(amounts).keys() & names) if with_quota else []
-        own = (self._seen_by(pod, one) for one in self._ceilings(book, payer, names))
+        own = (
+            self._with_new_nodes(pod, self._seen_by(pod, one), amounts) for one in self._ceilings(book, payer, names)
+        )
         return [*own, *self._quotas(book, payer.queue, judged)]
 
     def limits_models(self, pod: Pod) -> bool:
@@ -333,6 +353,25 @@ class QueueLimits:
             ceiling = ceiling._replace(used=ceiling.used + more)
         return self._beside_replicas(pod, ceiling)
 
+    def _is_remainder(self, ceiling: Ceiling) -> bool:
+        return ceiling.reason == OVER_QUOTA and ceiling.resource in self._sources.tree.remainder.takers.get(
+            ceiling.queue, ()
+        )
+
+    def _with_new_nodes(self, pod: Pod, ceiling: Ceiling, amounts: Amounts) -> Ceiling:
+        """Return the remainder with what NodePools can add for these amounts. Otherwise no node would be launched."""
+        name, remainder = ceiling.resource, self._sources.tree.remainder
+        wanted = ceiling.used + amounts.get(name, 0)
+        if self.can_be_launched is None or wanted <= ceiling.bound or not self._is_remainder(ceiling):
+            return ceiling
+        if ceiling.queue != GUEST_QUEUE and name not in remainder.shared:
+            return ceiling
+        charges = self._charges
+        lacking = wanted - ceiling.bound + max(remainder.written[name] - charges.total().get(name, 0), 0)
+        own = charges.demand((pod,)) or charges.held_by((pod,))
+        has_room = self.can_be_launched(pod, {name: own.get(name, 0)}, {name: lacking}, charges.measure())
+        return ceiling._replace(bound=wanted) if has_room else ceiling
+
     def _beside_replicas(self, pod: Pod, ceiling: Ceiling) -> Ceiling:
         protection = self._charges.protection
         if ceiling.reason != OVER_QUOTA or not protection.in_quota:
@@ -385,7 +424,7 @@ class QueueLimits:
     def _foreign_claim(self, book: ChargeBook, pod: PodEntry) -> Refusal | None:
         own = pod.own.payer.queue
         for key, claim in self._claims_of(book, pod):
-            if claim.payer.queue in {own, OTHER_SCHEDULERS}:
+            if claim.payer.queue == own or claim.payer.queue in OUTSIDE_QUEUES:
                 continue
             if claim.payer.stage is not Stage.PENDING or labelled_queue(self._sources.claims.get(key)):
                 message = f"ResourceClaim {key} is charged to queue {claim.payer.queue}, but the pod is in queue {own}"
@@ -401,6 +440,9 @@ class QueueLimits:
         names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
         undecided = [] if payer.stage is Stage.PENDING else list(self._of_other_models(book, payer, asking))
         ceilings = [self._seen_by(asking, one) for one in self._ceilings(book, payer, names)]
+        if self.can_be_launched is not None and self._sources.tree.takes_remainder(payer.queue):
+            asked = self._charges.demand((asking,))
+            ceilings = [self._with_new_nodes(asking, one, asked) for one in ceilings]
         if payer.queue == self._not_borrowing:
             ceilings += self._quotas(book, payer.queue, self._sources.tree.models.with_quota)
         kept = [*ceilings, *self._quotas(book, payer.queue, names)] if payer.queue in self._kept_quotas else ceilings
@@ -441,6 +483,9 @@ class QueueLimits:
         if used and not protection.passes_replicas(pod, self._sources.jobs.job_of(pod)):
             remark += f", of which services within the quota keep {figure(ceiling.resource, used)}"
         refusal = ceiling.refusal(least, remark)
+        if self._is_remainder(ceiling) and ceiling.reserved is None:
+            message = f"{refusal.message}; it has only what the quotas of other queues leave"
+            refusal = replace(refusal, message=message, wake=refusal.wake | _ADDS_CAPACITY)
         if ceiling.resource not in self._planned_sums.get(ceiling.queue, Figure.CHARGED):
             return refusal
         message = f"{refusal.message}, counting the pods that wait for new nodes"
@@ -471,7 +516,10 @@ class QueueLimits:
                 if limit < INFINITE:
                     yield Ceiling(OVER_LIMIT, queue, name, limit, self._used(book, queue, Figure.CHARGED, name))
                 if quota < INFINITE and not payer.is_preemptible:
-                    yield Ceiling(OVER_QUOTA, queue, name, quota, self._used(book, queue, Figure.NON_PREEMPTIBLE, name))
+                    used = self._used(book, queue, Figure.NON_PREEMPTIBLE, name)
+                    if queue == GUEST_QUEUE and name in tree.remainder.shared:
+                        used += self._used(book, tree.remainder.partner(queue), Figure.NON_PREEMPTIBLE, name)
+                    yield Ceiling(OVER_QUOTA, queue, name, quota, used)
 
     def _quotas(self, book: ChargeBook, leaf: str, resources: list[str]) -> Iterator[Ceiling]:
         tree = self._sources.tree
@@ -495,5 +543,5 @@ class QueueLimits:
 
 def _is_added(claim: Payer, ceiling: Ceiling) -> bool:
     """Whether a new user of the claim adds it to what the ceiling counts."""
-    is_new = claim.stage in {Stage.PENDING, Stage.STUCK} or claim.queue == OTHER_SCHEDULERS
+    is_new = claim.stage in {Stage.PENDING, Stage.STUCK} or claim.queue in OUTSIDE_QUEUES
     return is_new or (ceiling.reason == OVER_QUOTA and claim.is_preemptible)

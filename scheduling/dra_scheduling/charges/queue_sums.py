@@ -10,10 +10,13 @@ from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.model_match import NO_MODELS, ModelScope
 from dra_scheduling.charges.restricted_nodes import OPEN, NodeBarrier, Tolerations
+from dra_scheduling.model.metadata.guest_pods import GUEST_QUEUE
 from dra_scheduling.queues.amounts import NO_AMOUNTS, OWN_PODS, Amounts
 
 OTHER_SCHEDULERS = "~other schedulers"
 """Stands in for the queue of their pods, and of managed jobs. It is no valid name, and sorts after all that are."""
+OUTSIDE_QUEUES = frozenset({OTHER_SCHEDULERS, GUEST_QUEUE})
+"""Fair shares divide what these leave, and any pod may share their claims."""
 
 
 class Stage(IntEnum):
@@ -190,7 +193,7 @@ class QueueSums:
             self._add(queue, (Figure.CHARGED,), plus(handed_over, now, -1), 1)
 
     def _keep(self, queue: str, amounts: Amounts, sign: int) -> None:
-        if queue not in self._paths and queue != OTHER_SCHEDULERS:
+        if queue not in self._paths and queue not in OUTSIDE_QUEUES:
             self.kept_outside = plus(self.kept_outside, amounts, sign)
 
     def _handed_over(self, queue: str) -> Amounts:

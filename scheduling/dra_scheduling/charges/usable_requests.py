@@ -14,7 +14,7 @@ from dra_scheduling.charges.card_index import CardIndex, Cards
 from dra_scheduling.charges.card_users import CardUser, UserReader
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.device_measure import ONE_DEVICE
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Figure, Stage
+from dra_scheduling.charges.queue_sums import OUTSIDE_QUEUES, Figure, Stage
 from dra_scheduling.charges.waiting_requests import Place, WaitingRequests
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -180,7 +180,7 @@ class UsableRequests:
 
     def _count(self, user: CardUser, nodes: Mapping[str, int], sums: Mapping[Place, _Held]) -> None:
         """Add pods to the sums of the cards that they are on. One that could not start there again is in no sum."""
-        may_go = user.is_preemptible and user.queue != OTHER_SCHEDULERS
+        may_go = user.is_preemptible and user.queue not in OUTSIDE_QUEUES
         for need in user.needs if sums else ():
             usable = user.cards(need, self.index, self._tree)
             for (resource, cards), held in sums.items():

@@ -19,6 +19,7 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
@@ -63,7 +64,7 @@ from dra_scheduling.jobs.ready_backoff import FailedStarts
 from dra_scheduling.jobs.run_times import too_long_refusal
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
+from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DailyUsage, DeviceUsage
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.holds import QUEUE_SPEC, Hold, HoldSet
 from dra_scheduling.model.crds.instancetypes import InstanceType
@@ -177,6 +178,7 @@ class Cluster:
             lambda pod: pod.spec.scheduler_name in self.scheduler_names,
             features,
         )
+        self.opt_in.is_guest, self._remainder_since = self.jobs.remainder.is_guest, dict[str, float]()
         self.maintenance = PlannedMaintenance(self.jobs)
         self.jobs.run_time_rules = lambda: self.queues.run_times
         self.run_limits = RunLimits(self.jobs, self.placements)
@@ -266,6 +268,12 @@ class Cluster:
             (apply or self.apply)(node)
         self.maintenance.outdated.clear()
 
+    def use_remainder(self, *, is_on: bool) -> None:
+        """Let work without a written quota have what the written quotas leave, or else keep all that it gets."""
+        self.queues.use_remainder(is_on=is_on)
+        self.jobs.set_remainder(self.jobs.remainder.since, is_on=is_on)
+        self._queues_set(ClusterEvent.NOTHING)
+
     def add_by_trial(self, value: Pod | ResourceClaim) -> None:
         """Let a new pending pod or unallocated claim exist until the open statement is rolled back."""
         # Not `remove`: it reads the charges, and would find a rollback half done.
@@ -290,7 +298,8 @@ class Cluster:
                 lambda key: self._queues_set(self.queues.remove(kind, key.name)),
             ),
             KubernetesEvent: _set_by(self.inventory.foreign.set_event),
-            DailyUsage | DeviceUsage | LocalQueue: _set_by(lambda _key, _value: ClusterEvent.NOTHING),
+            DeviceUsage: _set_by(self._set_device_usage),
+            DailyUsage | LocalQueue: _set_by(lambda _key, _value: ClusterEvent.NOTHING),
             HoldSet: _set_by(self.stored_holds.set_object),
             StorageObject: _set_by(partial(self.volumes.set_object, kind)),
             SelectingObject: _set_by(partial(self._set_selecting, kind)),
@@ -504,13 +513,20 @@ class Cluster:
         is_lifted = value is None and known and (known.spec.pauses or known.spec.overrun)
         return change | ClusterEvent.VICTIMS if is_lifted else change
 
+    def _set_device_usage(self, key: ObjectKey, value: DeviceUsage | None) -> ClusterEvent:
+        # Deleting the record is a way to start the hours from 0, and costs no pod its terms.
+        if value is not None and (since := value.metadata.annotations.get(REMAINDER_SINCE)):
+            self._remainder_since[key.name] = seconds_of(since)
+            self.jobs.set_remainder(max(self._remainder_since.values()), is_on=self.queues.has_remainder)
+        return ClusterEvent.NOTHING
+
     def _keep_queue(self, before: Hold | None, now: Hold | None) -> None:
         # A trial that empties a node lifts all its holds.
         if (hold := now or before) and hold.kind == QUEUE_SPEC and not self.holds.is_in_trial:
-            self.holds.wake(self.queues.keep(hold.id, now.queue if now else None))
+            self.holds.wake(self._queues_set(self.queues.keep(hold.id, now.queue if now else None)))
 
     def _queues_set(self, change: ClusterEvent) -> ClusterEvent:
-        self.jobs.set_queues(self.queues.objects)
+        self.jobs.set_queues(self.queues.objects, bounds_default=self.queues.bounds_default)
         if change & ClusterEvent.QUEUES and self.maintenance.restricting():
             # A default run time may have changed.
             self.charges.touch_pending()

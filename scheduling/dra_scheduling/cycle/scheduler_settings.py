@@ -70,6 +70,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     """The kinds of groups, as in a `JobKey`, of which the cluster may have objects that this scheduler is not shown."""
     yield_seconds: float = 0.0
     """How long a pod of another scheduler may be on its way without a sign of progress; 0 where none is at work."""
+    quota_remainder: bool = DEFAULT_SCHEDULING.quota_remainder
 
     def new_cluster(self, cooldown: Cooldown | None = None, rules: tuple[Rule[Any], ...] = RULES) -> Cluster:
         """Return an empty cluster with these settings."""
@@ -98,7 +99,9 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
         cluster.reservations.may_evict = self.eviction.mode is EvictionMode.ON
         cluster.maintenance.lead_seconds = self.maintenance_lead_seconds
         launches = self.plan is not None and not self.plan.is_trial
-        cluster.driver_admission.to_come = LaunchableRoom(cluster) if launches else None
+        cluster.driver_admission.to_come = room = LaunchableRoom(cluster) if launches else None
+        cluster.limits.can_be_launched = room.cover if room else None
+        cluster.use_remainder(is_on=self.quota_remainder)
 
 
 DEFAULT_SETTINGS = SchedulerSettings()
@@ -140,6 +143,7 @@ def scheduler_settings(
         staleness_seconds=options.staleness_seconds,
         ready_seconds=options.ready_seconds,
         autoscaler=options.autoscaler,
+        quota_remainder=options.quota_remainder,
         eviction=EvictionSettings(
             mode=options.eviction,
             prefer=options.prefer,

@@ -9,7 +9,6 @@ from dra_scheduling.jobs.job import DisruptionMode
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.guest_pods import is_guest
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
@@ -49,7 +48,7 @@ def gang_protection(jobs: JobIndex, moved: Iterable[Pod]) -> str:
     Surplus members count too: several nodes may go at once, and a simulation does not keep a gang in its domain.
     """
     for pod in moved:
-        if is_guest(pod):
+        if jobs.remainder.is_guest(pod):
             return f"pod {pod.key} is a guest, and is never moved"
         job = jobs.group_of(pod)
         if job is not None and job.immunity:

@@ -6,13 +6,12 @@ where the others run. Of such a gang, only pods that it can spare are preempted.
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, Job
-from dra_scheduling.model.metadata.guest_pods import is_lone_guest
 from dra_scheduling.model.pods import Pod
 
 
 def is_foreign_member(cluster: Cluster, pod: Pod) -> bool:
     """Whether a member is placed without regard to its gang: by another scheduler, or as a guest."""
-    return pod.spec.scheduler_name not in cluster.scheduler_names or is_lone_guest(pod)
+    return pod.spec.scheduler_name not in cluster.scheduler_names or cluster.jobs.remainder.is_lone_guest(pod)
 
 
 def foreign_members(cluster: Cluster, job: Job) -> list[Pod]:

@@ -41,7 +41,7 @@ from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, MANAGED_BY, PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.format_versions import versioned
-from dra_scheduling.model.metadata.guest_pods import is_guest
+from dra_scheduling.model.metadata.guest_pods import is_unqueued_guest
 from dra_scheduling.model.metadata.workload_descriptions import (
     DESCRIPTION_ANNOTATION,
     NO_DESCRIPTION,
@@ -254,7 +254,8 @@ class PodGrouper:
             membership = self._leftovers.resolved(pod, lineage, named, Grouping.SNAPSHOT)
             touched |= self._leave(key)
             is_alive = not pod.is_finished and not pod.metadata.is_deleting
-            if is_alive and not is_guest(pod) and membership is not None and membership.source is GroupSource.OWNER:
+            is_guest = is_unqueued_guest(pod, lineage.terms.queue)
+            if is_alive and not is_guest and membership is not None and membership.source is GroupSource.OWNER:
                 self._group_of[key] = membership.job
                 owner, known = membership.owner, self._wanted.get(membership.job)
                 top = owner if owner_kind(owner).grouped_by is GroupedBy.SPEC else lineage.top

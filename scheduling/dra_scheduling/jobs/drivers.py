@@ -6,7 +6,7 @@ from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.owners.owner_kinds import Application, application_of, is_vital
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.guest_pods import is_guest
+from dra_scheduling.model.metadata.guest_pods import is_unqueued_guest
 from dra_scheduling.model.pods import Pod
 
 
@@ -26,7 +26,8 @@ class DriverIndex:
         application = pod and application_of(pod.metadata)
         if application is None and not self._roles:
             return ()
-        role = (application, is_vital(pod)) if pod and application and not (pod.is_finished or is_guest(pod)) else None
+        has_role = pod and not (pod.is_finished or is_unqueued_guest(pod))
+        role = (application, is_vital(pod)) if pod and application and has_role else None
         if before := exchange(self._roles, key, role):
             move_member(self.drivers if before[1] else self.executors, key, before[0], None)
         if pod is None or role is None:

@@ -9,6 +9,7 @@ import msgspec
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, TopologyConstraint
+from dra_scheduling.model.metadata import guest_pods
 from dra_scheduling.model.pods import Pod, PodResourceClaim, Rank
 
 LONE_POD, POD_GROUP, KUBERNETES_GROUP = "Pod", "PodGroup", "PodGroup.scheduling.k8s.io"
@@ -22,8 +23,7 @@ ALL_TASKS = "(all)"
 """The name under which the `total` of a gang is recorded beside the minimums of its subgroups."""
 GUESTS = "guests"
 """The `manager` of guests' jobs."""
-GUEST_QUEUE = f"~{GUESTS}"
-"""Guests wait in one line, and preempt each other, as if they had this queue. No Queue can have the name."""
+GUEST_QUEUE = guest_pods.GUEST_QUEUE
 
 
 class JobKey(NamedTuple):
@@ -160,6 +160,8 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     names_priority: bool = False
     """Whether a user has chosen `priority`. It is not chosen by our default classes, nor by a `globalDefault` one."""
     preemptibility: str = ""
+    borrows_by_default: bool = False
+    """Whether it may borrow although its default class is not preemptible, because it has no written quota."""
     preemption_policy: str = ""
     """That of the group, or of the PriorityClass or pod that its priority comes from."""
     root: MemberGroup = ONE_POD
@@ -260,7 +262,9 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def may_borrow_whole(self) -> bool:
         """Whether all of it may borrow; by KAI's default, below priority 100. A pod may still be protected."""
-        return self.preemptibility == PREEMPTIBLE if self.preemptibility else self.priority < NON_PREEMPTIBLE_PRIORITY
+        if self.preemptibility:
+            return self.preemptibility == PREEMPTIBLE
+        return self.priority < NON_PREEMPTIBLE_PRIORITY or self.borrows_by_default
 
     is_preemptible = OldAttribute("may_borrow_whole")
 

@@ -45,6 +45,7 @@ from dra_scheduling.jobs.members.membership import (
     unread_group,
 )
 from dra_scheduling.jobs.members.raised_minimums import RaisedMinimums
+from dra_scheduling.jobs.members.remainder_terms import RemainderTerms
 from dra_scheduling.jobs.members.replicas import lifetime_of, replica_for, takes_requests
 from dra_scheduling.jobs.members.rollouts import PodFacts, Rollouts
 from dra_scheduling.jobs.members.siblings import Siblings
@@ -82,7 +83,6 @@ from dra_scheduling.model.kubernetes_groups import (
     KubernetesGroup,
     KubernetesWorkload,
 )
-from dra_scheduling.model.metadata.guest_pods import is_guest, is_lone_guest
 from dra_scheduling.model.metadata.workload_descriptions import NO_DESCRIPTION, SURGE_ANNOTATION, Description
 from dra_scheduling.model.pods import Pod, Rank
 from dra_scheduling.model.workloads import (
@@ -122,10 +122,9 @@ class JobIndex:
     ) -> None:
         self._placements, self._grouping, self._unread_kinds = placements, grouping, unread_kinds
         self.is_ours, self._has_queues = is_ours, False
-        self._owners = OwnerIndex(self._keep_queues, self.retime)
-        self.kept_queues, self._siblings = KeptQueues(), Siblings()
+        self._owners, self._siblings = OwnerIndex(self._keep_queues, self.retime), Siblings()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
-        self.drivers = DriverIndex(placements.pods)
+        self.drivers, self.kept_queues = DriverIndex(placements.pods), KeptQueues()
         self.services, self.sweeps = ServiceIndex(), SweepLimits()
         facts = PodFacts(
             lambda pod: self._owners.former_lineage(pod).kind,
@@ -140,7 +139,8 @@ class JobIndex:
         self.kubernetes, self._unknown = KubernetesTrees(), UnknownGroupFields(features)
         self.kueue = KueueWorkloads(placements.is_committed, is_unread=KUEUE_WORKLOAD in unread_kinds)
         self.topologies: dict[str, Topology] = {}
-        self.priority_classes: dict[str, PriorityClass] = {}
+        self.priority_classes, self._queue_count = dict[str, PriorityClass](), 0
+        self.remainder = RemainderTerms(self._owners.lineage, self.priority_classes)
         self.run_time_rules: Callable[[], Mapping[str, QueueRunTimes]] = dict
         self.watchers: list[JobWatcher] = []
         """Each is called with the pods whose job has changed although they have not."""
@@ -176,7 +176,7 @@ class JobIndex:
     def group_of(self, pod: Pod) -> Job | None:
         """Return the pod's job, None for a lone pod. This costs next to nothing in a cluster without groups."""
         membership = self._memberships.get(pod.key) if self._memberships else None
-        if membership is None or is_lone_guest(pod):
+        if membership is None or self.remainder.is_lone_guest(pod):
             return None
         job = self._jobs.get(membership.job)
         if job is not None:
@@ -193,6 +193,12 @@ class JobIndex:
     def has_guests(self, job: Job) -> bool:
         """Whether a job that is no guest itself counts on members that are."""
         return job.key in self._guests and not job.is_guest
+
+    def is_needed_guest(self, pod: Pod) -> bool:
+        """Whether a gang with other members counts on the guest, as when its namespace has opted in since."""
+        membership = self.membership(pod)
+        job = self._jobs.get(membership.job) if membership else None
+        return bool(job and job.is_gang and self.has_guests(job) and self.size(job) > len(self._guests[job.key]))
 
     def manager_of(self, pod: Pod) -> str:
         """Return the `manager` of the pod's job by the pod's own marks, for a pod that may be gone."""
@@ -394,7 +400,7 @@ class JobIndex:
 
     def blocking_jobs_if_needed(self, pod: Pod) -> tuple[JobKey, ...] | None:
         """Return the reserving jobs that block the pod although a running job needs it; None if none needs it."""
-        if is_guest(pod):
+        if self.remainder.is_guest(pod):
             return None
         if (driver := self.drivers.driver_of(pod)) is not None:
             return None if self.lifetime(driver) is Lifetime.SERVICE else self.drivers.blocking_jobs(pod, driver)
@@ -451,7 +457,9 @@ class JobIndex:
         if lineage.unseen is not None and pod.spec.node_name:
             # An update deletes a controller before its pods have ended, and they are members until then.
             lineage = self._owners.former_lineage(pod)
-        membership = self._without_leftover(pod, lineage, membership_of(pod, lineage, self._grouping))
+        self.remainder.set_pod(key, pod)
+        found = membership_of(pod, lineage, self._grouping, is_guest=self.remainder.is_guest(pod))
+        membership = self._without_leftover(pod, lineage, found)
         if membership is None and not (self._memberships and key in self._memberships):
             self._set_replica(pod, lineage)
             return ClusterEvent.NOTHING
@@ -476,6 +484,7 @@ class JobIndex:
         self.drivers.set_pod(key, None)
         self.relatives.set_pod(key, None)
         self._lone_jobs.pop(key.name, None)
+        self.remainder.set_pod(key, None)
         if self.kept_queues.remembered and (pod := self._placements.pods.get(key)) is not None:
             self.kept_queues.forget(pod)
         self.kubernetes.set_pod(key, "")
@@ -494,12 +503,28 @@ class JobIndex:
         """Take over the metadata of an owner of pods, or with None forget it."""
         self._regroup(self._pods(self._owners.set_owner(kind, key, meta, replicas)))
 
-    def set_queues(self, names: Collection[str]) -> None:
+    def set_queues(self, names: Collection[str], *, bounds_default: bool = False) -> None:
         """Note which Queues exist. Without any, a lone pod has its own priority, whatever its labels and owners say."""
-        if bool(names) != self._has_queues:
-            self._has_queues = bool(names)
-            self._lone_jobs.clear()
-            self._regroup(self._pods(self._placements.pods))
+        terms, count = self.remainder, self._queue_count
+        terms.queues, self._queue_count = names, len(names)
+        if (bool(names), bounds_default) != (self._has_queues, terms.bounds_default):
+            self._has_queues, terms.bounds_default = bool(names), bounds_default
+            self._read_all_again()
+        elif count != len(names):
+            self._regroup(self._pods(terms.naming))
+
+    def set_remainder(self, since: float, *, is_on: bool) -> None:
+        """Note whether work without a written quota has only the remainder, and since when."""
+        if (since, is_on) != (self.remainder.since, self.remainder.is_on):
+            self.remainder.since, self.remainder.is_on = since, is_on
+            self._read_all_again()
+
+    def _read_all_again(self) -> None:
+        self._lone_jobs.clear()
+        self._regroup(self._pods(self._placements.pods))
+        for key, job in list(self._jobs.items()):
+            if self.remainder.applied_to(job) is not job:
+                self._settle(key)
 
     def set_job(self, key: JobKey, job: Job | None) -> None:
         """Take over the description of a group from any source, or with None forget it."""
@@ -720,7 +745,7 @@ class JobIndex:
             self.set_job(key, self.kubernetes.job(key))
 
     def _lone_job(self, pod: Pod) -> Job:
-        if is_guest(pod):
+        if self.remainder.is_guest(pod):
             return lone_job(pod, self._owners.lineage(pod), {}).as_guest()
         return self._job_by_labels(pod)
 
@@ -729,10 +754,10 @@ class JobIndex:
         if known is not None and known[0] is pod and known[1] is lineage:
             job = known[2]
         else:
-            job = lone_job(pod, lineage, self.priority_classes if self._has_queues else {})
+            job = self.remainder.applied_to(lone_job(pod, lineage, self.priority_classes if self._has_queues else {}))
             keep_bounded(self._lone_jobs, pod.metadata.name, (pod, lineage, job), KEPT_LONE_JOBS)
         kept = pod.spec.node_name and self.kept_queues.of(pod)
-        return replace(job, queue=kept) if kept and kept != job.queue else job
+        return self.remainder.applied_to(replace(job, queue=kept)) if kept and kept != job.queue else job
 
     def _keep_queues(self, keys: Iterable[ObjectKey], before: Lineage) -> None:
         for pod in filter(None, map(self._placements.pods.get, keys)) if self._has_queues else ():
@@ -741,22 +766,21 @@ class JobIndex:
                 self.kept_queues.keep(pod, group.queue if group and group.fault is None else queue)
 
     def _join(self, pod: Pod, membership: Membership) -> None:
-        key, alone = membership.job, self._job_by_labels(pod) if is_lone_guest(pod) else self._lone_job(pod)
+        key, is_guest = membership.job, self.remainder.is_guest(pod)
+        alone = self._lone_job(pod) if is_guest and not self.remainder.is_lone_guest(pod) else self._job_by_labels(pod)
         self.touch_group(key)
         created = alone.created if membership.source is GroupSource.MEMORY else ""
         implied = replace(alone, key=key, uid=membership.owner.uid, created=created)
         if membership.source is GroupSource.MEMORY and membership.place.gang:
             implied = replace(implied, has_vital_pod=True)
-        if self._members.get(key, {}).get(pod.key) == implied and is_guest(pod) == (
-            pod.key in self._guests.get(key, ())
-        ):
+        if self._members.get(key, {}).get(pod.key) == implied and is_guest == (pod.key in self._guests.get(key, ())):
             return
         self._leave(pod.key)
         self._memberships[pod.key] = membership
         self._touch_member(pod.key)
         if is_stand_in(pod):
             move_member(self._stand_ins, pod.key, None, key)
-        if is_guest(pod):
+        if is_guest:
             move_member(self._guests, pod.key, None, key)
         self._members.setdefault(key, {})[pod.key] = implied
         counts = self._implied.setdefault(key, Counter())
@@ -854,7 +878,8 @@ class JobIndex:
             self._jobs[key] = in_memory
         else:
             self._jobs.pop(key, None)
-        after = self._jobs.get(key)
+        if (after := self._jobs.get(key)) is not None:
+            after = self._jobs[key] = self.remainder.applied_to(after)
         if after == before:
             return
         move_member(self._by_namespace, key, key.namespace if before else None, key.namespace if after else None)

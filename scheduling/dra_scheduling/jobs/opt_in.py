@@ -6,12 +6,13 @@ from a template, or from the pod that it replaces, asks here.
 Pods of DaemonSets are left alone, because a node needs them whether or not the operator runs.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 
 from msgspec.structs import replace
 
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES, SYSTEM_NAMESPACE
+from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, is_guest
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.model.namespaces import Namespace
@@ -34,6 +35,8 @@ class OptIn:
         self, namespaces: Mapping[str, Namespace], scheduler_names: frozenset[str], terms: OptInTerms = BY_LABEL_ONLY
     ) -> None:
         self._namespaces, self._names, self.terms = namespaces, scheduler_names, terms
+        self.is_guest: Callable[[Pod], bool] = is_guest
+        """Whether a pod is scheduled as a guest, which depends on its owners too."""
 
     def admitted(self, pod: Pod) -> Pod:
         """Return a new pod as the policy leaves it."""
@@ -66,7 +69,7 @@ class OptIn:
         return self._has_lost_label(pod) and not self._is_ours(self.recreated(pod))
 
     def _is_ours(self, pod: Pod) -> bool:
-        return pod.spec.scheduler_name in self._names and not is_guest(pod)
+        return pod.spec.scheduler_name in self._names and not self.is_guest(pod)
 
     def _mark_for(self, pod: Pod) -> str:
         """Return the annotation with which a pod of kube-scheduler becomes ours, empty if it does not."""
@@ -79,7 +82,7 @@ class OptIn:
         if not (asks_for_devices(pod, self.terms) or spec.scheduling_group.pod_group_name):
             return ""
         is_tenant = namespace is not None and self.terms.tenant_label in namespace.metadata.labels
-        return OPTED_IN_ANNOTATION if is_tenant else GUEST_ANNOTATION
+        return OPTED_IN_ANNOTATION if is_tenant or pod.metadata.labels.get(QUEUE_LABEL) else GUEST_ANNOTATION
 
     def _on_own_nodes(self, pod: Pod) -> Pod:
         """Return the pod with our tolerations and selector. A guest keeps all nodes that it had with kube-scheduler."""

@@ -6,8 +6,11 @@ from contextlib import contextmanager
 import msgspec
 
 from dra_scheduling.basics.mappings import plus
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.metadata.guest_pods import GUEST_QUEUE
 from dra_scheduling.queues.amounts import INFINITE, Amounts, QueueCharges
-from dra_scheduling.queues.queue_tree import QueueTree, guaranteed
+from dra_scheduling.queues.queue_spec import guaranteed
+from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.resource_shares import ResourceShares
 from dra_scheduling.queues.share_claims import ShareClaims, UsableCharges
 from kube_cel.quantity import NANO_PER_UNIT
@@ -34,18 +37,28 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         return {resource: shares.get(queue, 0) for resource, shares in self.shares.items()}
 
     def deserved(self, queue: str) -> Amounts:
-        """Return the queue's `guaranteed` amount of every resource."""
-        if queue not in self._deserved:
-            terms = self.tree.terms(queue)
-            self._deserved[queue] = {resource: guaranteed(terms.allowance(resource)) for resource in self.shares}
-        return self._deserved[queue]
+        """Return the quota in force of every resource: the `guaranteed` amount, or a part of the remainder."""
+        if (found := self._deserved.get(queue)) is None:
+            terms, remainder = self.tree.terms(queue), self.tree.remainder
+            found = {resource: guaranteed(terms.allowance(resource)) for resource in self.shares}
+            if not (remainder.left and remainder.partner(queue)):
+                self._deserved[queue] = found
+            for name, left in remainder.beside_partner(queue, self.charges).items():
+                found = {**found, name: min(found[name], max(left, 0))}
+        return found
 
     def entitled(self, queue: str) -> Amounts:
         """Return the larger of quota and fair share: KAI's allocatable share."""
-        if queue not in self._entitled:
-            quotas = self.deserved(queue).items()
-            self._entitled[queue] = {name: max(quota, self.shares[name].get(queue, 0)) for name, quota in quotas}
-        return self._entitled[queue]
+        if (found := self._entitled.get(queue)) is None:
+            found = {name: max(quota, self.shares[name].get(queue, 0)) for name, quota in self.deserved(queue).items()}
+            if queue in self._deserved:
+                self._entitled[queue] = found
+        return found
+
+    def is_within_quota(self, queue: str, demand: Amounts) -> bool:
+        """Whether the queue's own pods stay within what it has `deserved`, with this demand."""
+        leaf = self.tree.leaf(queue)
+        return not self.above_share(leaf, demand, self.deserved(leaf))
 
     def above_share(self, queue: str, demand: Amounts, share: Amounts, held: Amounts | None = None) -> str:
         """Return the first resource in which the demand takes the queue above a share; empty if there is none.
@@ -63,8 +76,10 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
 
         An omitted cpu or memory does not count: pods without devices would void the device quotas of all other queues.
         """
-        written = self.tree.terms(queue).paths
-        return any(name in written and held.get(name, 0) <= self.deserved(queue)[name] for name in names)
+        written, quotas = self.tree.terms(queue).paths, self.deserved(queue)
+        # The -1 of the default queue is as good as omitted.
+        most = INFINITE - self.tree.takes_remainder(queue)
+        return any(name in written and held.get(name, 0) <= quotas[name] <= most for name in names)
 
     def moved_since(self, earlier: "ShareTable", queues: Collection[str]) -> set[str]:
         """Return those of the queues that had another share in an earlier table of the same tree."""
@@ -127,7 +142,8 @@ class FairShares:
         if self._more:
             self._divided = plus(self._divided, self._more)
         granules = self._granules()
-        touched = [one for one in touched if one in tree.attached]
+        # What guests hold is missing from the quota of the default queue.
+        touched = [one for name in touched if (one := DEFAULT_QUEUE if name == GUEST_QUEUE else name) in tree.attached]
         terms = tree.revision, tree.usage, granules, bool(self._more)
         if self._terms != terms:
             # Nobody knows which pods the assumed devices suit.

@@ -56,6 +56,11 @@ BEST_EFFORT = ResourceTerms(0, INFINITE, NANO_PER_UNIT)
 """For a device resource that a queue does not name. Any quota here would be taken from the queues that do."""
 
 
+def guaranteed(terms: ResourceTerms) -> int:
+    """Return how much is safe from other queues. A limit only stops starts, but gives an unlimited quota its size."""
+    return terms.limit if terms.quota >= INFINITE and terms.limit else terms.quota
+
+
 class QueueProblem(msgspec.Struct, frozen=True):
     """Something wrong with a queue: a CamelCase reason, the JSON path of the field, and a sentence."""
 

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.crds.queues import (
     HOLD,
     HOLD_AND_DRAIN,
@@ -20,10 +21,20 @@ from dra_scheduling.model.crds.queues import (
     Queue,
     QueueUsage,
 )
+from dra_scheduling.model.metadata.guest_pods import GUEST_QUEUE
 from dra_scheduling.model.shards import OWN_USAGE
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, OWN_PODS, DeviceResource, QueueCharges
+from dra_scheduling.queues.amounts import (
+    BUILT_IN_RESOURCES,
+    INFINITE,
+    NO_AMOUNTS,
+    OWN_PODS,
+    Amounts,
+    DeviceResource,
+    QueueCharges,
+)
 from dra_scheduling.queues.models import Models
-from dra_scheduling.queues.queue_spec import BEST_EFFORT, QueueProblem, QueueTerms, ResourceTerms, terms_of
+from dra_scheduling.queues.queue_spec import BEST_EFFORT, QueueProblem, QueueTerms, guaranteed, terms_of
+from dra_scheduling.queues.remainder import MISSING_DEFAULT, Remainder, is_unwritten
 from dra_scheduling.queues.tree_repair import DEEPEST, ROOT, RepairedTree
 
 NO_QUEUE, INVALID_QUEUE = "QueueDoesNotExist", "QueueInvalid"
@@ -41,7 +52,7 @@ def no_other_shard(_queue: str) -> None:
 class _Links:
     """What follows from all specs together."""
 
-    def __init__(self, terms: Mapping[str, QueueTerms]) -> None:
+    def __init__(self, terms: Mapping[str, QueueTerms], *, has_remainder: bool) -> None:
         by_age = sorted(terms.values(), key=lambda one: (one.created, one.name))
         self.ages = {one.name: index for index, one in enumerate(by_age)}
         self.children: dict[str, list[str]] = {}
@@ -64,13 +75,24 @@ class _Links:
             terms[name] = self.models.completed(terms[name], (terms[one] for one in self.children.get(name, ())))
         self.all_paths = dict(self.paths)
         for name, leaf in self.leaves.items():
-            self.terms[leaf] = _left_by(terms[name], [terms[child] for child in self.children[name]])
+            self._leave_to_own_pods(name)
             self.all_paths[leaf], self.ages[leaf] = (leaf, *self.paths[name]), self.ages[name]
+        resources = (*BUILT_IN_RESOURCES, *self.device_resources)
+        self.remainder = Remainder(dict(terms) if has_remainder else {}, self.children, self.models, resources)
+        self.follow_remainder(NO_AMOUNTS)
 
+    def follow_remainder(self, kept_by_guests: Amounts) -> None:
+        """Put the remainder into the terms of those who have it."""
+        if GUEST_QUEUE in self.remainder.takers:
+            self.terms[GUEST_QUEUE] = self.remainder.of_guests()
+        if DEFAULT_QUEUE in self.remainder.takers:
+            self.terms[DEFAULT_QUEUE] = self.remainder.of_default(kept_by_guests)
+            if DEFAULT_QUEUE in self.leaves:
+                self._leave_to_own_pods(DEFAULT_QUEUE)
 
-def guaranteed(terms: ResourceTerms) -> int:
-    """Return how much is safe from other queues. A limit only stops starts, but gives an unlimited quota its size."""
-    return terms.limit if terms.quota >= INFINITE and terms.limit else terms.quota
+    def _leave_to_own_pods(self, parent: str) -> None:
+        upwards, children = ([self.terms[one] for one in some] for some in (self.paths[parent], self.children[parent]))
+        self.terms[self.leaves[parent]] = _left_by(upwards, children)
 
 
 def usable_quota(tree: "QueueTree", charges: QueueCharges, queue: str, resource: str) -> int:
@@ -79,11 +101,13 @@ def usable_quota(tree: "QueueTree", charges: QueueCharges, queue: str, resource:
     return min(guaranteed(terms), max(terms.limit, charges.staying(queue).get(resource, 0)))
 
 
-def _left_by(parent: QueueTerms, children: Sequence[QueueTerms]) -> QueueTerms:
-    """Return the terms of a parent's own pods: the quota that it has not given to its children."""
-    allowances = {}
+def _left_by(upwards: Sequence[QueueTerms], children: Sequence[QueueTerms]) -> QueueTerms:
+    """Return the terms of a parent's own pods: what its children's quotas leave of its quota, and of its limits."""
+    parent, allowances = upwards[0], {}
     for resource, terms in parent.allowances.items():
         own, given = guaranteed(terms), sum(one.allowance(resource).quota for one in children)
+        if 0 < given < INFINITE:
+            own = min(own, *(one.allowance(resource).limit or INFINITE for one in upwards))
         allowances[resource] = BEST_EFFORT._replace(quota=max(own - given, 0) if own < INFINITE else own)
     priority = min(one.priority for one in children)
     return QueueTerms(name=parent.name + OWN_PODS, parent=parent.name, priority=priority, allowances=allowances)
@@ -101,7 +125,7 @@ class QueueTree:
     """The Queues of a cluster; false while there are none.
 
     A queue that is missing stands alone and has no quota: its running pods stay charged to its name, and can be
-    reclaimed. All others have a place in the `repaired` tree.
+    reclaimed. All others have a place in the `repaired` tree. A missing default queue is attached as it is shipped.
     """
 
     def __init__(self) -> None:
@@ -113,6 +137,9 @@ class QueueTree:
         """Changes with the past usage of any queue's users."""
         self.elsewhere: Callable[[str], str | None] = no_other_shard
         """Returns the message for a queue that another shard has."""
+        self.has_remainder = True
+        """Whether work without a written quota has only the `remainder`. Otherwise it keeps all that it gets."""
+        self._with_quota: set[str] = set()
         self._terms: dict[str, QueueTerms] = {}
         self._kept: dict[str, QueueTerms] = {}
 
@@ -129,6 +156,8 @@ class QueueTree:
         if self._terms.get(value.name) == terms:
             return ClusterEvent.NOTHING
         self._terms[value.name] = terms
+        has_quota = any(0 < guaranteed(one) < INFINITE for one in terms.allowances.values())
+        (self._with_quota.add if has_quota and value.name != DEFAULT_QUEUE else self._with_quota.discard)(value.name)
         return self._changed()
 
     def remove(self, kind: type[Queue | QueueUsage], name: str) -> ClusterEvent:
@@ -136,12 +165,42 @@ class QueueTree:
         if kind is QueueUsage:
             return self._set_usage(name, None)
         self.objects.pop(name, None)
+        self._with_quota.discard(name)
         return ClusterEvent.NOTHING if self._terms.pop(name, None) is None else self._changed()
 
     def keep(self, name: str, earlier: Queue | None) -> ClusterEvent:
         """Take over what a Queue was before a harmful edit, or with None forget it."""
         terms = None if earlier is None else terms_of(earlier)
         return ClusterEvent.NOTHING if exchange(self._kept, name, terms) == terms else self._changed()
+
+    def use_remainder(self, *, is_on: bool) -> None:
+        """Set `has_remainder`."""
+        if is_on != self.has_remainder:
+            self.has_remainder = is_on
+            if self._terms or self._kept:
+                self._changed()
+
+    def set_capacity(self, capacity: Amounts, kept_by_guests: Amounts) -> list[str]:
+        """Measure the remainder; return the resources in which that changes the quota of the default queue."""
+        before = self.terms(DEFAULT_QUEUE)
+        self.remainder.measure(capacity)
+        self._links.follow_remainder(kept_by_guests)
+        return [name for name, one in self.terms(DEFAULT_QUEUE).allowances.items() if one != before.allowance(name)]
+
+    @cached_property
+    def remainder(self) -> Remainder:
+        """What the written quotas leave."""
+        return self._links.remainder
+
+    def takes_remainder(self, queue: str) -> bool:
+        """Whether the queue has no written quota: that of guests, or the default queue while it is unlimited."""
+        return queue in self.remainder.takers
+
+    @property
+    def bounds_default(self) -> bool:
+        """Whether the default queue `takes_remainder`, and another one has a quota. This does not build the tree."""
+        default = self._terms.get(DEFAULT_QUEUE) or self._kept.get(DEFAULT_QUEUE, MISSING_DEFAULT)
+        return self.has_remainder and bool(self._with_quota) and is_unwritten(default)
 
     @cached_property
     def repaired(self) -> RepairedTree:
@@ -205,6 +264,10 @@ class QueueTree:
         """Return the terms that are in force."""
         return self._links.terms.get(queue) or QueueTerms(name=queue)
 
+    def stated_terms(self, queue: str) -> QueueTerms:
+        """Return the `terms` without the remainder, which nobody has written."""
+        return self.remainder.default if queue == DEFAULT_QUEUE and self.has_remainder else self.terms(queue)
+
     def detachment(self, queue: str) -> QueueProblem | None:
         """Return why an existing queue does not reach the top, or None."""
         return self.repaired.detached.get(queue)
@@ -218,7 +281,7 @@ class QueueTree:
         """Return why no new pod can run in the queue, or None. Without any Queues every name is good."""
         if not self.objects or queue in self._links.open:
             return None
-        if queue not in self.objects:
+        if queue not in self.objects and not (queue == DEFAULT_QUEUE and self.has_remainder):
             return _refusal(NO_QUEUE, self.elsewhere(queue) or missing_queue_text(queue))
         for name in self.path(queue):
             for error in self.terms(name).errors:
@@ -296,10 +359,18 @@ class QueueTree:
 
     @cached_property
     def _links(self) -> _Links:
-        return _Links(self.repaired.terms)
+        terms = self.repaired.terms
+        if not (self.has_remainder and terms) or DEFAULT_QUEUE in self._terms:
+            return _Links(terms, has_remainder=self.has_remainder)
+        default = replace(terms.get(DEFAULT_QUEUE, MISSING_DEFAULT), errors=())
+        links = _Links({**terms, DEFAULT_QUEUE: default}, has_remainder=True)
+        if DEFAULT_QUEUE not in terms:
+            # Lists of Queues do not show it.
+            links.children[ROOT].remove(DEFAULT_QUEUE)
+        return links
 
     def _changed(self) -> ClusterEvent:
-        for cached in ("_links", "repaired", "models", "sharing", "paused", "run_times"):
+        for cached in ("_links", "repaired", "remainder", "models", "sharing", "paused", "run_times"):
             vars(self).pop(cached, None)
         self.revision += 1
         return ClusterEvent.QUEUES

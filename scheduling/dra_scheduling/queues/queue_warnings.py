@@ -20,7 +20,7 @@ def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tup
     """Return the warnings about a queue that has no errors. `classes` are the DeviceClasses, empty if unknown."""
     if tree.errors(queue):
         return ()
-    terms = tree.terms(queue)
+    terms = tree.stated_terms(queue)
     return (
         *_about_move(tree, terms),
         *_about_limits(tree, terms),
@@ -84,7 +84,7 @@ def _about_move(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
 
 
 def _about_default(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
-    if terms.name == DEFAULT_QUEUE and min(terms.allowance(GPU)[:2]) >= INFINITE:
+    if terms.name == DEFAULT_QUEUE and not tree.has_remainder and min(terms.allowance(GPU)[:2]) >= INFINITE:
         rivals = [name for name in tree.children(terms.parent) if 0 < tree.terms(name).allowance(GPU).quota < INFINITE]
         if rivals:
             message = (
@@ -137,7 +137,7 @@ def _about_units(terms: QueueTerms) -> Iterator[QueueProblem]:
 def _about_children(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
     promised: dict[str, int] = {}
     for child in tree.children(terms.name):
-        for resource, allowance in tree.terms(child).allowances.items():
+        for resource, allowance in tree.stated_terms(child).allowances.items():
             # An unlimited quota is whatever the parent has.
             if allowance.quota < INFINITE:
                 promised[resource] = promised.get(resource, 0) + allowance.quota

@@ -4,6 +4,8 @@ Two queues are compared by their `QueueTree.diverging_ancestors`. The rules are 
 right to take its place back, which is what keeps reclaim from looping. Only `staying` charges count: a queue that is
 already losing pods does not pay for them twice.
 
+Work without a written quota gives way only to a job within quota, and only as far as all of it exceeds the remainder.
+
 Each right is judged by itself. The loop looks ahead for a second job that would take the place (`outranked_reclaims`).
 """
 
@@ -79,15 +81,15 @@ class ReclaimRights:
         self._demand = {name: amount for one in self._ways for name, amount in one.items()}
         self._asks_for_gpus = GPU in reclaimer.demand
         pairs = {queue: table.tree.diverging_ancestors(reclaimer.queue, queue) for queue in victim_queues}
-        positions = {
-            name: _Position(name, table.charges.staying(name), table.deserved(name), table.entitled(name))
-            for name in {name for pair in pairs.values() for name in pair}
-        }
+        positions = {name: _position(table, name) for name in {name for pair in pairs.values() for name in pair}}
         if self._returning:
             positions |= {own: replace(positions[own], held=self._held_again(own)) for own, _ in pairs.values()}
         self._pairs = {queue: (positions[own], positions[other]) for queue, (own, other) in pairs.items()}
-        below = {one for queue, (_, payer) in pairs.items() if queue != payer for one in self._path(queue)}
+        below = {
+            one for queue, (_, payer) in pairs.items() if payer in self._path(queue)[1:] for one in self._path(queue)
+        }
         self._held_below = {name: table.charges.staying(name) for name in below}
+        self._unwritten = {queue: names for queue, names in table.tree.remainder.takers.items() if queue in pairs}
         self._guaranteed: dict[str, frozenset[str]] = {}
         self._leaf: _Position | None = None
         """The job's own queue, if an ancestor is compared in its place."""
@@ -108,6 +110,13 @@ class ReclaimRights:
         """Return the victim's queue, or the ancestor of it that is compared with the reclaimer's side."""
         return self._pairs[victim.queue][1].name
 
+    def taken_from(self, payer: str, taken: Mapping[str, Amounts]) -> Amounts:
+        """Return what victims have cost the payer, and the queue that shares the remainder with it."""
+        remainder, own = self._table.tree.remainder, taken.get(payer, NO_AMOUNTS)
+        if not (self._unwritten and (other := taken.get(remainder.partner(payer)))):
+            return own
+        return plus(own, {name: amount for name, amount in other.items() if name in remainder.shared})
+
     def protection(
         self, victim: VictimCharge, taken: Amounts = NO_AMOUNTS, smallest: Amounts = NO_AMOUNTS
     ) -> Refusal | None:
@@ -127,7 +136,15 @@ class ReclaimRights:
         wanted = self._wanted(own, over)
         if own.covers(wanted) or self._is_guaranteed(own, over):
             return None
+        if victim.queue in self._unwritten and self._unwritten[victim.queue].issuperset(over):
+            return self._above_quota_refusal(own, wanted, victim.queue)
         after = {name: rests.get(name, 0) for name in over if left[name] > other.entitled[name]}
+        return self._fair_share_refusal(own, wanted, other, after, smallest)
+
+    def _fair_share_refusal(
+        self, own: _Position, wanted: Amounts, other: _Position, after: Amounts, smallest: Amounts
+    ) -> Refusal | None:
+        """Return why a job above its quota may not leave the payer with `after`, in what that has above its share."""
         if not after:
             return _refusal("WithinFairShare", f"queue {other.name} has nothing above its fair share left to reclaim")
         # An earlier victim that fits into the quota again could evict the reclaimer, which is above its own.
@@ -159,7 +176,7 @@ class ReclaimRights:
 
         Where the quotas of siblings add up to more than their parent's, all of them may be within theirs.
         """
-        if victim.queue not in self._held_below:
+        if self._table.tree.leaf(victim.queue) not in self._held_below:
             return None
         at_stake, last = self._at_stake(victim), _last_part(victim)
         for parent, queue in pairwise(reversed(self.losers(victim))):
@@ -179,11 +196,16 @@ class ReclaimRights:
         table, at_stake = self._table, self._at_stake(victim)
         if victim.is_cpu_job and self.protection(victim) and self.gives_way(victim, taken):
             return None
+        # Work beyond the remainder goes after all other borrowers, even those within their fair share.
+        by_quota = any(
+            self.protection(VictimCharge(queue=one, amounts=victim.amounts)) is None for one in self._unwritten
+        )
         for queue in self.losers(victim):
-            left = plus(table.charges.staying(queue), taken.get(queue, NO_AMOUNTS), -1)
-            entitled, deserved = table.entitled(queue), table.deserved(queue)
+            left = plus(table.charges.staying(queue), self.taken_from(queue, taken), -1)
+            deserved = _position(table, queue).deserved
+            entitled = deserved if by_quota else table.entitled(queue)
             over = (name for name in at_stake if left.get(name, 0) > entitled[name])
-            if not any(left[name] - victim.amounts[name] >= deserved[name] for name in over):
+            if not any(left.get(name, 0) - victim.amounts[name] >= deserved[name] for name in over):
                 return _refusal("WithinFairShare", f"queue {queue} would fall below its fair share")
         return None
 
@@ -193,8 +215,9 @@ class ReclaimRights:
         if victim.is_cpu_job and self.protection(victim) and self.gives_way(victim, taken):
             return None
         for queue in self.losers(victim):
-            left = plus(plus(table.charges.staying(queue), taken.get(queue, NO_AMOUNTS), -1), victim.amounts, -1)
-            if all(left.get(name, 0) < table.deserved(queue)[name] for name in at_stake):
+            left = plus(plus(table.charges.staying(queue), self.taken_from(queue, taken), -1), victim.amounts, -1)
+            deserved = _position(table, queue).deserved
+            if all(left.get(name, 0) < deserved[name] for name in at_stake):
                 return _refusal("WithinQuota", f"queue {queue} would fall below its quota")
         return None
 
@@ -252,6 +275,13 @@ class ReclaimRights:
                 held = plus(held, amounts)
         return held
 
+    def _above_quota_refusal(self, own: _Position, wanted: Amounts, victim: str) -> Refusal | None:
+        """Return a refusal unless the job exceeds only a quota of cpu or memory, of which there is enough."""
+        scarce = {name: one for name, one in wanted.items() if name not in _OF_NODES or name in self._table.contended}
+        if has_devices(scarce) and own.covers(scarce):
+            return None
+        return _refusal("OverQuota", f"only a job within its quota reclaims from queue {victim}")
+
     def _saturation_refusal(self, own: _Position, wanted: Amounts, other: _Position, after: Amounts) -> Refusal | None:
         """Return a refusal if the reclaimer's department would end up above its share, and no less than the other."""
         saturation = self._table.dominant_share(wanted, own.entitled)
@@ -303,7 +333,7 @@ class VictimTally:
     def take(self, victim: VictimCharge) -> Refusal | None:
         """Add the victim and return None, or return why it may not be added."""
         payer = self._rights.payer(victim)
-        taken, smallest = self._taken.get(payer, NO_AMOUNTS), self._smallest.setdefault(payer, {})
+        taken, smallest = self._rights.taken_from(payer, self._taken), self._smallest.setdefault(payer, {})
         refusal = self._rights.protection(victim, taken, smallest) or self._rights.own_quota(victim, self._taken)
         if refusal is not None and self._rights.gives_way(victim, self._taken):
             refusal = None
@@ -329,6 +359,14 @@ class VictimTally:
     def take_sparingly(self, victim: VictimCharge) -> Refusal | None:
         """Like `take`, but refuse a victim that causes `hardship`."""
         return self._rights.hardship(victim, self._taken) or self.take(victim)
+
+
+def _position(table: ShareTable, queue: str) -> _Position:
+    """Return the queue's position. Its part of the remainder is negative while the other part is above all of it."""
+    deserved = table.deserved(queue)
+    for name, left in table.tree.remainder.beside_partner(queue, table.charges).items():
+        deserved = {**deserved, name: min(deserved[name], left)}
+    return _Position(queue, table.charges.staying(queue), deserved, table.entitled(queue))
 
 
 def _demands(table: ShareTable, job: Reclaimer) -> list[Amounts]:

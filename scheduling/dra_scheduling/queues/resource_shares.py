@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 
 from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.crds.queues import QueueUsage
 from dra_scheduling.queues.amounts import Amounts, QueueCharges, granule
 from dra_scheduling.queues.queue_spec import QueueTerms, exact
@@ -63,6 +64,10 @@ class ResourceShares:
         for queue, amounts in requests:
             name, request, siblings = queue.name, amounts.get(resource, 0), below[queue.parent]
             quota, limit, weight = queue.allowance(resource)
+            if name.startswith(DEFAULT_QUEUE):
+                quota = min(
+                    quota, max(self._tree.remainder.beside_partner(name, self._charges).get(resource, quota), 0)
+                )
             if limit < quota:
                 limit = max(limit, usable_quota(self._tree, self._charges, name, resource))
             if queue.errors:
@@ -77,7 +82,7 @@ class ResourceShares:
             if asked < request or name in self._ruled_out:
                 siblings.ruled_out += request - asked - (exchange(self._ruled_out, name, request - asked or None) or 0)
             before = siblings.bids.pop(name, _NO_BID)
-            if asked != before.asked or kept != before.kept:
+            if asked != before.asked or kept != before.kept or (asked and quota != before.quota):
                 siblings.asked += asked - before.asked
                 siblings.changed.append(name)
                 yield queue.parent

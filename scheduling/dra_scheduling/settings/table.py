@@ -155,6 +155,13 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     eviction_brake: Annotated[
         bool, described("Eviction back-off: protect a job that is evicted repeatedly, for a growing time.")
     ] = True
+    quota_remainder: Annotated[
+        bool,
+        described(
+            "Guests, and default-queue while it is unlimited or missing, have what the written quotas leave, and "
+            "borrow the rest. false: they are never reclaimed, and default-queue has to exist."
+        ),
+    ] = True
     reclaim_delay_seconds: Annotated[
         float,
         duration(

@@ -77,8 +77,9 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         """Whether its queue stays within its quota with it."""
         if not cluster.queues or self.job.manager:
             return False
-        table, leaf = cluster.shares.current(), cluster.queues.leaf(self.job.queue)
-        return not table.above_share(leaf, cluster.charges.preferred_demand(self.needed_pods), table.deserved(leaf))
+        return cluster.shares.current().is_within_quota(
+            self.job.queue, cluster.charges.preferred_demand(self.needed_pods)
+        )
 
     @property
     def uid(self) -> str:

@@ -10,7 +10,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job
 from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.model.crds.holds import MOVE, REPLACEMENT, whole_amounts
@@ -28,6 +28,7 @@ from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights
 
 GUESSED = "holds parts of devices whose size is unknown until their ResourceSlices are back"
+NEVER_RECLAIMED = "not preemptible, or running since before work without a quota could be reclaimed"
 
 
 class Reclaim(Rights):
@@ -60,6 +61,8 @@ class Reclaim(Rights):
         if not (self.refusal or released) and _lacks_kept_quota(occupants, preemptor):
             self.refusal = f"pods of other queues free no room in queue {job.queue}"
         self._ranks: dict[str, int | str] = dict.fromkeys(sorted(occupants.other_queues(job)), self.refusal)
+        if cluster.queues.has_remainder and any(one.queue == GUEST_QUEUE for one in occupants.attribute_counts):
+            self._ranks[GUEST_QUEUE] = self.refusal
         guessed = {} if self.refusal else cluster.charges.guessed()
         self._guessed = [VictimCharge(queue=queue, amounts=amounts) for queue, amounts in guessed.items()]
         self._cpu_jobs: dict[JobKey, bool] = {}
@@ -96,6 +99,10 @@ class Reclaim(Rights):
 
     def protection(self, unit: Unit) -> str:
         """Return why the unit's queue keeps it, even if all other consumers of its claims went with it."""
+        if any(self._cluster.jobs.remainder.is_never_reclaimed(pod, unit.job) for pod in unit.pods):
+            return NEVER_RECLAIMED
+        if unit.job.is_guest and any(map(self._cluster.jobs.is_needed_guest, unit.pods)):
+            return "guests in a gang with other pods"
         pods = dict.fromkeys([*unit.occupants, *self._consumers(unit)])
         charge = self._charge((unit,), list(pods))
         doubts = self._doubts_binds((unit,))
@@ -161,7 +168,10 @@ class Reclaim(Rights):
         self._demand(demand)
         self._ranks = {queue: self._queue_protection(queue, self._rights.demand) for queue in self._ranks}
         payers = {queue: (queue,) for queue, protection in self._ranks.items() if not protection}
-        if len(payers) == 1:
+        # After all other borrowers: they have chosen to borrow.
+        last = [queue for queue in table.tree.remainder.takers if payers.pop(queue, None)]
+        self._ranks.update(dict.fromkeys(last, len(payers)))
+        if len(payers) <= 1:
             self._ranks.update(dict.fromkeys(payers, 0))
             return
         classes: dict[object, int] = {}
@@ -252,6 +262,11 @@ class Reclaim(Rights):
         if charges[1:]:
             charges.sort(key=lambda pair: sorted(pair[0].amounts.items(), key=lambda item: item[0] in NODE_RESOURCES))
         return charges
+
+    def _exemption(self, attributes: VictimAttributes) -> str:
+        if attributes.queue == GUEST_QUEUE and GUEST_QUEUE in self._ranks:
+            attributes = attributes._replace(manager="")
+        return super()._exemption(attributes)
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         if attributes.is_cpu_pod and attributes.queue in self._stranding:

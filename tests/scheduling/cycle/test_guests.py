@@ -15,6 +15,7 @@ from dra_scheduling.model.metadata.kept_queue import kept_queue
 GUEST = {"gpus": 1, "metadata": {"annotations": {GUEST_ANNOTATION: "true"}}}
 QUEUED = {"gpus": 1, "queue": "a"}
 QUEUES = {"quotas": {"a": 4, "b": 4}}
+BORROWING = {"quotas": {"a": 0, "b": 4}}
 GANG = {"groups": {"g": {"min": 2}}}
 
 
@@ -33,7 +34,8 @@ def aged(pod, seconds):
     [
         {},
         {"queue": "missing"},
-        {"priority": 1000},
+        {"priority": 99},
+        {"priority": 1000, "is": "preemptible"},
         {"group": "g"},
         {"group": "missing"},
         {"labels": {"kueue.x-k8s.io/podset": "main"}},
@@ -51,7 +53,9 @@ def test_a_guest_waits_for_nothing_that_kube_scheduler_does_not_know(said):
     assert [queue for queue, *_ in world.cluster.charges.in_use()] == ["~guests"]
 
 
-@pytest.mark.parametrize("more", [{}, QUEUES, {"quotas": {"a": 0}}, QUEUES | {"priorities": {"train": 50}}], ids=str)
+@pytest.mark.parametrize(
+    "more", [{}, BORROWING, {"quotas": {"a": 0}}, BORROWING | {"priorities": {"train": 50}}], ids=str
+)
 @pytest.mark.parametrize("pause", [0.0, 12.0, 1000.0])
 def test_guests_and_queued_pods_get_freed_devices_by_priority_and_age(more, pause):
     kinds = (GUEST, QUEUED, GUEST, GUEST, QUEUED, QUEUED, GUEST, QUEUED)
@@ -70,14 +74,21 @@ def test_guests_and_queued_pods_get_freed_devices_by_priority_and_age(more, paus
     assert order == ["urgent", *waiting]
 
 
+@pytest.mark.parametrize(("gpus", "first"), [(1, "queued"), (2, "guest")])
+def test_a_guest_passes_a_job_within_quota_only_within_the_remainder(gpus, first):
+    world = settled(f"{gpus}:a", {"guest": aged(GUEST, 9), "queued": aged(QUEUED, 1)}, {"quotas": {"a": 1}})
+
+    assert (next(iter(world.placed)), len(world.placed), world.victims) == (first, gpus, [])
+
+
 @pytest.mark.parametrize(
     ("running", "waiting", "more", "is_evicted"),
     [
         (GUEST, GUEST, QUEUES, True),
-        ({**GUEST, "priority": 500, "is": "non-preemptible"}, {**GUEST, "priority": 501}, QUEUES, True),
+        ({**GUEST, "priority": 500, "is": "non-preemptible"}, {**GUEST, "priority": 501}, {"quotas": {"a": 0}}, True),
         (GUEST, {**GUEST, "priority": 0}, QUEUES, False),
         (GUEST, {**GUEST, "spec": {"preemptionPolicy": "Never"}}, QUEUES, False),
-        (GUEST, QUEUED, QUEUES, False),
+        (GUEST, QUEUED, BORROWING, False),
         (QUEUED, GUEST, {"quotas": {"a": 0, "b": 1}}, False),
         (GUEST, QUEUED, {}, True),
         (QUEUED, GUEST, {}, True),
@@ -95,7 +106,7 @@ def test_priority_preempts_but_not_between_guests_and_queues(running, waiting, m
 @pytest.mark.parametrize(("small", "large", "moves"), [(QUEUED, QUEUED, 1), (GUEST, QUEUED, 0), (QUEUED, GUEST, 0)])
 def test_a_guest_is_not_moved_and_moves_nobody(small, large, moves):
     running = {name: {**small, "moves": True, "started": 1, "runs": name} for name in ("n0", "n1")}
-    world = settled("2:a 2:a", {**running, "large": {**large, "gpus": 2}})
+    world = settled("2:a 2:a", {**running, "large": {**large, "gpus": 2}}, {"quotas": {"a": 2 + 2 * moves}})
 
     assert len(world.victims) == moves
     assert bool(gang_protection(world.cluster.jobs, [world.pod("n0")])) == (small is GUEST)

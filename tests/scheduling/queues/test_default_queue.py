@@ -1,6 +1,8 @@
-"""The shipped default queue keeps existing workloads running, and says when it is in the way of a quota."""
+"""The shipped default queue keeps workloads running. Without the remainder it can void a quota, and says so."""
 
 from pathlib import Path
+
+import pytest
 
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
@@ -22,9 +24,12 @@ def test_a_non_preemptible_pod_without_a_queue_gets_a_gpu() -> None:
     assert not cluster.pending()
 
 
-def test_it_has_a_warning_once_a_sibling_has_a_quota() -> None:
+@pytest.mark.parametrize(
+    ("quota", "has_remainder", "expected"), [(0, False, []), (4, False, ["DefaultQuotaUnlimited"]), (4, True, [])]
+)
+def test_it_has_a_warning_only_if_it_can_keep_the_quota_of_a_sibling(quota, has_remainder, expected) -> None:
     assert isinstance(SHIPPED, Queue)
+    tree = tree_of(SHIPPED, queue("team", quota))
+    tree.use_remainder(is_on=has_remainder)
 
-    found = [queue_warnings(tree_of(SHIPPED, queue("team", quota)), SHIPPED.name, ()) for quota in (0, 4)]
-
-    assert [[one.reason for one in warnings] for warnings in found] == [[], ["DefaultQuotaUnlimited"]]
+    assert [one.reason for one in queue_warnings(tree, SHIPPED.name, ())] == expected

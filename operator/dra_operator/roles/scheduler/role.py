@@ -211,6 +211,10 @@ class SchedulerRole:
         self._default_queue = DefaultQueueWriter(api, default_queue, may_write=term.is_leading)
         has_usage = DEVICE_USAGES in served
         self._usage = DeviceUsageWriter(api, is_served=has_usage, may_write=term.has_taken_over, record=record)
+        self._usage.on_since, self._has_remainder = (
+            lambda record: self._thread.changed(record),
+            settings.quota_remainder,
+        )
         self._days = DailyUsageWriter(api, days=settings.usage_days, may_write=term.has_taken_over, record=record)
         self._templates = FractionTemplateWriter(settings, api, cache, report, may_write=term.is_leading)
         self._resizes = DeferredResizes(settings.scheduler_name, report, may_write=term.is_leading)
@@ -234,7 +238,7 @@ class SchedulerRole:
     def changed(self, value: KubernetesObject) -> None:
         """Pass an object on."""
         if isinstance(value, DeviceUsage):
-            # No decision reads it, and each write would be a copy in the recording.
+            self._usage.changed(value)
             return
         if isinstance(value, BindRequest):
             self._requests.changed(value)
@@ -254,7 +258,7 @@ class SchedulerRole:
         """Pass on that an object is gone."""
         if isinstance(value, BindRequest):
             self._requests.removed(value)
-        else:
+        elif not isinstance(value, DeviceUsage):
             self._thread.removed(value)
         self._status.removed(value)
         self._resizes.removed(value.metadata.uid)
@@ -298,6 +302,9 @@ class SchedulerRole:
         if self._recording is not None and not self._thread.is_alive():
             self._recording.close()
 
+    def _remainder_began(self, record: DeviceUsage) -> None:
+        self._thread.changed(record)
+
     def _bind_request_gone(self, request: BindRequest) -> None:
         self._thread.removed(request)
 
@@ -325,6 +332,8 @@ class SchedulerRole:
             if self._leadership.is_leading:
                 await self._scale_ups.until_listed()
                 await self._default_queue.take_over()
+                if self._has_remainder:
+                    await self._usage.take_over(self._term.is_leading)
                 await self._takeover.run(self._requests.revoke)
             if self._term.end_takeover(number):
                 for writer in self._writers:

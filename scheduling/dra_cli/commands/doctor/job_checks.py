@@ -72,7 +72,7 @@ def queue_findings(
     found += _suspicious_queues(objects, shard)
     for name in sorted({DEFAULT_QUEUE, *waiting} - {""}):
         pods = waiting.get(name, ())
-        if name not in tree.objects:
+        if name not in tree.objects and tree.refusal(name):
             found.append(_of_pods(MissingQueue(name).cause, MissingQueue(name).remedy, pods))
         elif pods and (text := parent_warning(tree, name)):
             found.append(Diagnosis(Health.WARNING, text, f"name one of its children: {some_of(tree.children(name))}"))

@@ -169,8 +169,8 @@ def _foreign_queues(division: _Division, scheduler_names: frozenset[str]) -> Ite
     strays: dict[tuple[str, str], list[Pod]] = {}
     for pod in pods:
         queue, shard = kept_queue(pod) or jobs.job_of(pod).queue, division.scope.shard_of(pod)
-        # In a shard without Queues, a pod that names none is in none.
-        if queues.get(queue, shard) != shard and (queue != DEFAULT_QUEUE or shard in with_queues):
+        # A shard needs no default queue.
+        if queues.get(queue, shard) != shard and queue != DEFAULT_QUEUE:
             strays.setdefault((queue, shard), []).append(pod)
     for (queue, shard), some in sorted(strays.items()):
         first, *more = {jobs.labelled_for(pod) for pod in some}

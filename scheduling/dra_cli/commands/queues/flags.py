@@ -12,7 +12,7 @@ def _add_queues(queues: argparse.ArgumentParser) -> None:
     add_view(queues, "list only the waiting jobs or the device hours of this namespace", "Queues", (*FORMATS, "csv"))
     queues.add_argument("--usage", action="store_true", help="show device hours by queue and namespace, also as -o csv")
     queues.add_argument("--by", choices=["queue", "namespace"], help="with --usage: sum up by only one of the two")
-    add_setting_flags(queues, {"gpu", "scheduler_name", "opt_in", "maintenance_lead_seconds"})
+    add_setting_flags(queues, {"gpu", "scheduler_name", "opt_in", "maintenance_lead_seconds", "quota_remainder"})
     add_shard(queues)
 
 

@@ -53,7 +53,8 @@ def mended_mistakes(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Pr
 def missing_queue(cluster: Cluster, pod: Pod) -> MissingQueue | None:
     """Return the pod's queue if no shard has it."""
     job, queues = cluster.jobs.job_of(pod), cluster.queues
-    is_missing = queues and not job.manager and job.queue not in queues.objects and not queues.elsewhere(job.queue)
+    is_known = job.queue in queues.objects or queues.elsewhere(job.queue) or queues.refusal(job.queue) is None
+    is_missing = queues and not job.manager and not is_known
     return MissingQueue(job.queue) if is_missing and not is_system_pod(pod) else None
 
 

@@ -229,7 +229,7 @@ class JobShapes:
         tree = self.tree
         if not tree:
             return name or DEFAULT_QUEUE
-        found = name_among(name or DEFAULT_QUEUE, tree.objects)
+        found = name_among(name or DEFAULT_QUEUE, {*tree.objects, *tree.attached})
         if found is None:
             leaves = [one for one in tree.objects if not tree.children(one)]
             got = repr(name) if name else f"none, and there is no Queue {DEFAULT_QUEUE}"

@@ -17,7 +17,6 @@ from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.device_faults import GuardState
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.guest_pods import is_guest
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.victims import mass_fault_guard
@@ -133,7 +132,7 @@ class FaultEvictions(LoopPart):
             self._not_before.pop(key, None)
 
     def _is_listed(self, pod: Pod) -> bool:
-        is_ours = pod.spec.scheduler_name in self._cluster.scheduler_names and not is_guest(pod)
+        is_ours = self._cluster.jobs.is_ours(pod) and not self._cluster.jobs.remainder.is_guest(pod)
         return is_ours and bool(listed_faults(self._faults.of(pod), self._settings))
 
     def _judge(self, eviction: OnFaultyDevice, now: float) -> bool:

@@ -139,9 +139,21 @@ class JobOrder:
         """Yield the next pod each time. A guest has no share, so it is compared with the queues' next pod."""
         for head in self._heads_of_queues(decided):
             guest = self._next_of(GUEST_QUEUE, decided)
-            yield guest if guest and self._plain_rank(guest) < self._plain_rank(head) else head
+            yield guest if guest and self._goes_before(guest, head) else head
         while self._queue.ready and (guest := self._next_of(GUEST_QUEUE, decided)):
             yield guest
+
+    def _goes_before(self, guest: _Head, head: _Head) -> bool:
+        """Whether the guest has the better rank, and the other pod would not reclaim its place at once."""
+        cluster = self._cluster
+        if not self._plain_rank(guest) < self._plain_rank(head):
+            return False
+        if head[0].queue == NO_QUEUE or not cluster.queues.remainder.written:
+            return True
+        table = cluster.shares.current()
+        return table.is_within_quota(GUEST_QUEUE, self._demand_of(guest)) or not table.is_within_quota(
+            head[0].queue, self._demand_of(head)
+        )
 
     def _heads_of_queues(self, decided: Container[str]) -> Iterator[_Head]:
         while head := self._head(self._ready, NO_QUEUE, decided):
@@ -178,8 +190,9 @@ class JobOrder:
 
     def _next_demand(self, queue: str, decided: Container[str]) -> Amounts | None:
         head = None if queue == GUEST_QUEUE else self._next_of(queue, decided)
-        if head is None:
-            return None
+        return None if head is None else self._demand_of(head)
+
+    def _demand_of(self, head: _Head) -> Amounts:
         return self._cluster.charges.preferred_demand(self._positions.next_pods(self._queue[head[1]].pod))
 
     def _next_of(self, queue: str, decided: Container[str]) -> _Head | None:

@@ -37,6 +37,8 @@ _OF_REASON = ("reason", "message", "nodes")
 _LEFT_OUT = frozenset({LAST_APPLIED_ANNOTATION, *UNRECORDED})
 _RECLAIM_DELAY = "reclaimDelaySeconds"
 """Is written even at its default: a header without it is from a release that reclaimed at once."""
+_REMAINDER = "quotaRemainder"
+"""Likewise: a header without it is from a release that reclaimed from no guest and no unlimited default queue."""
 
 Json = dict[str, Any]
 LateCall = tuple[int, int]
@@ -72,7 +74,7 @@ class InvalidRecordingError(ValueError):
 
 def header_line(settings: SchedulerSettings, state: SchedulerState) -> bytes:
     """Return the first line."""
-    stated = write_value(settings)
+    stated = write_value(settings) | {_REMAINDER: settings.quota_remainder}
     stated["eviction"] = write_value(settings.eviction) | {_RECLAIM_DELAY: settings.eviction.reclaim_delay_seconds}
     return _line({"format": FORMAT, "settings": stated, "state": _without_copies(write_value(state))})
 
@@ -103,6 +105,8 @@ def read_header(line: bytes) -> Header:
         if _RECLAIM_DELAY not in found["settings"].get("eviction", {}):
             eviction = msgspec.structs.replace(settings.eviction, reclaim_delay_seconds=0.0)
             settings = msgspec.structs.replace(settings, eviction=eviction)
+        if _REMAINDER not in found["settings"]:
+            settings = msgspec.structs.replace(settings, quota_remainder=False)
         state = with_named_states(read_as(SchedulerState, found["state"]), found["state"])
         return Header(format=FORMAT, settings=settings, state=state)
     except (KeyError, ValueError) as error:

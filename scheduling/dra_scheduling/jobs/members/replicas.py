@@ -7,7 +7,7 @@ from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.jobs.owners.owner_kinds import family_of, labelled_family, lifetime_by_kind
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.metadata.guest_pods import is_guest
+from dra_scheduling.model.metadata.guest_pods import is_unqueued_guest
 from dra_scheduling.model.metadata.workload_descriptions import Description
 from dra_scheduling.model.pods import Pod
 
@@ -25,7 +25,9 @@ def lifetime_of(pod: Pod, lineage: Lineage, description: Description) -> Lifetim
 
 def takes_requests(pod: Pod, lineage: Lineage, description: Description) -> bool:
     """Whether the pod is part of a service. Node agents and placeholders, of negative priority, only never end."""
-    if lifetime_of(pod, lineage, description) is not Lifetime.SERVICE or pod.is_finished or is_guest(pod):
+    if lifetime_of(pod, lineage, description) is not Lifetime.SERVICE or pod.is_finished:
+        return False
+    if is_unqueued_guest(pod, lineage.terms.queue):
         return False
     said = "true" if description.ends is False else _label(pod, lineage)
     return not lineage.kind.is_node_agent and (said == "true" if said else pod.spec.priority >= 0)

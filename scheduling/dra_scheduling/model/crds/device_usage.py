@@ -4,6 +4,8 @@ from dra_scheduling.model.base import ClusterScopedObject, Value
 
 RECORD_NAME = "default"
 """The name of the one DeviceUsage."""
+REMAINDER_SINCE = "dra-scheduler.dev/remainder-since"
+"""On a DeviceUsage: since when work without a written quota can be reclaimed (RFC 3339). Older pods cannot."""
 
 
 class DeviceUsageEntry(Value, frozen=True):
@@ -25,7 +27,7 @@ class DeviceUsageStatus(Value, frozen=True):
 
 
 class DeviceUsage(ClusterScopedObject, frozen=True):
-    """A DeviceUsage (dra-scheduler.dev/v1alpha1). Only the scheduler writes it, and no decision reads it."""
+    """A DeviceUsage (dra-scheduler.dev/v1alpha1). Only the scheduler writes it. No decision reads its status."""
 
     status: DeviceUsageStatus = DeviceUsageStatus()
 

@@ -1,25 +1,28 @@
-"""Samples the devices in use, and keeps the DeviceUsage and its metric."""
+"""Samples the devices in use, and keeps the DeviceUsage, the time in its annotation, and its metric."""
 
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 
+from msgspec.structs import replace
+
 from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import DEVICE_USAGES
+from dra_operator.host import wall_time
 from dra_operator.logs import log
 from dra_operator.metrics import DEVICE_SECONDS
 from dra_operator.roles.scheduler.samplers.queues import SAMPLE_SECONDS
 from dra_operator.roles.scheduler.writers.holds import LAST_SECONDS
 from dra_operator.watch.workqueue import WorkQueue
 from dra_operator.watch.writer import Writer
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.device_usage import RECORD_NAME, DeviceUsage, DeviceUsageStatus
+from dra_scheduling.model.crds.device_usage import RECORD_NAME, REMAINDER_SINCE, DeviceUsage, DeviceUsageStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.queues.device_hours import Account, DevicesInUse, DeviceTimeMeter, account_of
 from dra_scheduling.wire import read_as, write
@@ -69,6 +72,34 @@ class DeviceUsageWriter(Writer):
         self._exported: dict[Account, float] = {}
         self._due = self._last_use = 0.0
         self._term = 0
+        self._since = ""
+        self.on_since: Callable[[DeviceUsage], object] = lambda _record: None
+        """Is called with the record without its status, whenever its `REMAINDER_SINCE` is new."""
+
+    def changed(self, value: DeviceUsage) -> None:
+        """Take over the time of the own record. Each of its writes would be a copy in the recording."""
+        since, name = value.metadata.annotations.get(REMAINDER_SINCE, ""), value.metadata.name
+        if name == self._empty.metadata.name and since not in {"", self._since}:
+            self._since = since
+            self.on_since(DeviceUsage(ObjectMeta(name=name, annotations={REMAINDER_SINCE: since})))
+
+    async def take_over(self, is_leading: Callable[[], bool]) -> None:
+        """Store the present time unless one is stored, before the first decision. A failure holds up no decision."""
+        if self._since:
+            return
+        now = DeviceUsage(replace(self._empty.metadata, annotations={REMAINDER_SINCE: time_of(int(wall_time()))}))
+        try:
+            if self._is_served:
+                # Not from the cache, which may lack the last write of the previous leader.
+                self.changed(stored := await self._get())
+                if not self._since and is_leading():
+                    self.changed(now)
+                    await self._put(DeviceUsage(self._with_since(stored), stored.status))
+        except ApiError as error:
+            _log.warning("could not store since when guests can be reclaimed yet", error=str(error))
+        if not self._since:
+            # This spares at least the pods that a stored time would. The next write of the hours stores it.
+            self.changed(now)
 
     async def run(self) -> None:
         """Write until cancelled."""
@@ -113,13 +144,18 @@ class DeviceUsageWriter(Writer):
             stored = await self._get() if self._is_served else self._written
             if term != self._term or not self._may_write():
                 return
-            record = DeviceUsage(stored.metadata, self._meter_for(stored, self._sample).status())
-            if self._is_served and record.status.entries != stored.status.entries:
+            self.changed(stored)
+            record = DeviceUsage(self._with_since(stored), self._meter_for(stored, self._sample).status())
+            if self._is_served and (record.metadata, record.status.entries) != (stored.metadata, stored.status.entries):
                 record = await self._put(record)
             if term == self._term:
                 self._written = record
                 # Only what is stored: a counter that fell after a crash would look like a reset.
                 self._export(record.status)
+
+    def _with_since(self, stored: DeviceUsage) -> ObjectMeta:
+        notes = {**stored.metadata.annotations, REMAINDER_SINCE: self._since}
+        return replace(stored.metadata, annotations=notes) if self._since else stored.metadata
 
     def _meter_for(self, stored: DeviceUsage, sample: tuple[DevicesInUse, float]) -> DeviceTimeMeter:
         known = self._written.metadata.uid

@@ -8,7 +8,10 @@ from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import UnclearError
 from dra_operating.loop import run_briefly
 from dra_operator.metrics import REGISTRY
+from dra_operator.roles.scheduler.writers import device_usage
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageWriter
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE
 
 PATH = "/apis/dra-scheduler.dev/v1alpha1/deviceusages/default"
 
@@ -78,6 +81,40 @@ async def test_a_gap_counts_what_is_in_use_at_both_ends(replicas, gpus, now, sec
     await second.sample(now, gpus)
 
     assert stored(api) == metric() == seconds
+
+
+async def take_over(replica, monkeypatch, now):
+    """Return the times that the loop hears of."""
+    heard = []
+    monkeypatch.setattr(device_usage, "wall_time", lambda: now)
+    replica.writer.on_since = lambda record: heard.append(seconds_of(record.metadata.annotations[REMAINDER_SINCE]))
+    await replica.writer.take_over(lambda: replica.is_leading)
+    return heard
+
+
+@pytest.mark.parametrize("is_upgrade", [False, True])
+async def test_the_time_of_the_first_takeover_is_stored_once(replicas, monkeypatch, is_upgrade):
+    api, first, second = replicas
+    if is_upgrade:
+        await first.sample(900, 1)
+        await first.sample(910, 1)
+
+    assert await take_over(first, monkeypatch, 1000.5) == await take_over(second, monkeypatch, 2000) == [1000]
+    assert not is_upgrade or stored(api) == 10
+
+
+@pytest.mark.parametrize("mishap", ["get", "create", "deleted"])
+async def test_the_next_write_stores_a_time_that_is_missing(replicas, monkeypatch, mishap):
+    api, first, second = replicas
+    api.faults.append(Fault(verb=mishap, path="", error=UnclearError(mishap, 500)))
+    assert await take_over(first, monkeypatch, 1000) == [1000]
+    assert (PATH in api.objects) == (mishap == "deleted")
+    if mishap == "deleted":
+        await api.request("DELETE", PATH)
+
+    await first.sample(1010, 1)
+
+    assert await take_over(second, monkeypatch, 2000) == [1000]
 
 
 async def test_the_end_of_use_is_written_and_then_nothing(replicas):

@@ -1,0 +1,77 @@
+"""The terms of pods without a written quota: which are guests, which may borrow, and which are never reclaimed."""
+
+from collections.abc import Callable, Collection, Mapping
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.jobs.job import NON_PREEMPTIBLE_PRIORITY, Job
+from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
+from dra_scheduling.jobs.owners.owner_index import Lineage
+from dra_scheduling.jobs.priority_classes import names_priority
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, PriorityClass
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.guest_pods import is_guest
+from dra_scheduling.model.metadata.kept_queue import kept_queue
+from dra_scheduling.model.pods import Pod
+
+
+class RemainderTerms:
+    """The answers. The `JobIndex` sets the fields, and reads its pods again when one changes."""
+
+    def __init__(self, lineage: Callable[[Pod], Lineage], classes: Mapping[str, PriorityClass]) -> None:
+        self._lineage, self._classes = lineage, classes
+        self.is_on = True
+        self.since = 0.0
+        """Pods that were bound before this time keep the terms that they started on."""
+        self.queues: Collection[str] = ()
+        self.bounds_default = False
+        """Whether the default queue has the remainder, and any quota is written."""
+        self.naming: set[ObjectKey] = set()
+        """The pods with a guest's mark whose terms depend on which Queues exist."""
+
+    def set_pod(self, key: ObjectKey, pod: Pod | None) -> None:
+        """Take over a pod whose owners are known, or with None forget it."""
+        if pod is not None and is_guest(pod) and self._terms_of(pod).queue:
+            self.naming.add(key)
+        elif self.naming:
+            self.naming.discard(key)
+
+    def is_guest(self, pod: Pod) -> bool:
+        """Whether the pod has the mark and names no Queue. Admission cannot see the label of an owner."""
+        if not is_guest(pod) or (pod.spec.node_name and kept_queue(pod)):
+            return False
+        return not self.is_on or self.ran_before(pod) or self._terms_of(pod).queue not in self.queues
+
+    def is_lone_guest(self, pod: Pod) -> bool:
+        """Whether it is a guest and a job by itself."""
+        return self.is_guest(pod) and not pod.spec.scheduling_group.pod_group_name
+
+    def ran_before(self, pod: Pod) -> bool:
+        """Whether the pod was bound before the remainder came into force."""
+        if not (self.since and pod.spec.node_name):
+            return False
+        return seconds_of(pod.bound_at or pod.status.start_time or pod.metadata.creation_timestamp) < self.since
+
+    def is_never_reclaimed(self, pod: Pod, job: Job) -> bool:
+        """Whether the pod `ran_before` without a written quota, or is a guest that asks not to be preemptible."""
+        if not job.is_guest:
+            return self.bounds_default and job.queue == DEFAULT_QUEUE and self.ran_before(pod)
+        if not self.is_on or self.ran_before(pod):
+            return True
+        if label := self._terms_of(pod).preemptibility:
+            return label != PREEMPTIBLE
+        return job.priority >= NON_PREEMPTIBLE_PRIORITY and names_priority(pod, NO_TERMS, self._classes)
+
+    def applied_to(self, job: Job) -> Job:
+        """Return the job as one that may borrow, if it has the remainder and only a default class forbids that."""
+        borrows = (
+            self.bounds_default
+            and job.priority >= NON_PREEMPTIBLE_PRIORITY
+            and job.queue == DEFAULT_QUEUE
+            and not (job.preemptibility or job.names_priority or job.manager)
+        )
+        return job if borrows == job.borrows_by_default else replace(job, borrows_by_default=borrows)
+
+    def _terms_of(self, pod: Pod) -> OwnerTerms:
+        return self._lineage(pod).terms.over(OwnerTerms.of(pod.metadata))

@@ -1,0 +1,293 @@
+"""Work without a written quota has what the written quotas leave, and borrows the rest."""
+
+import json
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.gpu_worlds import NOW
+from dra_builders.shorthand import merged
+from dra_builders.worlds import copies
+from dra_cases.gpu_clusters import cluster_of, gpus, objects, objects_of
+from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
+from dra_cases.victim_worlds import ReplacingWorld
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.recording.file_format import header_line, read_header
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.cycle.scheduler_state import SchedulerState
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, GUEST_QUEUE
+from dra_scheduling.wire import read
+
+GUEST = {"metadata": {"annotations": {GUEST_ANNOTATION: "true"}}}
+UNLIMITED = {"default-queue": -1}
+KINDS = pytest.mark.parametrize(
+    ("kind", "default"),
+    [(GUEST, {}), (GUEST, UNLIMITED), ({}, UNLIMITED), ({}, {})],
+    ids=["guest", "guest beside default", "default", "missing default"],
+)
+SETTINGS = SchedulerSettings(gpu=cluster_of({}).charges.gpu)
+
+
+def running(count, kind, **said):
+    return merged({"gpus": 1, "runs": {"n": count}, **said}, kind)
+
+
+def waiting(count, kind, **said):
+    return merged({"gpus": 1, "count": count, **said}, kind)
+
+
+def world_of(quotas, pods, size=8, **more):
+    return {"nodes": {"n": {"gpus": size, "cpu": 64}}, "quotas": quotas, "pods": pods, "measure": {}, **more}
+
+
+def answer(quotas, pods, size=8, **more):
+    """Return `evicted > placed`. No replacement of a victim may evict in turn."""
+    pods = {name: one | {"count": 0} for key, said in pods.items() for name, one in copies(key, said).items()}
+    world = ReplacingWorld(world_of(quotas, pods, size, **more))
+    found, victims = world.first_answer(), set(world.victims)
+    world.settle()
+    assert set(world.victims) == victims
+    return found
+
+
+def stepped(quotas, pods, settings=SETTINGS, restart="never", since=None, **more):
+    world = RestartedWorld(world_of(quotas, pods, **more), settings, restart)
+    if since is not None:
+        world.put(DeviceUsage(ObjectMeta(name="default", annotations={REMAINDER_SINCE: time_of(NOW - since)})))
+    world.step(5)
+    return world
+
+
+@KINDS
+def test_a_team_gets_its_quota_back_and_no_more(kind, default):
+    pods = {"old": running(8, kind), "new": waiting(5, {"queue": "a"})}
+
+    assert answer({"a": 3, "idle": 3, **default}, pods) == "old*3 > new*3"
+
+
+@KINDS
+def test_what_runs_within_the_remainder_stays(kind, default):
+    pods = {
+        "old": running(4, kind),
+        "firm": running(4, {"queue": "b", "priority": 125}),
+        "new": waiting(1, {"queue": "a"}),
+    }
+
+    assert answer({"a": 4, "b": 0, **default}, pods) == "- > -"
+
+
+def test_guests_and_the_default_queue_have_one_remainder():
+    firm = running(2, {"queue": "b", "priority": 125})
+    pods = {"guest": running(3, GUEST), "plain": running(3, {}), "firm": firm, "new": waiting(4, {"queue": "a"})}
+
+    assert answer({"a": 4, "b": 0, **UNLIMITED}, pods).endswith("> new*2")
+
+
+@pytest.mark.parametrize(("old", "new"), [(GUEST, {}), ({}, GUEST)], ids=["from guests", "by guests"])
+def test_they_take_nothing_from_each_other(old, new):
+    assert answer({"a": 4, **UNLIMITED}, {"old": running(8, old), "new": waiting(1, new, priority=50)}) == "- > -"
+
+
+@pytest.mark.parametrize(("guests", "expected"), [(1, "old > new"), (2, "- > -")])
+def test_the_default_queue_is_within_quota_only_within_the_remainder(guests, expected):
+    quotas = {"a": 6, "b": 0, "default-queue": {"quota": -1, "weight": 0}}
+    pods = {"guest": running(guests, GUEST), "old": running(8 - guests, {"queue": "b"}), "new": waiting(1, {})}
+
+    assert answer(quotas, pods) == expected
+
+
+@KINDS
+@pytest.mark.parametrize("borrowed", [1, 2, 3])
+def test_other_borrowers_go_first(kind, default, borrowed):
+    pods = {
+        "old": running(8 - borrowed, kind, started=10),
+        "b": running(borrowed, {"queue": "b"}),
+        "new": waiting(1, {"queue": "a"}),
+    }
+
+    assert answer({"a": 4, "b": 0, **default}, pods) == "b > new"
+
+
+@KINDS
+def test_it_goes_before_the_own_work_of_a_team(kind, default):
+    pods = {
+        "old": running(6, kind),
+        "own": running(2, {"queue": "a"}, started=10),
+        "new": waiting(2, {"queue": "a", "priority": 75}),
+    }
+
+    assert answer({"a": 4, **default}, pods) == "old*2 > new*2"
+
+
+@KINDS
+def test_a_quota_of_no_cpu_voids_no_quota_of_gpus(kind, default):
+    quota = {"quota": 4, "resources": {"cpu": {"quota": 0, "limit": -1, "overQuotaWeight": 1}}}
+    pods = {"old": running(8, kind), "new": waiting(1, {"queue": "a", "cpu": 1})}
+
+    assert answer({"a": quota, **default}, pods) == "old > new"
+
+
+@KINDS
+def test_a_team_gets_the_cpus_that_come_with_its_gpus(kind, default):
+    pods = {"old": running(8, kind, cpu=8), "new": waiting(1, {"queue": "a", "cpu": 16})}
+
+    assert answer({"a": 4, **default}, pods) == "old*2 > new"
+
+
+@KINDS
+def test_each_model_with_quotas_has_a_remainder(kind, default):
+    model = {"name": "h100", "nodeSelector": {"model": "h100"}, "quota": 3}
+    nodes = {"n": {"gpus": 4, "labels": {"model": "h100"}}, "cheap": {"gpus": 8}}
+    only = {"spec": {"nodeSelector": {"model": "h100"}}}
+    pods = {"old": running(4, merged(kind, only)), "new": waiting(4, {"queue": "a", **only})}
+
+    assert answer({"a": {"spec": {"deviceResources": [model]}}, **default}, pods, nodes=nodes) == "old*3 > new*3"
+
+
+@KINDS
+@pytest.mark.parametrize("words", [{"is": "non-preemptible"}, {"priority": 100}], ids=str)
+def test_what_asks_not_to_be_preemptible_starts_only_within_the_remainder(kind, default, words):
+    world = stepped({"a": 6, **default}, {"p": waiting(3, kind, **words)})
+    assert len(world.placed) == 2
+    assert "only what the quotas of other queues leave" in world.says["p-02"]
+
+    world.put(*objects({"nodes": {"more": {"gpus": 1}}}))
+    world.step(15)
+    assert len(world.placed) == 3
+
+
+@pytest.mark.parametrize(("old", "new"), [(GUEST, {}), ({}, GUEST)], ids=["after guests", "guests after it"])
+def test_non_preemptible_pods_of_both_kinds_share_the_remainder(old, new):
+    world = stepped({"a": 5, **UNLIMITED}, {"old": running(2, old, priority=100), "new": waiting(2, new, priority=100)})
+
+    assert len(world.placed) == 1
+
+
+@pytest.mark.parametrize("quotas", [{"a": 0}, {"a": -1}], ids=str)
+def test_without_a_written_quota_the_remainder_is_unlimited(quotas):
+    assert len(stepped(quotas, {"p": waiting(8, {"priority": 125})}).placed) == 8
+
+
+def test_another_unlimited_quota_keeps_its_meaning():
+    assert answer({"a": 4, "b": -1}, {"old": running(8, {"queue": "b"}), "new": waiting(1, {"queue": "a"})}) == "- > -"
+
+
+def deployment(world):
+    """Return the world, whose pod `web` belongs to a Deployment that names nothing."""
+    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "uid": "uid-web", "controller": True}
+    return merged(
+        world, {"pods": {"web": {"metadata": {"ownerReferences": [owner]}}}, "priorities": {"inference": 125}}
+    )
+
+
+@pytest.mark.parametrize("default", [{}, UNLIMITED], ids=str)
+def test_a_deployment_that_names_nothing_borrows_beyond_the_remainder(default):
+    world = RestartedWorld(deployment(world_of({"a": 6, **default}, {"web": waiting(8, {})})), SETTINGS)
+    world.step(5)
+    for request in list(world.requests.values()):
+        world.carry_out(request)
+    cluster = world.cluster
+    assert {cluster.jobs.job_of(pod).priority for pod in world.pods} == {125}
+    assert (gpus(cluster.charges.staying("default-queue")), gpus(cluster.charges.non_preemptible("default-queue"))) == (
+        8,
+        2,
+    )
+
+    world.put(*objects({"pods": {"new": waiting(8, {"queue": "a"})}}))
+    world.step(5)
+    assert len(world.victims) == 6
+
+
+@KINDS
+@pytest.mark.parametrize("restart", RESTARTS)
+def test_pods_from_before_the_stored_time_stay(kind, default, restart):
+    pods = {
+        "older": running(7, kind, started=501),
+        "newer": running(1, kind, started=500),
+        "new": waiting(2, {"queue": "a"}),
+    }
+
+    world = stepped({"a": 8, **default}, pods, restart=restart, since=500)
+
+    assert [name.partition("-")[0] for name in world.victims] == ["newer"], world.says
+
+
+@pytest.mark.parametrize("kind", [GUEST, {}], ids=["guest", "default"])
+def test_the_setting_restores_the_old_terms(kind):
+    off = replace(SETTINGS, quota_remainder=False)
+
+    assert not stepped({"a": 8, **UNLIMITED}, {"old": running(8, kind), "new": waiting(1, {"queue": "a"})}, off).victims
+    assert stepped({"a": 8, **UNLIMITED}, {"p": waiting(1, kind, priority=125)}, off).placed
+    assert bool(stepped({"a": 8}, {"p": waiting(1, kind)}, off).placed) == (kind is GUEST)
+
+
+def test_a_recording_from_before_the_setting_has_the_old_terms():
+    header = json.loads(header_line(SETTINGS, SchedulerState()))
+    assert read_header(json.dumps(header).encode()).settings.quota_remainder
+
+    del header["settings"]["quotaRemainder"]
+    assert not read_header(json.dumps(header).encode()).settings.quota_remainder
+
+
+@pytest.mark.parametrize(
+    ("quotas", "more", "expected"),
+    [
+        ({"a": 3, "b": 2}, {}, 3),
+        ({"a": 9}, {}, 0),
+        ({"a": 3, "default-queue": {"quota": -1, "limit": 2}}, {}, 2),
+        ({"a": {"quota": -1, "limit": 3}}, {}, 5),
+        ({"top": -1, "a": {"quota": 3, "parent": "top"}}, {}, 5),
+        ({"top": 6, "a": {"quota": 2, "parent": "top"}, "default-queue": {"quota": -1, "parent": "top"}}, {}, 4),
+        ({"a": 3, "default-queue": -1, "child": {"quota": 1, "parent": "default-queue"}}, {}, 4),
+        ({"a": 3, "default-queue": 1}, {"pods": {"guest": running(8, GUEST)}}, 1),
+        ({"a": 3}, {"pods": {"guest": running(2, GUEST)}}, 3),
+        ({"a": 3}, {"pods": {"other": running(2, {"spec": {"schedulerName": "other"}})}}, 3),
+        ({"a": 3}, {"nodes": {"n": {"gpus": 8}, "closed": {"gpus": 8, "spec": {"unschedulable": True}}}}, 5),
+    ],
+    ids=str,
+)
+def test_the_quota_of_the_default_queue(quotas, more, expected):
+    cluster = cluster_of(world_of(quotas, {}) | more)
+
+    assert gpus(cluster.shares.current().deserved(cluster.queues.leaf("default-queue"))) == expected
+
+
+@KINDS
+def test_no_fair_share_takes_the_quota_of_a_team(kind, default):
+    cluster = cluster_of(world_of({"a": 6, **default}, {"old": running(8, kind), "new": waiting(8, {"queue": "a"})}))
+    table = cluster.shares.current()
+
+    assert (gpus(table.fair_share("a")), gpus(table.fair_share("default-queue"))) == (6, 0 if kind else 2)
+
+
+@pytest.mark.parametrize("direction", [1, -1])
+@pytest.mark.parametrize(("queue", "charged"), [("a", "a"), ("missing", GUEST_QUEUE)])
+@pytest.mark.parametrize("is_on_owner", [False, True])
+def test_a_pod_that_names_a_queue_is_no_guest(direction, queue, charged, is_on_owner):
+    labels = {"kai.scheduler/queue": queue}
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "uid-j", "controller": True}
+    meta = {"name": "j", "namespace": "default", "uid": "uid-j", "labels": labels if is_on_owner else {}}
+    pod = running(2, merged(GUEST, {"labels": {} if is_on_owner else labels, "metadata": {"ownerReferences": [owner]}}))
+    cluster = cluster_of({})
+
+    for value in [
+        *objects_of(world_of({"b": 4, "a": 4}, {"p": pod})),
+        read({"apiVersion": "batch/v1", "kind": "Job", "metadata": meta}),
+    ][::direction]:
+        cluster.apply(value)
+
+    assert gpus(cluster.charges.staying(charged)) == 2
+
+
+@pytest.mark.parametrize("limited", ["top", "department"])
+def test_a_child_reclaims_from_the_own_pods_of_a_parent_with_a_lowered_limit(limited):
+    quotas = {
+        "top": {"quota": 8},
+        "department": {"quota": 8, "parent": "top"},
+        "team": {"quota": 2, "parent": "department"},
+    }
+    pods = {"old": running(4, {"queue": "department"}), "new": waiting(3, {"queue": "team"})}
+
+    assert answer(merged(quotas, {limited: {"limit": 4}}), pods) == "old*2 > new*2"
