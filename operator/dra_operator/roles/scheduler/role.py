@@ -211,10 +211,7 @@ class SchedulerRole:
         self._default_queue = DefaultQueueWriter(api, default_queue, may_write=term.is_leading)
         has_usage = DEVICE_USAGES in served
         self._usage = DeviceUsageWriter(api, is_served=has_usage, may_write=term.has_taken_over, record=record)
-        self._usage.on_since, self._has_remainder = (
-            lambda record: self._thread.changed(record),
-            settings.quota_remainder,
-        )
+        self._usage.on_since, self._has_remainder = self._remainder_began, settings.quota_remainder
         self._days = DailyUsageWriter(api, days=settings.usage_days, may_write=term.has_taken_over, record=record)
         self._templates = FractionTemplateWriter(settings, api, cache, report, may_write=term.is_leading)
         self._resizes = DeferredResizes(settings.scheduler_name, report, may_write=term.is_leading)
