@@ -22,7 +22,7 @@ from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
 from dra_scheduling.jobs.system_pods import is_agent
 from dra_scheduling.model.crds.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts, has_devices
+from dra_scheduling.queues.amounts import GPU, INFINITE, NO_AMOUNTS, NODE_RESOURCES, Amounts, has_devices
 from dra_scheduling.queues.fair_shares import FairShares, ShareTable
 from dra_scheduling.state.hold_book import HoldBook
 
@@ -62,6 +62,12 @@ class JobRank(NamedTuple):
     guarantors: frozenset[str] = frozenset()
     is_in_quota: bool = False
     """Whether it is a replica that will be protected."""
+    is_guaranteed: bool = False
+    """Whether it is within a finite quota that its queue has written."""
+
+    def is_owed_room_of(self, other: "JobRank") -> bool:
+        """Whether the job is within its quota and the other is not, be it of the same queue."""
+        return self.is_guaranteed and other.share is not ShareRank.WITHIN_QUOTA and not self.yields_to(other)
 
     def is_ahead_of(self, other: "JobRank") -> bool:
         """Whether the job passes the other's reservation."""
@@ -79,10 +85,18 @@ def job_rank(table: ShareTable, queue: str, demand: Amounts, *, gives_way: bool)
     share, path = share_rank(table, queue, demand), table.tree.path(queue)
     if queue in {"", GUEST_QUEUE}:
         return JobRank(share)
+    is_guaranteed = share is ShareRank.WITHIN_QUOTA and _has_written_quota(table, queue, demand)
     if (with_devices := has_devices(demand)) or not gives_way:
-        return JobRank(share, path, with_devices)
+        return JobRank(share, path, with_devices, is_guaranteed=is_guaranteed)
     guarantors = (one for one in path if table.guarantees(one, demand, plus(table.charges.staying(one), demand)))
-    return JobRank(share, path, gives_way=True, guarantors=frozenset(guarantors))
+    return JobRank(share, path, gives_way=True, guarantors=frozenset(guarantors), is_guaranteed=is_guaranteed)
+
+
+def _has_written_quota(table: ShareTable, queue: str, demand: Amounts) -> bool:
+    """Whether the queue has a finite quota of the devices in the demand, or if there are none, of anything in it."""
+    asked = {name for name, amount in table.tree.models.judged(demand).items() if amount}
+    terms = table.tree.terms(queue)
+    return any(terms.allowance(name).quota < INFINITE for name in asked.difference(NODE_RESOURCES) or asked)
 
 
 def gives_way_to_devices(jobs: JobIndex, job: Job, pod: Pod) -> bool:
@@ -103,21 +117,26 @@ def passes_reservation(  # noqa: PLR0913 - the loop and the forecast each find t
     is_needed: bool = False,
     is_borrower: Callable[[], bool] = bool,
     wins_tie: Callable[[], bool] = bool,
+    is_owed: Callable[[], bool] = bool,
 ) -> bool:
     """Whether a pod of the job, which would `end` then, may use the room that another job has reserved.
 
     `is_ahead` is asked for a job of another queue: whether its `JobRank` is better than that of the `holder`, or
     without Queues its priority. `is_borrower` is the answer of `ReservedNodes.is_borrower`.
     `is_needed` says whether a running job needs the pod in order to end. `wins_tie` is asked at equal priority.
+    `is_owed` is the answer of `ReservedNodes.is_owed`.
     """
     if is_needed or (lent_until is not None and end <= lent_until):
         return True
-    return is_agent(pod) or _outranks(pod, job, holder, is_ahead, wins_tie) or is_borrower()
+    return is_agent(pod) or _outranks(pod, job, holder, is_ahead, wins_tie) or is_owed() or is_borrower()
 
 
 def _outranks(
     pod: Pod, job: Job, holder: Job | ReservationTerms, is_ahead: Callable[[], bool], wins_tie: Callable[[], bool]
 ) -> bool:
+    if job.priority != holder.priority and min(job.priority, holder.priority) < 0:
+        # No quota protects a placeholder.
+        return job.priority > holder.priority
     if GUEST_QUEUE in {job.queue, holder.queue}:
         return pod.spec.priority > holder.priority
     if job.queue != holder.queue:
@@ -142,6 +161,8 @@ class ReservedAccess(NamedTuple):
 
     closed: list[int]
     lent: list[int]
+    opened: tuple[str, ...] = ()
+    """The nodes of closed reservations on which it may evict an overrun."""
 
 
 class ReservedNodes(OldReservedNodes):
@@ -161,13 +182,20 @@ class ReservedNodes(OldReservedNodes):
         """The queues in which such a job keeps room in the quota from all pods."""
         self.is_protected: Callable[[Pod, float], bool] = lambda _pod, _now: True
         """Whether a budget or the back-off may keep a pod from being evicted. It is set together with `now`."""
+        self.may_preempt: Callable[[Pod], bool] = lambda _pod: False
+        """Whether nothing in a pod's own terms keeps it from evicting others. It is set together with `now`."""
+        self.is_overrun: Callable[[str], bool] | None = None
+        """Whether the pod with a UID has outrun its queue's `maxRunTime`. It is set together with `now`."""
         self.may_evict = False
         """Whether eviction is on."""
         self.wait_seconds = -1.0
         """After so long a refused job is overdue. It is negative if no job reserves."""
         self._is_waived = False
         self._ranks: dict[Hashable, JobRank] = {}
+        self._arrivals: dict[_Key, str] = {}
         self._revisions: object = None
+        self._overruns: tuple[float | None, list[Hold]] = None, []
+        """The holds that await an overrun, and when they were found."""
         book.watchers.append(self._changed)
 
     def holds_of(self, job: _Key) -> list[Hold]:
@@ -203,7 +231,26 @@ class ReservedNodes(OldReservedNodes):
             is_needed = blocking is not None and key not in blocking
             (lent if is_needed or self.is_borrower(pod, terms) else closed).add(terms.number)
         lent.update(self._outranked_by(pod, closed | lent))
-        return ReservedAccess(sorted(closed), sorted(lent))
+        opened = (one for one in self._opened_to(pod) if one.reservation and one.reservation.terms.number in closed)
+        return ReservedAccess(sorted(closed), sorted(lent), tuple(sorted(one.node for one in opened)))
+
+    def _opened_to(self, pod: Pod) -> list[Hold]:
+        """Return the holds that await an overrun which the pod may evict, and whose job is not owed their room."""
+        if self._is_waived or self.is_overrun is None or not self.sources.tree.run_times:
+            return []
+        if self._overruns[0] != self.now:
+            holds = (*self._book.of_kind(RESERVATION), *self.quotas.values())
+            rooms = ((one, room) for one in holds if (room := one.reservation or one.quota))
+            self._overruns = self.now, [one for one, room in rooms if any(map(self.is_overrun, room.awaited))]
+        job = self.sources.jobs.job_of(pod)
+        if not (self._overruns[1] and self.may_evict and self.may_preempt(pod)) or job.manager or job.priority < 0:
+            return []
+        return [
+            one
+            for one in self._overruns[1]
+            if self._holder_rank(self.terms[one.beneficiary]).share is not ShareRank.WITHIN_QUOTA
+            or self._only_waits(one.beneficiary)
+        ]
 
     def _outranked_by(self, pod: Pod, judged: set[int]) -> Iterator[int]:
         """Yield the numbers of the other reservations that the pod passes by its rank alone."""
@@ -233,7 +280,9 @@ class ReservedNodes(OldReservedNodes):
     def quotas_closed_to(self, pod: Pod) -> list[Hold]:
         """Return the holds of room in queues that the pod may not use."""
         terms = {key: one.quota.terms for key, one in self.quotas.items() if one.quota}
-        return [self.quotas[key] for key in sorted(self.closed_among(pod, terms))] if terms else []
+        closed = [self.quotas[key] for key in sorted(self.closed_among(pod, terms))] if terms else []
+        opened = {one.beneficiary for one in self._opened_to(pod)} if closed else ()
+        return [one for one in closed if one.beneficiary not in opened]
 
     def keeps_quota(self, job: _Key) -> bool:
         """Whether the job keeps room in its queue's quota from all pods."""
@@ -263,6 +312,7 @@ class ReservedNodes(OldReservedNodes):
                 is_needed=blocking is not None and key not in blocking,
                 is_borrower=partial(self.is_borrower if lends_to_victims else self._is_brief, pod, terms),
                 wins_tie=partial(self.wins_tie, job, pod, key),
+                is_owed=partial(self.is_owed, job, pod, key),
             )
         ]
 
@@ -318,9 +368,39 @@ class ReservedNodes(OldReservedNodes):
         return not any(table.above_share(one, demand, table.deserved(one), held[one]) for one in held)
 
     def outranks(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
-        """Whether the pod's job passes a reservation however long it runs: by priority, or by its queue's share."""
-        ties = (self.wins_tie(job, pod, key) for key, one in self.terms.items() if one.number == terms.number)
-        return _outranks(pod, job, terms, partial(self._is_ahead, job, pod, terms), partial(any, ties))
+        """Whether the pod's job passes a reservation however long it runs: by priority, quota or share."""
+        holders = [key for key, one in self.terms.items() if one.number == terms.number]
+        wins_tie = partial(any, (self.wins_tie(job, pod, key) for key in holders))
+        is_ahead = _outranks(pod, job, terms, partial(self._is_ahead, job, pod, terms), wins_tie)
+        return is_ahead or any(self.is_owed(job, pod, key) for key in holders)
+
+    def is_owed(self, job: Job, pod: Pod, holder: _Key) -> bool:
+        """Whether the pod passes by quota. Only an earlier job that is within its own and may evict stops it."""
+        if not self.sources.tree or (terms := self.terms.get(holder)) is None:
+            return False
+        own, other = self.job_rank_of(job, pod), self._holder_rank(terms)
+        if not own.is_guaranteed or own.yields_to(other) or job.priority < 0:
+            return False
+        if own.is_owed_room_of(other) or terms.queue == GUEST_QUEUE:
+            return True
+        if self._only_waits(holder) and self.may_preempt(pod):
+            return True
+        # Within a queue, the job that reserves is the first in its order.
+        return job.queue != terms.queue and self._arrival(job.key if job.is_gang else pod) < self._arrival(holder)
+
+    def _only_waits(self, holder: _Key) -> bool:
+        """Whether the job may not evict, although others may. No eviction would free the limits of a NodePool."""
+        hold = self.quotas.get(holder)
+        return self.may_evict and not (self.terms[holder].takes_back or (hold and hold.quota and hold.quota.node_pools))
+
+    def _arrival(self, waiting: _Key | Pod) -> str:
+        """Return when a pod was created, or the oldest pod that a job waits for."""
+        if isinstance(waiting, Pod):
+            return waiting.metadata.creation_timestamp
+        if waiting not in self._arrivals:
+            members = self.sources.jobs.members(Job(key=JobKey(*waiting)))
+            self._arrivals[waiting] = min((self._arrival(one) for one in members if not one.spec.node_name), default="")
+        return self._arrivals[waiting]
 
     def wins_tie(self, job: Job, pod: Pod, holder: _Key) -> bool:
         """Whether the pod is of a replica that fits the quota, and could preempt the holder once that has started."""
@@ -333,15 +413,15 @@ class ReservedNodes(OldReservedNodes):
     def _is_ahead(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         if not self.sources.tree:
             return job.priority > terms.priority
-        if terms.is_in_quota:
-            return False
-        own = self.job_rank_of(job, pod)
-        key = (terms.queue, *terms.demand.items())
-        if key not in self._ranks:
+        return not terms.is_in_quota and self.job_rank_of(job, pod).is_ahead_of(self._holder_rank(terms))
+
+    def _holder_rank(self, terms: ReservationTerms) -> JobRank:
+        self.refresh()
+        if (key := (terms.queue, *terms.demand.items())) not in self._ranks:
             # A holder without devices that does not give way `is_in_quota`, or above it and passed in any case.
             demand = whole_amounts(terms.demand)
             self._ranks[key] = job_rank(self._shares.current(), terms.queue, demand, gives_way=True)
-        return own.is_ahead_of(self._ranks[key])
+        return self._ranks[key]
 
     def rank_of(self, job: Job, pod: Pod) -> ShareRank:
         """Return where the queue would be after the pod's attempt."""
@@ -374,7 +454,7 @@ class ReservedNodes(OldReservedNodes):
 
     def rank_anew(self) -> None:
         """Forget the ranks. A trial calls this if its changes so far are to count for them."""
-        self._ranks, self._revisions = {}, self._shares.revisions
+        self._ranks, self._arrivals, self._revisions = {}, {}, self._shares.revisions
 
     def demand_of(self, job: Job, pod: Pod) -> Amounts:
         """Return what the pod's attempt adds to the charges of its queue, on the models that it prefers."""
@@ -390,7 +470,7 @@ class ReservedNodes(OldReservedNodes):
 
     def _changed(self, before: Hold | None, now: Hold | None) -> None:
         for hold in (one for one in (before, now) if one and (one.reservation or one.quota)):
-            job = hold.beneficiary
+            job, self._overruns = hold.beneficiary, (None, [])
             if hold.quota:
                 exchange(self.quotas, job, hold if hold is now else None)
                 self.kept_quotas.clear()

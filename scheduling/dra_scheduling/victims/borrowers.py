@@ -1,10 +1,20 @@
-"""The protections because of which reserved room is not lent to a pod: taking it back would be uncertain."""
+"""What reservations need to know about evictions: who may evict, and whose eviction would be uncertain."""
+
+from functools import partial
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.victims.eviction_backoff import record_key
+from dra_scheduling.victims.eviction_backoff import has_yielded, record_key
+from dra_scheduling.victims.preemptor import Preemptor
+
+
+def inform_reservations(cluster: Cluster) -> None:
+    """Give the cluster's reservations the answers that their layer cannot work out."""
+    reserved = cluster.reservations
+    reserved.is_protected, reserved.may_preempt = partial(is_protected, cluster), partial(_may_preempt, cluster)
+    reserved.is_overrun = partial(_is_overrun, cluster)
 
 
 def is_protected(cluster: Cluster, pod: Pod, now: float) -> bool:
@@ -16,3 +26,16 @@ def is_protected(cluster: Cluster, pod: Pod, now: float) -> bool:
     record = cluster.eviction_records.get(record_key(cluster, pod)) if cluster.eviction_records else None
     is_spared = record is not None and now < seconds_of(record.spec.spared_until)
     return is_spared or now < cluster.refused_evictions.of(pod.metadata.uid).until
+
+
+def _may_preempt(cluster: Cluster, pod: Pod) -> bool:
+    job = cluster.jobs.job_of(pod)
+    asking = Preemptor(
+        job=job, pods=(pod,), classes=(), demands=(), domains=None, is_over_limit=False, is_undecided=False
+    )
+    return not (asking.never_preempts or has_yielded(cluster, pod))
+
+
+def _is_overrun(cluster: Cluster, uid: str) -> bool:
+    pod = cluster.placements.pod_with(uid)
+    return pod is not None and cluster.run_limits.is_over(pod, cluster.jobs.job_of(pod))

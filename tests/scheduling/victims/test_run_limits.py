@@ -360,3 +360,20 @@ def test_a_launcher_of_another_scheduler_stays_and_does_not_shield_its_workers()
 def test_workers_get_the_limit_although_such_a_launcher_runs_without_it():
     world = world_of({"launcher": LAUNCHER, "w1": MEMBER, "w2": MEMBER}, groups={"g": {"min": 3, "queue": "own"}})
     assert limits(world) == {"w1": "2h", "w2": "2h"}
+
+
+@pytest.mark.parametrize(
+    ("holder", "job", "victims"),
+    [({"spec": {"preemptionPolicy": "Never"}}, OTHER, ["long"]), (OTHER, OTHER, ["long"]), ({}, OWN, [])],
+    ids=["may not evict", "above its quota", "within its quota"],
+)
+def test_only_the_reservation_of_a_job_that_is_owed_the_room_shields_an_overrun(holder, job, victims):
+    world = world_of({"long": running(1, gpus=2), "stays": running(1, "9h", gpus=2), "holder": OWN | holder})
+    world.run()
+    world.run(1000)
+    world.put(*objects({"pods": {"job": job | {"gpus": 2}}}))
+    world.run(2000)
+    assert world.cluster.reservations.terms
+    assert not world.victims
+    world.run(610)
+    assert world.victims == victims

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, nullcontext
-from functools import partial
 from itertools import islice
 
 import msgspec
@@ -40,7 +39,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
 from dra_scheduling.provisioning import Nomination, nominated_nodeclaim
 from dra_scheduling.state.assignments import Assignment, Outcome
-from dra_scheduling.victims.borrowers import is_protected
+from dra_scheduling.victims.borrowers import inform_reservations
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 
 MOST_TRIED = 8
@@ -185,7 +184,8 @@ def as_the_loop_has_it(cluster: Cluster, pod: Pod, now: float) -> Iterator[None]
     expired = [one for one in cluster.holds if one.until is not None and one.until <= now]
     cluster.holds.lift(expired)
     rejections_time, cluster.rejections.now = cluster.rejections.now, now
-    cluster.reservations.now, cluster.reservations.is_protected = now, partial(is_protected, cluster)
+    cluster.reservations.now = now
+    inform_reservations(cluster)
     try:
         with standing_in(cluster, filter(cluster.is_pending, [pod])):
             pods = (one for claim in cluster.inventory.claims.values() for one in cluster.nominated_pods(claim))

@@ -55,7 +55,8 @@ class OverrunJobs(LoopPart):
                 self._evictions.note_overrun(pod, now, message=message)
         if self._is_sweep_due(now):
             self._sweep(now)
-        return NEW_RANK if found else ClusterEvent.NOTHING
+        # A job that only a reservation keeps out waits for `CHARGES`.
+        return NEW_RANK | ClusterEvent.CHARGES if found else ClusterEvent.NOTHING
 
     def _is_sweep_due(self, now: float) -> bool:
         return bool(self._cluster.eviction_records) and self._swept_at + WINDOW_SECONDS <= now

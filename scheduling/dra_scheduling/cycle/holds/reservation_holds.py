@@ -164,6 +164,6 @@ def is_more_open(terms: ReservationTerms, before: ReservationTerms) -> bool:
     is_later = (terms.lent_until or 0.0) > (before.lent_until or 0.0)
     is_weaker = terms.is_end_known < before.is_end_known or terms.is_in_quota < before.is_in_quota
     is_weaker |= terms.spares_unnamed < before.spares_unnamed
-    if is_weaker or terms.takes_back > before.takes_back or terms.may_reclaim > before.may_reclaim:
+    if is_weaker or terms.takes_back != before.takes_back or terms.may_reclaim > before.may_reclaim:
         return True
     return is_later or (terms.priority, terms.queue, terms.demand) != (before.priority, before.queue, before.demand)

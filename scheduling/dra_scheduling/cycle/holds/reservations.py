@@ -31,7 +31,7 @@ from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.run_times import end_of, start_of
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.holds import COOLDOWN, RESERVATION, ReservationTerms, ReservedCeiling
+from dra_scheduling.model.crds.holds import COOLDOWN, RESERVATION, ReservationTerms, ReservedCeiling, whole_amounts
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.provisioning import nominated_nodeclaim
@@ -45,7 +45,7 @@ from dra_scheduling.state.assignments import (
     reclaim_delay_of,
 )
 from dra_scheduling.state.maintenance_window import window_of
-from dra_scheduling.victims.borrowers import is_protected
+from dra_scheduling.victims.borrowers import inform_reservations
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.room_times import OVERDUE_SECONDS, RoomTimes
@@ -123,7 +123,7 @@ class Reservations(LoopPart):
         self._busy_until = state.busy_until
         by_trial = replace(eviction, consolidation=False, steps=REVIEW_STEPS, reclaim_delay_seconds=0)
         self._means = RoomMeans(by_trial, launches_nodes=outdate_plans is not None, removes_nodes=removes_nodes)
-        self._reserved.is_protected = partial(is_protected, cluster)
+        inform_reservations(cluster)
         cluster.jobs.watchers.append(self._regrouped)
         cluster.jobs.time_watchers.append(self._retimed)
 
@@ -322,8 +322,11 @@ class Reservations(LoopPart):
     def _placed(self, placed: Assignment, now: float) -> None:
         """Follow a pod that takes reserved room, or the quota with which a job would take lent room back."""
         hold, pod, job = self._reserved.on(placed.node), placed.pod, self._cluster.jobs.job_of(placed.pod)
-        if any(terms.may_reclaim and terms.queue == job.queue for terms in self._reserved.terms.values()):
-            self._due = 0.0
+        for terms in (one for one in self._reserved.terms.values() if one.may_reclaim and one.queue == job.queue):
+            self._due, fits = 0.0, partial(self._reserved.fits_quota, job.queue, whole_amounts(terms.demand))
+            if not fits(()) and fits((pod,)):
+                # Jobs within their quota pass from now on.
+                self._book.wake(ClusterEvent.CHARGES)
         if hold and (room := hold.reservation) and (record := self._jobs.get(JobKey(*hold.beneficiary))):
             if not room.devices.keys().isdisjoint(devices_of(allocations_of(placed))):
                 self._jobs[record.job] = replace(record, counted={})

@@ -40,6 +40,7 @@ from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
+from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import ServingOrder
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.room_times import OVERDUE_SECONDS
@@ -262,6 +263,7 @@ class _Forecaster:
                     is_ahead,
                     is_needed=is_needed,
                     wins_tie=tie,
+                    is_owed=partial(self._is_owed, attempt, other),
                 )
             )
             if not passes:
@@ -271,11 +273,17 @@ class _Forecaster:
     def _is_ahead(self, attempt: ForecastAttempt, other: ForecastAttempt) -> bool:
         if self._shares is None:
             return attempt.job.priority > other.job.priority
-        for one in (attempt, other):
-            if one.kind not in self._ranks:
-                gives_way = gives_way_to_devices(self._cluster.jobs, one.job, one.pods[0])
-                self._ranks[one.kind] = job_rank(self._shares, one.job.queue, one.demand, gives_way=gives_way)
-        return self._ranks[attempt.kind].is_ahead_of(self._ranks[other.kind])
+        return self._rank(self._shares, attempt).is_ahead_of(self._rank(self._shares, other))
+
+    def _is_owed(self, attempt: ForecastAttempt, other: ForecastAttempt) -> bool:
+        shares = self._shares
+        return shares is not None and self._rank(shares, attempt).is_owed_room_of(self._rank(shares, other))
+
+    def _rank(self, shares: ShareTable, attempt: ForecastAttempt) -> JobRank:
+        if attempt.kind not in self._ranks:
+            gives_way = gives_way_to_devices(self._cluster.jobs, attempt.job, attempt.pods[0])
+            self._ranks[attempt.kind] = job_rank(shares, attempt.job.queue, attempt.demand, gives_way=gives_way)
+        return self._ranks[attempt.kind]
 
     def _is_refused(self, attempt: ForecastAttempt, closed: _Nodes) -> bool:
         """Whether it is known, or found cheaply, that the attempt does not fit outside of these nodes."""

@@ -76,6 +76,8 @@ def _conflict(prepared: _Prepared, numbers: list[int], node: str) -> Refusal | N
     nodes, hold = prepared.nodes, prepared.nodes.on(node)
     if hold is None or (room := hold.reservation) is None or room.terms.number not in numbers:
         return None
+    if node in prepared.access.opened:
+        return None
     state = nodes.sources.nodes.get(node)
     need = state and prepared.wanted.needs.on(state.offered, nodes.sources.classes)
     if state is None or not isinstance(need, ExtendedNeed):
@@ -106,8 +108,8 @@ def ledger_for(checks: Iterable[Check], node: str, ledger: Ledger) -> Ledger:
     """Return the ledger from which pods with these checks get their devices on a node."""
     for _, prepared in checks:
         if type(prepared) is _Prepared and (hold := prepared.nodes.on(node)) and (room := hold.reservation):
-            (closed, lent), number = prepared.access, room.terms.number
-            if number in closed or (number in lent and not _conflict(prepared, lent, node)):
+            (closed, lent, opened), number = prepared.access, room.terms.number
+            if (number in closed and node not in opened) or (number in lent and not _conflict(prepared, lent, node)):
                 return left_over(prepared.nodes, room, ledger)
     return ledger
 

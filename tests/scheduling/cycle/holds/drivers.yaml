@@ -105,7 +105,7 @@ an executor takes reserved room only if it fits nowhere else:
 
 only the executors of an older application pass the room that is kept in a queue:
   nodes: {a: {gpus: 8, cpu: 64}}
-  quotas: {q: {quota: 2, limit: 2}}
+  quotas: {q: {quota: 0, limit: 2}}
   pods: {d1: {<<: *d1, runs: a, queue: q}, x: {gpus: 1, runs: a, queue: q}, big: {gpus: 2, queue: q}}
   steps:
     - {wait: 15}

@@ -78,6 +78,12 @@ a delayed job is promised the place of a terminating pod:
   pods: *costly
   steps: [{change: {pods: {long: {<<: *long, deleting: true}}}, says: {job: nominated to node a}}]
 
+a later job within the quota does not wait for the delay:
+  nodes: *one
+  quotas: {own: 1, other: 0}
+  pods: *costly
+  steps: [{add: {pods: {later: {gpus: 1, queue: own}}}, evicts: [long]}]
+
 equal jobs each have their own delay:
   nodes: {a: {gpus: 4}, b: {gpus: 4}, c: {gpus: 3}, d: {gpus: 3}, e: {gpus: 2}}
   quotas: *quotas

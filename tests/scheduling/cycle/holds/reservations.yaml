@@ -245,7 +245,7 @@ a job above its share keeps out only jobs that are above theirs:
   pods: {x: {gpus: 1, runs: a, queue: s, is: non-preemptible}, big: {gpus: 4, queue: q}}
   steps:
     - {wait: 15, reserved: {a: big}}
-    - {add: {pods: {own: {gpus: 1, queue: q}, greedy: {gpus: 2, queue: s}}}}
+    - {add: {pods: {own: {gpus: 3, queue: q}, greedy: {gpus: 2, queue: s}}}}
     - {add: {pods: {modest: {gpus: 1, queue: r}}}, started: {modest: a}}
 
 a job that only its limit keeps waiting reserves nothing:
@@ -286,7 +286,7 @@ a limit of a year keeps room idle no longer than no limit does:
 
 room in a queue's limit is reserved and lent, and the free nodes stay open:
   nodes: &wide {a: {gpus: 8}}
-  quotas: &limited {q: {quota: 4, limit: 4}, other: 4}
+  quotas: &limited {q: {quota: 0, limit: 4}, other: 4}
   pods: &at-limit
     x: {gpus: 1, runs: a, started: 0, limit: 60, queue: q}
     big: {gpus: 4, queue: q}
@@ -321,16 +321,15 @@ what the job leaves of a limit stays open:
     - {add: {pods: {second: {gpus: 1, queue: q}}}, says: {second: "reserved for Pod default/big"}}
     - {end: [x], started: {big: a}}
 
-room in the quota is reserved for a non-preemptible job:
-  nodes: *wide
-  quotas: {q: 4}
+room in the quota is reserved for a non-preemptible job that is within it:
+  nodes: {a: {gpus: 4}, b: {gpus: 2}}
+  quotas: {q: 4, r: 1}
   pods:
-    x: {gpus: 1, runs: a, queue: q, is: non-preemptible}
+    x: {gpus: 1, runs: a, queue: r, is: non-preemptible}
     big: {gpus: 4, queue: q, is: non-preemptible}
   steps:
     - {wait: 15, says: {big: "at an unknown time"}}
     - {add: {pods: {small: {gpus: 1, queue: q, is: non-preemptible}}}, says: {small: "pods of queue q is reserved"}}
-    - {add: {pods: {borrower: {gpus: 1, queue: q}}}, started: {borrower: a}}
     - {end: [x], started: {big: a}}
 
 two jobs below one limit do not keep each other out:
@@ -342,8 +341,8 @@ two jobs below one limit do not keep each other out:
   steps:
     - {wait: 15}
     - {add: {pods: {next: {gpus: 4, queue: r}}}, wait: 16}
-    - {end: [x], started: {next: a}}
-    - {end: [next], started: {big: a}}
+    - {end: [x], started: {big: a}}
+    - {end: [big], started: {next: a}}
 
 a job that waits for nodes keeps its room in the limit:
   nodes: {a: {gpus: 4}, b: {gpus: 1}}
@@ -506,7 +505,7 @@ priority gives no right over another queue, and nothing is lent for a minimum ru
 
 a reservation that another queue keeps passing is given up:
   nodes: {a: {gpus: 4}}
-  quotas: {q: 2, r: 2}
+  quotas: {q: 0, r: 2}
   pods: {x: {gpus: 1, runs: a, queue: r}, big: {gpus: 4, queue: q}}
   steps:
     - {wait: 15, reserved: {a: big}}
@@ -522,9 +521,9 @@ a job that another queue has passed keeps its quota:
     - {wait: 15, reserved: {a: big}}
     - {add: {pods: {early: {gpus: 1, queue: q}}}, started: {early: b}}
     - {add: {pods: {guest: {gpus: 1, queue: r}}}, started: {guest: a}}
-    - {end: [early]}
+    - {end: [early, x]}
     - {add: {pods: {late: {gpus: 1, queue: q}}}, says: {late: "room in the gpu quota of queue q is reserved for Pod default/big"}}
-    - {end: [x, guest], started: {big: a, late: b}}
+    - {end: [guest], started: {big: a, late: b}}
 
 with its quota kept beside an idle node, a job is not passed again:
   nodes: &idle {a: {gpus: 4}, b: {gpus: 1}}
@@ -533,8 +532,9 @@ with its quota kept beside an idle node, a job is not passed again:
   steps:
     - &for-big {wait: 15, reserved: {a: big}}
     - &passes {add: {pods: {first: {gpus: 1, queue: r, selector: {kubernetes.io/hostname: a}}}}, started: {first: a}}
-    - &waits {add: {pods: {late: {gpus: 1, queue: q, priority: 5}}}, says: {late: quota of queue q is reserved}}
-    - {add: {pods: {next: {gpus: 1, queue: r}}}, end: [x, first], started: {big: a, next: b}}
+    - {end: [x]}
+    - {add: {pods: {late: {gpus: 1, queue: q, priority: 5}}}, says: {late: quota of queue q is reserved}}
+    - {add: {pods: {next: {gpus: 1, queue: r}}}, end: [first], started: {big: a, next: b}}
 
 it is passed again if a later job has taken that quota on the idle node:
   nodes: *idle
@@ -546,7 +546,7 @@ it is passed again if a later job has taken that quota on the idle node:
     - &takes {add: {pods: {late: {gpus: 1, queue: q, priority: 5, runs: b}}}}
     - &again {add: {pods: {next: {gpus: 1, queue: r}}}, end: [x, first], started: {next: a}}
 
-the quota is of the same use to a job that has to evict a service of its queue:
+a job that has been passed still evicts a service of its queue:
   nodes: *idle
   quotas: {q: 4, r: 1}
   pods: *passed
@@ -554,11 +554,10 @@ the quota is of the same use to a job that has to evict a service of its queue:
     - *for-big
     - &serves {add: {pods: {web: {gpus: 1, queue: q, moves: true, selector: {kubernetes.io/hostname: a}}}}, started: {web: a}}
     - *passes
-    - *waits
     - {add: {pods: {next: {gpus: 1, queue: r}}}, end: [x, first], evicts: [web], started: {next: b}}
     - {end: [web], started: {big: a}}
 
-without the quota that job is passed again too:
+that job is passed again too if a later one has taken its quota:
   nodes: *idle
   quotas: {q: 4, r: 1}
   pods: *passed
@@ -585,7 +584,7 @@ if such a gang runs, its last member is within the quota and delays the job:
     - {end: [x], wait: 60}
     - {end: [m-a-2], started: {big: a}}
 
-a kept quota is lent until the nodes are free, and no other queue passes meanwhile:
+a kept quota is lent until the nodes are free, and keeps out no job within its own:
   nodes: {a: {gpus: 4}, b: {gpus: 1}}
   quotas: {q: 4, r: 2}
   pods: {x: {gpus: 1, runs: a, queue: q, started: 0, limit: 60}, big: {gpus: 4, queue: q}}
@@ -595,7 +594,7 @@ a kept quota is lent until the nodes are free, and no other queue passes meanwhi
     - {add: {pods: {guest: {gpus: 1, queue: r, limit: 600, selector: &on-a {kubernetes.io/hostname: a}}}}, started: {guest: a}}
     - {end: [x, own]}
     - {add: {pods: {short: {gpus: 1, queue: q, limit: 300}}}, started: {short: "*"}}
-    - {add: {pods: {next: {gpus: 1, queue: r, selector: *on-a}}}, says: {next: "reserved for Pod default/big"}}
+    - {add: {pods: {next: {gpus: 1, queue: r, selector: *on-a}}}, started: {next: a}}
 
 old pods are awaited if they have passed the job:
   nodes: {a: {gpus: 2}}
@@ -628,8 +627,8 @@ an executor passes the room that is reserved in its queue:
       started: {child: a}
     - {end: [child, driver], started: {big: a}}
 
-a job keeps its quota from later jobs if it can then reclaim:
-  nodes: &shared {a: {gpus: 4}}
+a job keeps its quota from later borrowers if it can then reclaim:
+  nodes: &roomy {a: {gpus: 4}, b: {gpus: 3}}
   quotas: {q: 4, r: 0}
   pods:
     guest: {gpus: 1, runs: a, queue: r, started: 0, limit: 6000}
@@ -638,26 +637,31 @@ a job keeps its quota from later jobs if it can then reclaim:
   steps: &reclaims
     - {wait: 5}
     - &second {add: {pods: {y: {gpus: 1, queue: q, limit: 60}}}, started: {y: a}, wait: 11}
-    - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, says: {z: "reserved for Pod default/big"}}
-    - {add: {pods: {short: {gpus: 1, queue: q, limit: 20}}}, started: {short: a}}
-    - {end: [x, y, short], evicts: [guest]}
+    - {add: {pods: {z: {gpus: 3, queue: q, limit: 60}}}, says: {z: "reserved for Pod default/big"}}
+    - {add: {pods: {short: {gpus: 3, queue: q, limit: 20}}}, started: {short: b}}
+    - {end: [x, y, short], evicts: [guest], started: {z: b}}
     - {end: [guest], started: {big: a}}
 
 it does so too if the borrower never ends:
-  delay: 0
-  nodes: *shared
+  nodes: *roomy
   quotas: {q: 4, r: 0}
   pods: {guest: {gpus: 1, runs: a, queue: r, started: 4000000}, x: *drip, big: {gpus: 4, queue: q}}
   steps: *reclaims
 
-it keeps no quota that would be of no use:
-  nodes: *shared
+a later job within the quota takes it all the same:
+  nodes: &shared {a: {gpus: 4}}
+  quotas: {q: 4, r: 0}
+  pods: {guest: {gpus: 1, runs: a, queue: r, started: 4000000}, x: *drip, big: {gpus: 4, queue: q}}
+  steps: [{wait: 5}, *second, {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, started: {z: a}}]
+
+a job keeps no quota that would be of no use:
+  nodes: *roomy
   quotas: {q: 4, r: 1}
   pods: {owner: {gpus: 1, runs: a, queue: r, started: 0, limit: 6000}, x: *drip, big: {gpus: 4, queue: q}}
   steps:
     - {wait: 5}
     - *second
-    - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, started: {z: a}}
+    - {add: {pods: {z: {gpus: 3, queue: q, limit: 60}}}, started: {z: b}}
 
 a job keeps its quota if it then passes the reservation of a borrower:
   nodes: {a: {gpus: 4}, b: {gpus: 4}}
@@ -672,7 +676,7 @@ a job keeps its quota if it then passes the reservation of a borrower:
     - {wait: 15, reserved: {a: g, b: g}}
     - {add: {pods: {big: {gpus: 4, queue: q, limit: 60}}}, wait: 5}
     - *second
-    - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, says: {z: "quota of queue q is reserved for Pod default/big"}}
+    - {add: {pods: {z: {gpus: 3, queue: q, limit: 60}}}, says: {z: "quota of queue q is reserved for Pod default/big"}}
     - {end: [x, y], started: {big: a}}
 
 room is lent to a pod above its queue's quota, although the job awaits a pod of its own:
@@ -723,19 +727,14 @@ a job goes on lending if it lacks the quota to take the room back sooner:
     - {add: {pods: {one: {gpus: 1, queue: q}}}, started: {one: a}, wait: 1}
     - {end: [one], add: {pods: {two: {gpus: 1, queue: q}, three: {gpus: 1, queue: q}}}, started: {two: a, three: a}}
 
-a job keeps its quota while only that is missing for a reclaim:
-  nodes: {a: {gpus: 4}, b: {gpus: 3}}
+a job reclaims as soon as its quota is free:
+  nodes: *roomy
   quotas: {q: 4, r: 3}
   pods:
     guest: {gpus: 4, runs: a, queue: r, started: 4000000}
     x: {gpus: 1, runs: b, queue: q, started: 0, limit: 60}
     big: {gpus: 4, queue: q}
-  steps:
-    - {wait: 5}
-    - {add: {pods: {y: {gpus: 1, queue: q, limit: 60}}}, started: {y: b}, wait: 11}
-    - {end: [x], wait: 1}
-    - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, wait: 35, says: {z: "reserved for Pod default/big"}}
-    - {end: [y], evicts: [guest], started: {z: b}}
+  steps: [{wait: 16}, {end: [x], evicts: [guest]}]
 
 no other score outweighs an eviction:
   nodes: {a: {gpus: 4}, b: {gpus: 3, taints: ["old=yes:PreferNoSchedule"]}}
@@ -880,7 +879,7 @@ a quota that gives a sooner place is not lent until the reserved node is free:
     - {wait: 15, reserved: {a: g, b: g}}
     - {add: {pods: {big: {gpus: 4, queue: q, limit: 60}}}, wait: 5}
     - *second
-    - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, says: {z: "quota of queue q is reserved for Pod default/big"}}
+    - {add: {pods: {z: {gpus: 3, queue: q, limit: 60}}}, says: {z: "quota of queue q is reserved for Pod default/big"}}
     - {end: [x, y], started: {big: a}}
 
 higher priorities that fit beside a job have not passed it:
@@ -927,6 +926,7 @@ a job behind a kept quota does not reserve free nodes:
   steps:
     - {wait: 15, reserved: {a: big}}
     - {add: {pods: {guest: {gpus: 1, queue: r, selector: *on-a}}}, started: {guest: a}}
+    - {end: [x]}
     - {add: {pods: {next: {gpus: 2, queue: q, selector: {kubernetes.io/hostname: b}}}}, wait: 16}
     - {add: {pods: {other: {gpus: 1, queue: r}}}, started: {other: b}, reserved: {a: big}}
 

@@ -1,0 +1,80 @@
+# A job within its quota waits only for an earlier one that is within its own. The words are those of reservations.yaml.
+
+a job within its quota takes the room that a larger one of its queue has reserved:
+  nodes: &one {a: {gpus: 4}}
+  quotas: &halves {q: 2, r: 2}
+  pods: &too-large {x: {gpus: 2, runs: a, queue: r}, big: {gpus: 3, queue: q, priority: 5}}
+  steps:
+    - &reserves {wait: 15, reserved: {a: big}}
+    - {add: {pods: {small: &small {gpus: 1, queue: q, priority: 5}}}, started: {small: a}}
+
+it evicts a borrower from that room:
+  nodes: *one
+  quotas: *halves
+  pods: {<<: *too-large, extra: {gpus: 2, runs: a, queue: r, started: 10}}
+  steps: [*reserves, {add: {pods: {small: *small}}, evicts: [extra]}, {end: [extra], started: {small: a}}]
+
+it takes the room that is reserved in the queue's limit:
+  nodes: {a: {gpus: 8}}
+  quotas: {q: {quota: 4, limit: 4}}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, says: {big: room in its queue is reserved}}
+    - {add: {pods: {small: {gpus: 1, queue: q}}}, started: {small: a}}
+
+an unlimited quota gives no such right:
+  nodes: {a: {gpus: 8}}
+  quotas: {q: {quota: -1, limit: 4}}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps: [{wait: 15}, {add: {pods: {small: {gpus: 1, queue: q}}}, says: {small: reserved for Pod default/big}}]
+
+it waits for an earlier job within quota, until that one is above it:
+  nodes: {a: {gpus: 4}, b: {gpus: 1, labels: {small: "yes"}}}
+  quotas: {q: 4, r: 2}
+  pods: &owed {x: {gpus: 1, runs: a, queue: r}, big: {gpus: 4, queue: q}}
+  steps:
+    - *reserves
+    - {add: {pods: {late: {gpus: 1, queue: r, selector: {kubernetes.io/hostname: a}}}}, says: {late: reserved for Pod default/big}}
+    - {add: {pods: {own: {gpus: 1, queue: q}}}, started: {own: b, late: a}}
+
+it does not wait for a job that may not evict:
+  nodes: *one
+  quotas: &ample {q: 4, r: 2}
+  pods: &polite {<<: *owed, big: {gpus: 4, queue: q, spec: &never {preemptionPolicy: Never}}}
+  steps: [*reserves, {add: {pods: {late: {gpus: 1, queue: r}}}, started: {late: a}}]
+
+unless it may not evict either:
+  nodes: *one
+  quotas: *ample
+  pods: *polite
+  steps: [*reserves, {add: {pods: {late: {gpus: 1, queue: r, spec: *never}}}, says: {late: reserved for Pod default/big}}]
+
+or eviction is off:
+  eviction: "off"
+  nodes: *one
+  quotas: *ample
+  pods: *owed
+  steps: [*reserves, {add: {pods: {late: {gpus: 1, queue: r}}}, says: {late: reserved for Pod default/big}}]
+
+it does not wait for a later job of another queue:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4, r: 3}
+  pods:
+    x: {gpus: 1, runs: a, queue: r}
+    early: {gpus: 1, queue: r, spec: {schedulingGates: [{name: wait}]}}
+  steps:
+    - {wait: 1}
+    - {add: {pods: {big: {gpus: 4, queue: q}}}, wait: 16, reserved: {a: big}}
+    - {change: {pods: {early: {gpus: 1, queue: r, metadata: {creationTimestamp: "2030-01-01T00:59:50Z"}}}}, started: {early: a}}
+
+it does not wait for a guest:
+  nodes: *one
+  quotas: *halves
+  pods: {x: {gpus: 2, runs: a, queue: r}, big: {gpus: 3, metadata: {annotations: {dra-scheduler.dev/guest: "true"}}}}
+  steps: [*reserves, {add: {pods: {small: {gpus: 1, queue: q}}}, started: {small: a}}]
+
+no pod waits for a placeholder:
+  nodes: *one
+  quotas: {q: 4, r: 0}
+  pods: {x: {gpus: 1, runs: a, queue: r}, big: {gpus: 4, queue: q, priority: -10}}
+  steps: [*reserves, {add: {pods: {late: {gpus: 1, queue: r}}}, started: {late: a}}]
