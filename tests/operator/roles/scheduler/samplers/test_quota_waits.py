@@ -1,0 +1,95 @@
+"""Causes are looked for rarely, for one job of a queue, and in a large cluster in the background."""
+
+from dra_builders.gpu_worlds import NOW
+from dra_cases.gpu_clusters import cluster_of, objects
+from dra_operator.roles.scheduler.samplers.queue_positions import FEW_PODS
+from dra_operator.roles.scheduler.samplers.quota_waits import RENEW_SECONDS, SCAN_SECONDS, QuotaWaitSampler
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.quota_waits import PATIENCE_SECONDS, WaitCause
+from dra_scheduling.victims.settings import DEFAULT_EVICTION
+
+WORLD = {
+    "nodes": {"n": {"gpus": 8}},
+    "quotas": {"a": 4, "b": 4},
+    "budgets": {"all": 0},
+    "pods": {"x": {"gpus": 8, "queue": "a", "runs": "n", "budget": "all"}, "first": {"gpus": 4, "queue": "b"}},
+}
+
+
+class Copies:
+    """Keeps the work that it is given, until the test lets it end."""
+
+    def __init__(self) -> None:
+        self.running = []
+
+    @property
+    def is_idle(self) -> bool:
+        return not self.running
+
+    def run(self, work, done) -> bool:
+        self.running.append((work, done))
+        return True
+
+
+class Rig:
+    def __init__(self, *more, background=None) -> None:
+        self.cluster, self.now, self.is_leading, self.marks = cluster_of(WORLD, *more), NOW, True, []
+        self.sampler = QuotaWaitSampler(
+            self.cluster, DEFAULT_EVICTION, lambda: self.is_leading, self.marks.append, background, lambda: 0.0
+        )
+        self.after(0)
+
+    def after(self, seconds: float):
+        self.now += seconds
+        waits = self.sampler.run(self.now)
+        return waits and {name: (one.job, one.cause) for name, one in waits.items()}
+
+    def add(self, **world) -> None:
+        for one in objects(world):
+            self.cluster.apply(one)
+
+
+FIRST = {"b": ("Pod default/first", WaitCause.DISRUPTION_BUDGET)}
+
+
+def test_a_cause_is_renewed_only_now_and_then():
+    rig = Rig()
+    assert rig.after(PATIENCE_SECONDS) == FIRST
+
+    rig.add(quotas={"a": 8})
+
+    assert rig.after(RENEW_SECONDS - SCAN_SECONDS) == FIRST
+    assert rig.after(SCAN_SECONDS)["b"][1] is WaitCause.QUOTAS_EXCEED_CLUSTER
+    assert [list(one) for one in rig.marks] == [[], ["first"], ["first"]]
+
+
+def test_the_job_that_has_been_within_quota_longest_is_named_and_the_next_follows_without_a_gap():
+    rig = Rig()
+    rig.add(pods={"urgent": {"gpus": 4, "queue": "b", "priority": 9}})
+    rig.after(SCAN_SECONDS)
+    assert rig.after(PATIENCE_SECONDS) == FIRST
+
+    rig.cluster.remove(Pod, rig.cluster.named("first").key)
+
+    assert rig.after(1) == {"b": ("Pod default/urgent", WaitCause.DISRUPTION_BUDGET)}
+
+
+def test_a_replica_that_does_not_lead_leaves_the_queues_as_they_are():
+    rig = Rig()
+    rig.after(PATIENCE_SECONDS)
+    rig.is_leading = False
+
+    assert rig.after(1) is None
+
+
+def test_a_large_cluster_is_searched_in_the_background_and_again_if_that_was_stopped():
+    copies = Copies()
+    rig = Rig({"pods": {"many": {"queue": "a", "count": FEW_PODS}}}, background=copies)
+    assert rig.after(PATIENCE_SECONDS) == {}
+    copies.running.pop()[1](None)
+    assert rig.after(SCAN_SECONDS) == {}
+
+    work, done = copies.running.pop()
+    done(work())
+
+    assert (rig.after(1), copies.running) == (FIRST, [])
