@@ -229,7 +229,8 @@ class JobSummaries:
         cause, message = self._why(key, pending) if pending else (None, "")
         state = (phase, placed, len(pending), since, cause, message)
         workload = _workload(cluster, known, pods)
-        return JobSummary(key, known.name, known.kind, job.charged_queue, job.priority, *state, workload=workload)
+        queue = "" if job.admitted_by else job.queue
+        return JobSummary(key, known.name, known.kind, queue, job.priority, *state, workload=workload)
 
     def _why(self, key: JobKey, pending: Sequence[Pod]) -> tuple[PendingCause, str]:
         state, written = job_state(self._snapshot, key), written_reason(pending)

@@ -4,16 +4,18 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_figures
-from dra_scheduling.basics.mappings import grouped
+from dra_scheduling.basics.mappings import grouped, plus
 from dra_scheduling.charges.capacity import ResourceView
 from dra_scheduling.charges.unlisted_classes import by_resource, unlisted_classes, unlisted_in
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.slices import DeviceClass
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, NODE_RESOURCES
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.queue_status import QueueFigures, figures_of
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.resource_shares import past_usage
@@ -62,6 +64,11 @@ class QueueSummary(msgspec.Struct, frozen=True, kw_only=True):
     problems: tuple[str, ...]
     stop_policy: str = ""
     """Its own or an ancestor's; empty unless it is paused."""
+
+    @property
+    def is_guests(self) -> bool:
+        """Whether it is the row of guests. They have the remainder as their quota, and neither weight nor share."""
+        return self.name == GUEST_QUEUE
 
     @property
     def notable(self) -> tuple[QueueAmounts, ...]:
@@ -121,7 +128,7 @@ def tree_lines(tree: QueueTree, named: Iterable[str], top: str | None = None) ->
 
 def queue_loans(states: Sequence[QueueSummary]) -> list[QueueLoan]:
     """Return who borrows among which siblings. CPU and memory count only where one of them has a quota of it."""
-    attached = (state for state in states if state.path)
+    attached = (state for state in states if state.path or state.is_guests)
     siblings = grouped(((state.parent, one.name), (state.name, one)) for state in attached for one in state.resources)
     loans = (
         QueueLoan(*key, tuple(one for one in some if one[1].borrowed), tuple(one for one in some if one[1].unused))
@@ -139,7 +146,32 @@ def _figures(cluster: Cluster, names: Collection[str], unlisted: Mapping[str, Co
     if not names:
         return []
     table, gaps = cluster.shares.current(), cluster.charges.model_gaps()
-    return [figures_of(table, name, cluster.classes.classes, unlisted, gaps) for name in names]
+    found = [figures_of(table, name, cluster.classes.classes, unlisted, gaps) for name in names]
+    return [_of_guests(cluster, one) if one.name == GUEST_QUEUE else one for one in found]
+
+
+def _of_guests(cluster: Cluster, figures: QueueFigures) -> QueueFigures:
+    """Return the figures of guests. Without the remainder they are charged together with other schedulers' pods."""
+    if cluster.queues.has_remainder:
+        return figures
+    pods = [pod for pod in cluster.placements.pods.values() if cluster.jobs.job_of(pod).is_guest]
+    held = cluster.charges.held_by(pods)
+    requested = plus(held, cluster.charges.demand(pods))
+    names = dict.fromkeys((*figures.deserved, *requested))
+
+    def shown(amounts: Amounts, default: int = 0) -> Amounts:
+        return {name: amounts.get(name, default) for name in names}
+
+    unlimited = shown({}, INFINITE)
+    return replace(
+        figures,
+        deserved=unlimited,
+        limit=unlimited,
+        fair_share=shown({}),
+        allocated=shown(held),
+        non_preemptible=shown(held),
+        requested=shown(requested),
+    )
 
 
 def _branches(tree: QueueTree, parent: str, indent: str) -> Iterator[tuple[str, str]]:
@@ -153,6 +185,7 @@ def _branches(tree: QueueTree, parent: str, indent: str) -> Iterator[tuple[str, 
 def _state(tree: QueueTree, one: QueueFigures) -> QueueSummary:
     stored, terms = tree.objects.get(one.name), tree.terms(one.name)
     missing = "it is in another shard" if tree.elsewhere(one.name) else "it does not exist"
+    needs_none = one.name == GUEST_QUEUE or tree.refusal(one.name) is None
     resources = (
         QueueAmounts(
             name=name,
@@ -175,6 +208,6 @@ def _state(tree: QueueTree, one: QueueFigures) -> QueueSummary:
         exists=stored is not None,
         created=stored.metadata.creation_timestamp if stored else "",
         resources=tuple(resources),
-        problems=tuple(map(str, (*one.errors, *one.warnings))) if stored else (missing,),
+        problems=tuple(map(str, (*one.errors, *one.warnings))) if stored else () if needs_none else (missing,),
         stop_policy=tree.paused[one.name].stop_policy if one.name in tree.paused else "",
     )

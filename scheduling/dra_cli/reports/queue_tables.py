@@ -70,11 +70,11 @@ def waiting_jobs(cluster: Cluster, namespace: str | None) -> dict[str, Jobs]:
 
 
 def tree_labels(cluster: Cluster, top: str | None) -> dict[str, str]:
-    """Return the queues to show, in order, each with its line of the tree. Missing ones that pods name come last."""
+    """Return the queues to show, in order, each with its line of the tree. Missing ones and guests come last."""
     tree = cluster.queues
     pods = cluster.placements.pods.values() if tree else ()
     ours = (pod for pod in pods if pod.spec.scheduler_name in cluster.scheduler_names and not pod.is_finished)
-    names = {*tree.objects, *(job.queue for job in map(cluster.jobs.job_of, ours) if not job.manager)}
+    names = {*tree.objects, *(job.queue for job in map(cluster.jobs.job_of, ours) if not job.admitted_by)}
     if top is not None and top not in names:
         raise unknown_name("Queue", top, tree.objects)
     return tree_lines(tree, names, top)
@@ -127,5 +127,7 @@ def _rows(queue: QueueSummary, label: str, jobs: Jobs) -> Iterator[tuple[str, ..
         )
         terms = (quota, limit, f"{one.weight:g}") if queue.path else ("-", "-", "-")
         usage = [] if one.past_usage is None else [f"{one.past_usage:.0%}"]
+        if queue.is_guests:
+            terms, state[0], usage = (quota, "-", "-"), "-", ["-"] * len(usage)
         yield (label, one.name, *terms, *state, *usage, waiting)
         label, waiting = label.removesuffix(queue.name).replace("├─", "│ ").replace("└─", "  "), ""

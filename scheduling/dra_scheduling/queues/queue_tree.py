@@ -139,6 +139,8 @@ class QueueTree:
         """Returns the message for a queue that another shard has."""
         self.has_remainder = True
         """Whether work without a written quota has only the `remainder`. Otherwise it keeps all that it gets."""
+        self.has_min_runtimes = True
+        """False while a trial asks who could go without them."""
         self._with_quota: set[str] = set()
         self._terms: dict[str, QueueTerms] = {}
         self._kept: dict[str, QueueTerms] = {}
@@ -300,6 +302,8 @@ class QueueTree:
         Inside a queue that is the nearest `preemptMinRuntime` upwards. Between queues it is the nearest
         `reclaimMinRuntime` from the victim's diverging ancestor upwards (KAI's `lca` method).
         """
+        if not self.has_min_runtimes:
+            return 0.0
         if preemptor == victim:
             found = [self.terms(name).preempt_min_runtime for name in self.path(victim)]
         else:

@@ -60,7 +60,7 @@ _REMEDIES = {
     WaitCause.QUOTAS_EXCEED_PARENT: "raise the parent's quota, or lower those of its children",
     WaitCause.OTHER_SCHEDULER: "give those pods to this scheduler, or leave their room out of the quotas",
     WaitCause.PROTECTED_ABOVE_QUOTA: "end some of those pods, or make them preemptible",
-    WaitCause.FORMER_TERMS: "end or restart those pods, or let queues reclaim from them",
+    WaitCause.FORMER_TERMS: "restart those pods, with DRA_QUOTA_REMAINDER on",
     WaitCause.FRAGMENTATION: "restart a pod in the way, or set quotas by model or in whole nodes",
     WaitCause.NO_SUITABLE_NODE: "change what the job asks for, or add such a node",
     WaitCause.NODES_UNAVAILABLE: "uncordon or repair the nodes",

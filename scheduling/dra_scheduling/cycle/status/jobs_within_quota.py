@@ -1,6 +1,7 @@
 """The waiting jobs that their queue's quota covers. Pods are read only for queues that ask for unused quota.
 
-Only a quota that is a number promises anything. A job that waits for its own gates, claims or members does not count.
+Only a written quota that is a number promises anything. A job that waits for its own gates, claims or members does not
+count.
 """
 
 from collections.abc import Iterator, Sequence
@@ -15,7 +16,7 @@ from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import INFINITE, Amounts
+from dra_scheduling.queues.amounts import INFINITE, OWN_PODS, Amounts
 from dra_scheduling.victims.preemptor import waiting_preemptor
 
 MOST_EXAMINED, MOST_FOUND = 100, 10
@@ -91,8 +92,10 @@ def workload_name(cluster: Cluster, pod: Pod) -> str:
 
 
 def _numbered(cluster: Cluster, leaf: str) -> set[str]:
-    """Return the resources of which the queue has a quota above 0 that is not unlimited."""
-    return {name for name, one in cluster.queues.terms(leaf).allowances.items() if 0 < one.quota < INFINITE}
+    """Return the resources of which the queue has a quota above 0, other than an unlimited one or the remainder."""
+    tree = cluster.queues
+    unwritten = tree.remainder.takers.get(leaf.removesuffix(OWN_PODS), ())
+    return {name for name, one in tree.terms(leaf).allowances.items() if 0 < one.quota < INFINITE}.difference(unwritten)
 
 
 def _may_have_any(cluster: Cluster, queue: str) -> bool:

@@ -27,15 +27,16 @@ from dra_scheduling.cycle.status.jobs_within_quota import JobWithinQuota, withou
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets, budgets_left
 from dra_scheduling.fit.plugins.other_schedulers import YIELDING
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
-from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.job import GUEST_QUEUE, JobKey
 from dra_scheduling.jobs.system_pods import is_agent
 from dra_scheduling.model.crds.holds import QUOTA, RESERVATION, Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import CORDON_TAINT, Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
-from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
+from dra_scheduling.queues.amounts import INFINITE, NODE_RESOURCES, OWN_PODS, Amounts, figure
 from dra_scheduling.queues.quota_waits import LONGEST_DETAIL, QuotaWait, WaitCause
+from dra_scheduling.queues.remainder import is_unwritten
 from dra_scheduling.queues.tree_repair import ROOT
 from dra_scheduling.state.assignments import OutOfBudget, Refused
 from dra_scheduling.state.refused_evictions import RefusedEvictions
@@ -326,7 +327,7 @@ class _Trial:
         seconds = {queue: tree.min_runtime(self._job.queue, queue) for queue in queues}
         if not any(seconds.values()):
             return None
-        self._lifted.enter_context(_set_to(tree, "min_runtime", lambda *_: 0.0))
+        self._lifted.enter_context(_set_to(tree, "has_min_runtimes", value=False))
 
         def end_of(one: Occupant) -> float:
             started = jobs.started_at(one.job) or seconds_of(one.pod.bound_at) or one.started
@@ -409,37 +410,51 @@ class _Trial:
         return None
 
     def _lacks_quota(self, queue: str) -> bool:
-        return queue == DEFAULT_QUEUE and self._cluster.queues.terms(queue).allowance(GPU).quota >= INFINITE
+        """Whether it is that of guests, or the default queue while that is unlimited."""
+        name = queue.removesuffix(OWN_PODS)
+        return name == GUEST_QUEUE or (name == DEFAULT_QUEUE and is_unwritten(self._cluster.queues.stated_terms(name)))
+
+    def _is_above(self, held: Amounts, queue: str) -> bool:
+        return any(held.get(name, 0) > self._table.deserved(queue)[name] for name in self._demand)
 
     def _without_former_terms(self) -> _Blame | None:
-        gone = self._remove(lambda one: one.job.is_guest or self._lacks_quota(one.job.queue))
-        return gone and (
-            lambda room: _Obstacle(
-                WaitCause.FORMER_TERMS,
-                f"no queue may reclaim the room of {_named(one.pod for one in gone(room))}, which has no quota",
-            )
-        )
+        tree, terms, staying = self._cluster.queues, self._cluster.jobs.remainder, self._table.charges.staying
+        queues = {one for one in (GUEST_QUEUE, DEFAULT_QUEUE) if self._lacks_quota(one)}
+        if tree.has_remainder:
+            borrowing = {one for one in queues if self._is_above(staying(one), one)}
+            gone = self._remove(lambda one: one.job.queue in borrowing and terms.ran_before(one.pod))
+        else:
+            gone = self._remove(lambda one: one.job.queue in queues and not _is_of_others(one))
+        why = "since before the upgrade" if tree.has_remainder else "and DRA_QUOTA_REMAINDER is off"
+
+        def blame(pods: Sequence[Occupant]) -> _Obstacle:
+            detail = f"its room is held without a quota by {_named(one.pod for one in pods)}, {why}"
+            return _Obstacle(WaitCause.FORMER_TERMS, detail)
+
+        return gone and (lambda room: blame(gone(room)))
 
     def _without_protected(self) -> _Blame | None:
-        table, tree = self._table, self._cluster.queues
+        charges, tree, jobs = self._table.charges, self._cluster.queues, self._cluster.jobs
 
         @cache
         def is_above(queue: str) -> bool:
-            kept = ((table.charges.non_preemptible(one), table.deserved(one)) for one in tree.path(tree.leaf(queue)))
-            return any(held.get(name, 0) > quota[name] for held, quota in kept for name in self._demand)
+            held = charges.staying if queue == GUEST_QUEUE else charges.non_preemptible
+            return any(self._is_above(held(one), one) for one in tree.path(tree.leaf(queue)))
 
         def is_in_the_way(one: Occupant) -> bool:
-            if _is_of_others(one) or not one.attributes.protection:
+            if _is_of_others(one):
                 return False
-            return one.attributes.protection not in {Protection.CLASS, Protection.QUOTA} or is_above(one.job.queue)
+            if one.attributes.protection in {Protection.MANAGER, Protection.INFRASTRUCTURE}:
+                return True
+            stays = one.attributes.protection or jobs.remainder.is_never_reclaimed(one.pod, one.job)
+            return bool(stays or (one.job.is_guest and jobs.is_needed_guest(one.pod))) and is_above(one.job.queue)
+
+        def blame(pods: Sequence[Occupant]) -> _Obstacle:
+            detail = f"{_named(one.pod for one in pods)} may not be evicted, although no quota covers all such pods"
+            return _Obstacle(WaitCause.PROTECTED_ABOVE_QUOTA, detail)
 
         gone = self._remove(is_in_the_way)
-        return gone and (
-            lambda room: _Obstacle(
-                WaitCause.PROTECTED_ABOVE_QUOTA,
-                f"{_named(one.pod for one in gone(room))} may not be evicted, although no quota covers all such pods",
-            )
-        )
+        return gone and (lambda room: blame(gone(room)))
 
     def _without_other_schedulers(self) -> _Blame | None:
         def blame(pods: Sequence[Occupant]) -> _Obstacle:

@@ -15,13 +15,6 @@
   cause: QuotasExceedCluster
   detail: add up to 20, but the cluster has 8
   mended: {nodes: {m: {gpus: 4}}}
-- name: siblings whose quotas exceed their parent's
-  world:
-    quotas: {top: 4, a: {quota: 4, parent: top}, b: {quota: 4, parent: top}, c: 4}
-    pods: {x: {gpus: 4, queue: a, runs: n}, y: {gpus: 4, queue: c, runs: n}}
-  cause: QuotasExceedCluster
-  detail: add up to 12
-  mended: {quotas: {c: 0, top: 8}}
 - name: a parent that cannot reclaim for a second child
   world:
     nodes: {n: {gpus: 12}}
@@ -40,6 +33,34 @@
   cause: ProtectedAboveQuota
   detail: pod default/x may not be evicted
   mended: {pods: {x: {is: preemptible}}}
+- name: a guest that ran before the upgrade
+  world: {pods: {x: {gpus: 8, runs: n, started: 9000, metadata: &guest {annotations: {dra-scheduler.dev/guest: "true"}}}}}
+  cause: FormerTerms
+  detail: held without a quota by pod default/x, since before the upgrade
+  mended: {pods: {x: {started: 1000}}}
+- name: a pod without a queue that ran before the upgrade
+  world: {quotas: {default-queue: -1}, pods: {x: {gpus: 8, runs: n, started: 9000}}}
+  cause: FormerTerms
+  mended: {pods: {x: {started: 1000}}}
+- name: a guest without the remainder
+  world: {pods: {x: {gpus: 8, runs: n, metadata: *guest}}}
+  settings: {remainder: false}
+  cause: FormerTerms
+  detail: DRA_QUOTA_REMAINDER is off
+  mended: {}
+- name: the default queue without the remainder
+  world: {quotas: {default-queue: -1}, pods: {x: {gpus: 8, runs: n}}}
+  settings: {remainder: false}
+  cause: FormerTerms
+  mended: {}
+- name: a non-preemptible guest above the remainder
+  world: {pods: {x: {gpus: 8, runs: n, metadata: *guest, is: non-preemptible}}}
+  cause: ProtectedAboveQuota
+  mended: {pods: {x: {is: preemptible}}}
+- name: a budget for guests
+  world: {budgets: {all: 0}, pods: {x: {gpus: 8, runs: n, metadata: *guest, budget: all}}}
+  cause: DisruptionBudget
+  mended: {budgets: {all: 1}}
 - name: pods within quota on every node
   world: &split
     nodes: {n: {gpus: 4}, m: {gpus: 4}}
@@ -109,17 +130,17 @@
   mended: {pods: {x: null}}
 - name: evictions that are off
   world: {pods: {x: *eight}}
-  mode: "off"
+  settings: {mode: "off"}
   cause: EvictionOff
   detail: DRA_EVICTION is off
 - name: evictions that are only reported
   world: {pods: {x: *eight}}
-  mode: report
+  settings: {mode: report}
   cause: EvictionOff
   detail: DRA_EVICTION is report
 - name: evictions that are off and would not help
   world: *split
-  mode: "off"
+  settings: {mode: "off"}
   cause: Fragmentation
 - name: a job that never preempts
   world: {pods: {x: *eight, job: {spec: {preemptionPolicy: Never}}}}

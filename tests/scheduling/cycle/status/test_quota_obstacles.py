@@ -15,6 +15,7 @@ from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.cycle.status.jobs_within_quota import jobs_within_quota
 from dra_scheduling.cycle.status.quota_obstacles import quota_obstacles
 from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionRecordSpec
 from dra_scheduling.model.crds.holds import COOLDOWN, Hold
 from dra_scheduling.model.pods import Pod
@@ -45,12 +46,14 @@ def patched(world, patch):
     }
 
 
-def loop_of(*worlds, mode="on"):
+def loop_of(*worlds, mode="on", remainder=True):
     world = BASE
     for one in worlds:
         world = patched(world, one)
     settings = replace(DEFAULT_SETTINGS, gpu=gpu_resource(), eviction=EvictionSettings(mode=EvictionMode(mode)))
-    return Loop(objects_of(world), replace(settings, plan=PlanSettings() if world["pools"] else None), NOW)
+    settings = replace(settings, plan=PlanSettings() if world["pools"] else None, quota_remainder=remainder)
+    upgrade = ObjectMeta(name="default", annotations={REMAINDER_SINCE: time_of(NOW - 5000)})
+    return Loop([DeviceUsage(metadata=upgrade), *objects_of(world)], settings, NOW)
 
 
 def waits(loop):
@@ -64,7 +67,7 @@ def gets_room(loop, seconds=20):
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case["name"])
 def test_the_only_obstacle_is_named_and_without_it_the_job_gets_room(case):
-    loop = loop_of(case["world"], mode=case.get("mode", "on"))
+    loop = loop_of(case["world"], **case.get("settings", {}))
     list(loop.due(20))
 
     found = waits(loop)["b"]
@@ -76,7 +79,7 @@ def test_the_only_obstacle_is_named_and_without_it_the_job_gets_room(case):
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case["name"])
 def test_looking_for_the_cause_changes_no_decision(case):
     def decisions(*, looks):
-        loop = loop_of(case["world"], mode=case.get("mode", "on"))
+        loop = loop_of(case["world"], **case.get("settings", {}))
         for change in (
             {},
             {"pods": {"late": {"gpus": 1, "queue": "b"}}},
@@ -166,6 +169,7 @@ def test_devices_in_cool_down_are_named():
     [
         {"quotas": {"b": 3}},
         {"quotas": {"b": -1}},
+        {"quotas": {"b": 0, "default-queue": -1}, "pods": {"job": {"queue": "default-queue"}}},
         {"pods": {"own": {"gpus": 1, "queue": "b", "runs": "n"}}},
         {"pods": {"job": {"gpus": 0}}},
         {"pods": {"job": {"spec": {"schedulingGates": [{"name": "later"}]}}}},
@@ -173,7 +177,7 @@ def test_devices_in_cool_down_are_named():
         {"groups": {"job": {"min": 2, "queue": "b"}}, "pods": {"job": {"group": "job", "count": 2}}},
         {"quotas": {"b": {"quota": 3, "spec": {"stopPolicy": "Hold"}}}},
     ],
-    ids=["above", "unlimited", "used", "no gpus", "gated", "incomplete", "gang above", "paused and above"],
+    ids=["above", "unlimited", "remainder", "used", "no gpus", "gated", "incomplete", "gang above", "paused and above"],
 )
 def test_a_job_to_which_no_quota_promises_anything_does_not_count(world):
     assert jobs_within_quota(loop_of(world).cluster) == {}
@@ -200,7 +204,7 @@ def test_the_search_leaves_no_watchers_behind():
 
 def test_every_cause_has_a_case_and_a_row_in_the_manual():
     page = (Path(__file__).parents[4] / "docs/operate/troubleshooting.md").read_text()
-    by_tests = {"EarlierJob", "HeldRoom", "EvictionBackoff", "EvictionRefused", "Unknown", "FormerTerms"}
+    by_tests = {"EarlierJob", "HeldRoom", "EvictionBackoff", "EvictionRefused", "Unknown"}
 
     assert {case["cause"] for case in CASES} | by_tests == set(WaitCause)
     assert [
