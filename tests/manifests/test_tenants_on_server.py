@@ -17,7 +17,7 @@ from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
 from dra_controlplane.installation import await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
-from dra_manifests.administrator import Administrator, documented
+from dra_manifests.administrator import OPERATOR_NAMESPACE, Administrator, documented
 
 pytestmark = pytest.mark.controlplane
 
@@ -94,6 +94,8 @@ def test_a_tenant_names_only_its_own_queue_and_cannot_change_it(tenant: ApiClien
         {"labels": {"priorityClassName": "inference"}},
         {"annotations": {"dra-scheduler.dev/queue": "own"}},
         {"annotations": {"dra-scheduler.dev/max-run-time": "900h"}},
+        {"annotations": {"dra-scheduler.dev/granted": "non-preemptible"}},
+        {"labels": {"dra-scheduler.dev/serves": "true"}},
     ):
         assert "cannot be changed" in refusal(tenant, merged(own, {"metadata": change}))
 
@@ -116,6 +118,38 @@ def test_the_policy_holds_for_those_who_may_write_pod_groups(admin: Administrato
     assert "cannot be changed" in refusal(
         admin.api, group | {"spec": {"queue": "own", "preemptibility": "preemptible"}}
     )
+
+
+@pytest.mark.parametrize("where", ["job", "template", "nowhere"])
+def test_the_minimum_of_a_semi_preemptible_job_can_only_fall(tenant: ApiClient, where: str) -> None:
+    semi = {"metadata": {"labels": {"kai.scheduler/preemptibility": "semi-preemptible"}}}
+    job = manifests.workload("Job", next(NAMES), 0, containers=CONTAINERS, restartPolicy="Never")
+    job = merged(job, {"job": semi, "template": {"spec": {"template": semi}}, "nowhere": {}}[where])
+
+    def edit(minimum: str) -> str:
+        return refusal(tenant, merged(job, {"metadata": {"annotations": {"kai.scheduler/batch-min-member": minimum}}}))
+
+    assert [edit("3"), edit("3"), edit("2")] == ["", "", ""]
+    for raised in ("10", "+4"):
+        assert "cannot be raised" in edit(raised) if where != "nowhere" else not edit(raised)
+
+
+@pytest.mark.usefixtures("tenant")
+def test_only_the_operator_raises_the_minimum_of_a_semi_preemptible_group(admin: Administrator) -> None:
+    role = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_service_account(OPERATOR_NAMESPACE, "dra-podgroups"))
+
+    def group(name: str, **spec: object) -> Json:
+        kind = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup"}
+        return kind | {"metadata": {"name": name}, "spec": {"queue": "own", "preemptibility": name, **spec}}
+
+    for minimum in (3, 3, 2):
+        assert not refusal(admin.api, group("semi-preemptible", minMember=minimum))
+    assert "cannot be raised" in refusal(admin.api, group("semi-preemptible", minMember=4))
+    parts = [{"name": "workers", "minMember": 4}]
+    assert "cannot be raised" in refusal(admin.api, group("semi-preemptible", minMember=2, subGroups=parts))
+    assert not refusal(role, group("semi-preemptible", minMember=4))
+    for minimum in (2, 4):
+        assert not refusal(admin.api, group("preemptible", minMember=minimum))
 
 
 @pytest.mark.usefixtures("tenant")
@@ -150,6 +184,9 @@ def test_orphaning_running_pods_makes_no_room_in_the_queue(admin: Administrator,
     with admin.replicas("scheduler"):
         submit("first")
         wait_until(lambda: "('worker'" in told("first"), "the first pod to be bound")
+
+        (pod,) = tenant.items("v1/pods", namespace="default", selectors={"labelSelector": "app=first"})
+        assert pod["metadata"]["annotations"]["dra-scheduler.dev/granted"] == "preemptible"
 
         tenant.delete("batch/v1/jobs", "first", namespace="default", options={"propagationPolicy": "Orphan"})
         wait_until(lambda: not tenant.find("batch/v1/jobs", "first", namespace="default"), "the pod to be orphaned")

@@ -26,6 +26,11 @@ spec:
     - name: allowed
       expression: >-
         {{ toJson (prepend $tenants.sharedQueues "") }} + [string(namespaceObject.metadata.labels['{{ $tenants.namespaceLabel }}'])]
+    - name: isSemiPreemptible
+      expression: >-
+        oldObject != null && (oldObject.?spec.preemptibility.orValue('') == 'semi-preemptible' ||
+        oldObject.metadata.?labels['kai.scheduler/preemptibility'].orValue('') == 'semi-preemptible' ||
+        oldObject.?spec.?template.?metadata.?labels[?'kai.scheduler/preemptibility'].orValue('') == 'semi-preemptible')
   validations:
     # Volcano fills in the queue `default`, which names none of ours.
     - message: this namespace may not use that queue
@@ -46,6 +51,23 @@ spec:
       expression: >-
         oldObject == null ||
         object.metadata.?annotations['dra-scheduler.dev/max-run-time'] == oldObject.metadata.?annotations['dra-scheduler.dev/max-run-time']
+    - message: the label dra-scheduler.dev/serves and the annotation dra-scheduler.dev/granted cannot be changed
+      expression: >-
+        oldObject == null ||
+        object.metadata.?labels['dra-scheduler.dev/serves'] == oldObject.metadata.?labels['dra-scheduler.dev/serves'] &&
+        object.metadata.?annotations['dra-scheduler.dev/granted'] == oldObject.metadata.?annotations['dra-scheduler.dev/granted']
+    - message: the minimum of a semi-preemptible job cannot be raised (annotation kai.scheduler/batch-min-member)
+      expression: >-
+        !variables.isSemiPreemptible ||
+        [[object, oldObject].map(one, one.metadata.?annotations['kai.scheduler/batch-min-member'].orValue('1'))].all(pair,
+        pair[0] == pair[1] || pair.all(text, text.matches('^[0-9]{1,9}$')) && int(pair[0]) < int(pair[1]))
+    # The role podgroups only follows a workload's own size.
+    - message: the minimum of a semi-preemptible PodGroup cannot be raised, nor its subgroups changed
+      expression: >-
+        !variables.isSemiPreemptible || request.resource.group != 'scheduling.run.ai' ||
+        request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:dra-podgroups' ||
+        object.?spec.subGroups == oldObject.?spec.subGroups && ['minMember', 'minSubGroup'].all(key,
+        object.?spec[key] == oldObject.?spec[key] || object.?spec[key].orValue(2147483647) < oldObject.?spec[key].orValue(0))
     # A guest is charged to no queue.
     - message: pods in this namespace cannot be guests (annotation dra-scheduler.dev/guest)
       expression: >-
