@@ -16,6 +16,7 @@ from dra_binder.settings import ATTEMPTS
 from dra_binder.steps import Unbound, post_binding, read_pod
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Sleep
+from dra_scheduling.model.metadata.grant import with_grant
 from dra_scheduling.model.metadata.kept_queue import with_kept_queue
 from dra_scheduling.model.metadata.run_limit import with_run_limit
 from dra_scheduling.model.pods import Pod
@@ -38,10 +39,12 @@ class DirectPorts(msgspec.Struct, frozen=True, kw_only=True):
 class DirectBind:
     """The bind of one pod, which is given at the newest version known."""
 
-    __slots__ = ("_is_in_doubt", "_node", "_pod", "_ports", "_queue", "_run_limit")
+    __slots__ = ("_grant", "_is_in_doubt", "_node", "_pod", "_ports", "_queue", "_run_limit")
 
-    def __init__(self, ports: DirectPorts, pod: Pod, node: str, queue: str = "", run_limit: str = "") -> None:
-        self._queue, self._run_limit = queue, run_limit
+    def __init__(
+        self, ports: DirectPorts, pod: Pod, node: str, queue: str = "", run_limit: str = "", grant: str = ""
+    ) -> None:
+        self._queue, self._run_limit, self._grant = queue, run_limit, grant
         self._ports = ports
         self._pod = pod
         self._node = node
@@ -71,7 +74,7 @@ class DirectBind:
             if others is not None and (obstacle := others.for_room(self._pod, self._node)) is not None:
                 # Deciding again costs no write. An earlier Binding has to be revoked first.
                 return GiveUp(obstacle.reason) if self._is_in_doubt else Gone(obstacle.reason)
-            before = with_run_limit(with_kept_queue(self._pod, self._queue), self._run_limit)
+            before = with_grant(with_run_limit(with_kept_queue(self._pod, self._queue), self._run_limit), self._grant)
             try:
                 end = await post_binding(self._ports.pods, before, self._node, before.metadata.resource_version)
             except ApiError as error:

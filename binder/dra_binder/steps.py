@@ -18,6 +18,7 @@ from dra_kube.retry import Backoff
 from dra_scheduling.model.claims import CLAIM_FINALIZER, AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.grant import grant_text, with_grant
 from dra_scheduling.model.metadata.kept_queue import kept_queue, with_kept_queue
 from dra_scheduling.model.metadata.revocations import revocation_of
 from dra_scheduling.model.metadata.run_limit import run_limit, with_run_limit
@@ -150,7 +151,7 @@ async def post_binding(pods: PodBinder, pod: Pod, node: str, version: str = "") 
 async def bind(ports: Ports, request: BindRequest, plan: Plan) -> Bound | Stop:
     """Bind the pod; after an unclear answer the pod itself says whether it is bound."""
     annotated = with_run_limit(with_kept_queue(plan.pod, kept_queue(request)), run_limit(request))
-    end = await post_binding(ports.pods, annotated, plan.node)
+    end = await post_binding(ports.pods, with_grant(annotated, grant_text(request)), plan.node)
     if isinstance(end, Bound):
         return end
     if isinstance(end.found, ApiError):

@@ -20,6 +20,7 @@ from dra_scheduling.devices.node_allocatable_resources import by_container
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.grant import GRANT, grant_text
 from dra_scheduling.model.metadata.kept_queue import KEPT_QUEUE, kept_queue
 from dra_scheduling.model.metadata.run_limit import RUN_LIMIT, run_limit
 from dra_scheduling.model.persistent_volumes import (
@@ -239,11 +240,12 @@ async def _patch(api: Api, path: str, body: Json) -> Json:
 
 
 def binding_of(pod: Pod, node: str, version: str = "") -> Json:
-    """Return the Binding of the pod to the node, with the queue and the run limit that the pod is to keep."""
+    """Return the Binding of the pod to the node, with the queue, run limit and grant that the pod is to keep."""
     meta = pod.metadata
     metadata: Json = {"name": meta.name, "namespace": meta.namespace, "uid": meta.uid, "resourceVersion": version}
     if queue := kept_queue(pod):
-        metadata["annotations"] = {KEPT_QUEUE: queue} | ({RUN_LIMIT: limit} if (limit := run_limit(pod)) else {})
+        kept = {KEPT_QUEUE: queue, RUN_LIMIT: run_limit(pod), GRANT: grant_text(pod)}
+        metadata["annotations"] = {key: text for key, text in kept.items() if text}
     return {
         "apiVersion": "v1",
         "kind": "Binding",

@@ -7,6 +7,7 @@ from dra_scheduling.jobs.owners.job_labels import ANNOTATION_FIELDS, LABEL_FIELD
 from dra_scheduling.jobs.run_time_annotations import TIME_ANNOTATIONS
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL, SUBGROUP_LABEL
 from dra_scheduling.model.metadata.fractions import CONTAINER_NAME, FRACTION_ANNOTATIONS
+from dra_scheduling.model.metadata.grant import GRANT
 from dra_scheduling.model.metadata.kept_queue import KEPT_QUEUE
 
 SIMILARITY = 0.9
@@ -28,7 +29,7 @@ EQUIVALENTS = {
     **{one + key.partition("/")[2]: key for key in PLACES if key.startswith(PREFIXES) for one in PREFIXES},
     **{f"kai.scheduler/{key}": key for key in FRACTION_ANNOTATIONS},
     "scheduling.volcano.sh/queue-name": QUEUE_LABEL,
-    KEPT_QUEUE: "",  # The scheduler writes this one.
+    **dict.fromkeys((KEPT_QUEUE, GRANT), ""),  # The scheduler writes these.
 }
 
 

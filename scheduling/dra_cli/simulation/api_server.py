@@ -16,6 +16,7 @@ from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.claim_releases import ClaimRelease
+from dra_scheduling.model.metadata.grant import with_grant
 from dra_scheduling.model.metadata.kept_queue import with_kept_queue
 from dra_scheduling.model.metadata.run_limit import with_run_limit
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
@@ -106,7 +107,7 @@ class SimulatedApi:
         request = self.write_request(assignment)
         if (pod := self.allocate(request, assignment.pod)) is not None:
             ready = replace(pod.status, conditions=(PodCondition(READY, "True"),))
-            pod = with_run_limit(pod, assignment.run_limit)
+            pod = with_grant(with_run_limit(pod, assignment.run_limit), assignment.grant)
             self.put(with_kept_queue(replace(pod, status=ready), assignment.queue))
             self.set_phase(request, SUCCEEDED)
 

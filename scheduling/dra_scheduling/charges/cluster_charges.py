@@ -168,8 +168,19 @@ class ClusterCharges:
         if found := self.protection.reason(pod, job):
             return found
         is_waiting = self.protection and (placed or self.sources.placements.commitment_of(pod.key) is None)
-        has_quota = is_waiting and self.would_protect([one.pod for one in placed] or [pod], placed)
+        if not (is_waiting and self.protection.may_borrow(pod, job)) or (book := self.book()) is None:
+            return Protection.NONE
+        pods = [one.pod for one in placed] or [pod]
+        amounts = _taken_at(book, placed) if placed else self.demand(pods)
+        has_quota = self.would_protect(pods, placed) or self.protection.would_be_first(book, pod, job, amounts)
         return Protection.QUOTA if has_quota else Protection.NONE
+
+    def grant_for(self, pod: Pod) -> str:
+        """Return the annotation with the terms that a pod, which has its place, keeps once it is bound."""
+        job = self.sources.jobs.job_of(pod)
+        if job.preemptibility == SEMI_PREEMPTIBLE and not self.sources.jobs.serves(pod):
+            self.settle_protection()
+        return "" if job.manager else str(self.protection.grant(pod, job))
 
     def is_preemptible(self, pod: Pod, job: Job | None = None) -> bool:
         """Whether the pod needs and uses no quota. To learn whether it can be a victim, ask `why_protected`."""
@@ -197,7 +208,7 @@ class ClusterCharges:
         """Whether a preemptible pod could be protected once other pods have ended."""
         if not self.protection.may_borrow(pod, job):
             return job.preemptibility == SEMI_PREEMPTIBLE
-        return job.is_gang or self.protection.has_quota(job, self.demand((pod,)) or self.held_by((pod,)))
+        return job.is_gang or self.protection.fits_quota(job, self.demand((pod,)) or self.held_by((pod,)))
 
     def settle_protection(self) -> None:
         """Bring the `protection` up to date, so that its watchers hear of all changes."""

@@ -1,14 +1,18 @@
 """Which pods are preemptible, where their job alone does not decide that.
 
 A replica that `may_borrow` needs no quota to start, and is protected while it has some. Any other semi-preemptible job
-needs quota for its minimum, and its surplus is preemptible. Both follow from the cluster, and no trial changes them.
+needs quota for its minimum, and its surplus is preemptible: see `granted_minimums`. Both follow from the cluster, and
+no trial changes them.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from itertools import takewhile
 from operator import eq
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import seconds_of
@@ -19,20 +23,22 @@ from dra_scheduling.charges.protection import Protection, class_protects, is_inf
 from dra_scheduling.charges.queue_sums import Figure, Stage
 from dra_scheduling.charges.replica_quota import Needs, PlacedReplica, ReplicaQuota, ReplicaRank
 from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey
+from dra_scheduling.jobs.members.granted_minimums import exchangeable, granted_and_moved_up, lowered
+from dra_scheduling.jobs.members.grants import preemptibility_of
 from dra_scheduling.jobs.members.minimum_and_surplus import Parts, minimum_and_surplus, open_end, seniority
 from dra_scheduling.jobs.members.readiness import is_up
 from dra_scheduling.jobs.members.rollouts import RolloutRole
+from dra_scheduling.jobs.members.tenures import NOT_YET, bound_time
 from dra_scheduling.jobs.services import WHOLE, ServiceKey
 from dra_scheduling.model.crds.podgroups import SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.grant import Grant
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import INFINITE, Amounts, has_devices
 
 Subject = JobKey | ObjectKey
 """What is read at once: a job, or a replica that is a pod by itself."""
-_Turn = tuple[bool, float, ReplicaRank]
-_NOT_YET = "~"
-"""Sorts after every time."""
+_Turn = tuple[bool, bool, float, ReplicaRank]
 
 
 class _End(NamedTuple):
@@ -48,16 +54,26 @@ class _Reading(NamedTuple):
     surplus: frozenset[ObjectKey] = frozenset()
     service: ServiceKey | None = None
     replicas: tuple[PlacedReplica, ...] = ()
-    founded: str = ""
+    founded: tuple[str, ...] = ()
     head_created: float = 0.0
     """When its head was created, if all its pods are ready. The newest such job gets all requests of the service."""
     has_head: bool = False
+    is_first_only: bool = False
+    """Whether no written quota covers its replicas, so that only the first of the service is protected."""
 
     @property
     def turn(self) -> _Turn:
         """The lowest has the first replica of its service."""
         rank = self.replicas[0].rank
-        return rank.role is RolloutRole.SURGE, -self.head_created, rank._replace(role=RolloutRole.NONE)
+        is_surge = rank.role is RolloutRole.SURGE
+        return self.is_first_only, is_surge, -self.head_created, rank._replace(role=RolloutRole.NONE)
+
+
+class _Minimum(NamedTuple):
+    """The protected members of a semi-preemptible job that also has others."""
+
+    by_leaf: Counter[str]
+    exchangeable: dict[ObjectKey, Needs]
 
 
 _NOTHING = _Reading()
@@ -76,6 +92,11 @@ class ProtectedPods:
         self.ceded: set[ObjectKey] = set()
         """The pods of non-preemptible services that borrow, because another service's first replica has their quota."""
         self._surplus: set[ObjectKey] = set()
+        """The members of semi-preemptible jobs that borrow, unless they are `in_quota`."""
+        self.exchangeable: dict[ObjectKey, Needs] = {}
+        """The protected members that may go as surplus, since another one then takes their place in the minimum."""
+        self._minimums: dict[JobKey, _Minimum] = {}
+        self._stale_minimums: set[Subject] = set()
         self._subjects: dict[ObjectKey, Subject] = {}
         self._ranks: dict[ServiceKey, dict[Subject, _Turn]] = {}
         self._first: dict[ServiceKey, Subject] = {}
@@ -111,8 +132,26 @@ class ProtectedPods:
         if job.immunity:
             return Protection.MANAGER
         if not self.is_preemptible(pod.key, job) and class_protects(job, has_queues=bool(self._tree)):
-            return Protection.QUOTA if pod.key in self.in_quota else Protection.CLASS
+            is_replica = pod.key in self.in_quota and pod.key not in self._surplus
+            return Protection.QUOTA if is_replica else Protection.CLASS
         return Protection.INFRASTRUCTURE if is_infrastructure(pod) else Protection.NONE
+
+    def as_granted(self, job: Job) -> Job:
+        """Return a running job as victims and staleness see it: its minimum is no more than its protected members."""
+        known = self._minimums.get(job.key) if self._minimums else None
+        root = lowered(job.root, known.by_leaf) if known else job.root
+        return job if root is job.root else replace(job, root=root)
+
+    def grant(self, pod: Pod, job: Job) -> Grant:
+        """Return the terms that a pod keeps once it is bound. It has its place already."""
+        services = self._jobs.services
+        replica = services.replica_of(pod)
+        kind = preemptibility_of(job, serves=replica is not None)
+        if replica is not None:
+            since = services.tenures.since(pod, replica.service)
+            return Grant(kind, serves=True, since="" if since == NOT_YET else since)
+        is_surplus = kind == SEMI_PREEMPTIBLE and self.is_preemptible(pod.key, job)
+        return Grant(kind, above=max(self._jobs.whole(job).root.lacking({}), 1) if is_surplus else 0)
 
     def may_borrow(self, pod: Pod, job: Job) -> bool:
         """Whether the pod is of a replica that is protected within the quota, and borrows beyond it."""
@@ -136,17 +175,25 @@ class ProtectedPods:
 
     def has_room(self, book: ChargeBook, job: Job, amounts: Amounts) -> bool:
         """Whether a new replica with this charge would be protected, at no other replica's cost."""
-        if (known := self.readings.get(job.key)) and known.replicas:
+        if (known := self.readings.get(job.key)) and known.service and not known.is_first_only:
             if known.replicas[0].pods[0] not in self.in_quota:
                 return False
         elif not self.has_quota(job, amounts):
             return False
         return all(amount <= self._left(book, *key) for key, amount in self._needs(job, amounts).items())
 
+    def would_be_first(self, book: ChargeBook, pod: Pod, job: Job, amounts: Amounts) -> bool:
+        """Whether a new replica would be protected as its service's only one. That alone gives no right to evict."""
+        replica = self._jobs.services.replica_of(pod)
+        if replica is None or replica.service in self._first or not self.may_borrow(pod, job):
+            return False
+        is_left = all(amount <= self._left(book, *key) for key, amount in self._needs(job, amounts).items())
+        return is_left and self.fits_quota(job, amounts)
+
     def used(self, queue: str, resource: str) -> int:
         """Return how much of a quota the protected replicas hold."""
         quota = self._quotas.get(self._tree.path(queue)[-1])
-        return 0 if quota is None else quota.used[queue, resource]
+        return 0 if quota is None else quota.used[queue, resource] - quota.of_minimums[queue, resource]
 
     def passes_replicas(self, pod: Pod, job: Job) -> bool:
         """Whether the pod is of a non-preemptible service, which replicas that could borrow never keep from starting.
@@ -160,12 +207,23 @@ class ProtectedPods:
         """Return how much more of a quota is used, for this non-preemptible pod, than the book shows."""
         quota, key = self._quotas.get(self._tree.path(queue)[-1]), (queue, resource)
         if quota is None or pod.key in self.in_quota:
-            return 0
+            return self._passed_on(key)
         # What a trial has evicted is out of the book already.
         gone = (one.key for one in self._jobs.rollouts.pods(self._touched & self.in_quota) if not self._stays(one))
         freed = sum(one.own.get(key, 0) for one in map(quota.protected.get, gone) if one and not one.rank.role)
         more = quota.ceded[key] - quota.lent[key] + freed
-        return more if self.passes_replicas(pod, self._jobs.job_of(pod)) else max(more, 0)
+        return self._passed_on(key) + (more if self.passes_replicas(pod, self._jobs.job_of(pod)) else max(more, 0))
+
+    def _passed_on(self, quota: tuple[str, str]) -> int:
+        """Return the quota of members that a trial has evicted, and whose places in the minimum others will take."""
+        pods = self._sources.placements.pods
+
+        def stays(key: ObjectKey) -> bool:
+            return key in pods and self._stays(pods[key])
+
+        gone = (key for key in self.exchangeable.keys() & self._touched if not stays(key))
+        passed = (key for key in gone if any(map(stays, self.readings[self._subjects[key]].pods)))
+        return sum(self.exchangeable[key].get(quota, 0) for key in passed)
 
     def touch(self, keys: Iterable[ObjectKey]) -> None:
         """Note that these pods or held places, or their charges, may have changed."""
@@ -214,6 +272,8 @@ class ProtectedPods:
             for top in self._quotas.keys() & (tops | above):
                 self._quotas[top].settle(above, partial(self._left, book))
             book.touched_pods |= released
+        while self._stale_minimums:
+            self._follow_minimum(book, self._stale_minimums.pop())
         self._publish(book)
         self._touched, self._mark = set(), book.touched_queues.mark if book else 0
 
@@ -258,7 +318,7 @@ class ProtectedPods:
             return set()
         del end.waiting[key]
         self._ends[subject], self._touched, self._paid = end._replace(last=pod), set(), {}
-        if known.replicas and book is not None:
+        if known.service and book is not None:
             more = self._replicas(book, subject, job, [[pod]], known.replicas)
             self.readings[subject] = known._replace(replicas=(*known.replicas, *more))
         return {subject}
@@ -268,6 +328,7 @@ class ProtectedPods:
         stale, self._stale = self._stale, set()
         stale.update(one for key in self._touched for one in (self._subjects.get(key), self._subject_of(key)) if one)
         self._touched, self._paid = set(), {}
+        self._stale_minimums |= stale
         found = {one: now for one in stale if (now := self._read(book, one)) != self.readings.get(one, _NOTHING)}
         services = set[ServiceKey]()
         for subject in found:
@@ -299,10 +360,12 @@ class ProtectedPods:
         """Hand the subjects' replicas to their top queues, and return these."""
         old, new = list[PlacedReplica](), list[PlacedReplica]()
         for subject in subjects:
-            _, _, service, now, founded, _, has_head = self.readings.get(subject, _NOTHING)
+            _, _, service, now, founded, _, has_head, is_first_only = self.readings.get(subject, _NOTHING)
             if service and self._first[service] == subject:
-                rank = now[0].rank._replace(is_further=False, founded=founded or now[0].rank.created)
-                now = (now[0]._replace(rank=rank), *now[1:])
+                rank = now[0].rank._replace(is_further=False, founded=founded)
+                now = (now[0]._replace(rank=rank), *(() if is_first_only else now[1:]))
+            elif is_first_only:
+                now = ()
             elif has_head:
                 # Another head gets all requests, so these replicas serve no more than unready ones.
                 now = tuple(one._replace(rank=one.rank._replace(is_unready=True)) for one in now)
@@ -323,6 +386,8 @@ class ProtectedPods:
 
     def _flip_replica(self, replica: PlacedReplica) -> None:
         self._flip(self.ceded if replica.is_firm else self.in_quota, replica.pods)
+        if not replica.serves:
+            self._stale_minimums.add(JobKey(*replica.rank.job))
 
     def _flip(self, marked: set[ObjectKey], keys: Iterable[ObjectKey]) -> None:
         marked.symmetric_difference_update(keys)
@@ -348,6 +413,8 @@ class ProtectedPods:
         if isinstance(subject, JobKey):
             job = jobs.get(subject)
             pods = [pod for pod in (jobs.members(job) if job else ()) if self._subject_of(pod.key) != pod.key]
+            # A replica that was bound before an edit has its own terms.
+            pods = [pod for pod in pods if not jobs.serves(pod) or _is_alike(jobs.job_of(pod), job)]
         else:
             pods = [at.pods[subject]] if self._subject_of(subject) == subject else []
             job = jobs.job_of(pods[0]) if pods else None
@@ -364,8 +431,12 @@ class ProtectedPods:
             is_complete = has_head and pods[1:] and all(pod.spec.node_name and is_up(pod) for pod in pods)
             since = seconds_of(pods[0].metadata.creation_timestamp) if is_complete else 0.0
             self._note_end(job, pods, parts)
-            founded = min(map(jobs.service_created, parts[0] or placed), default="")
-            return _Reading(keys, others, replica.service if replicas else None, replicas, founded, since, has_head)
+            if not replicas:
+                return _Reading(keys, others, has_head=has_head)
+            running = min(jobs.services.tenures.since(pod, replica.service) for pod in placed)
+            founded = running, min(map(jobs.service_created, parts[0] or placed)) or replicas[0].rank.created
+            is_first_only = not self._is_written(job, sum_of(_charges(book, job, replicas[0].pods).values()))
+            return _Reading(keys, others, replica.service, replicas, founded, since, has_head, is_first_only)
         if job.preemptibility != SEMI_PREEMPTIBLE:
             return _NOTHING
         # Until the minimum is placed, any waiting member may become part of it.
@@ -373,7 +444,58 @@ class ProtectedPods:
         if has_minimum:
             self._note_end(job, pods, parts)
         among = keys if has_minimum else frozenset(pod.key for pod in placed)
-        return _Reading(keys, among.difference(pod.key for pod in parts[0]))
+        if book is None or job.manager or job.queue not in self._tree.attached:
+            return _Reading(keys, among.difference(pod.key for pod in parts[0]))
+        granted, moved_up = granted_and_moved_up(job, sorted(parts[0], key=partial(seniority, jobs)))
+        surplus = among.difference(pod.key for pod in granted)
+        return _Reading(keys, surplus, replicas=tuple(self._moved_up(book, job, moved_up, surplus)))
+
+    def _moved_up(
+        self, book: ChargeBook, job: Job, parts: Parts, surplus: frozenset[ObjectKey]
+    ) -> Iterator[PlacedReplica]:
+        """Yield members that get quota before any replica, in the order in which they were bound."""
+        bound, after, top = "", None, self._tree.path(job.queue)[-1]
+        for number, pods in enumerate(parts):
+            bound, keys = max(bound, *map(bound_time, pods)), tuple(pod.key for pod in pods)
+            rank = ReplicaRank(RolloutRole.SUCCESSOR, False, False, (), bound, job.key, number)  # noqa: FBT003 - a sort key
+            charges = _charges(book, job, keys)
+            unpaid = (key for key in charges if key and not self._is_paid(book, key, surplus))
+            shared = {key: self._needs(job, charges[key]) for key in unpaid}
+            yield PlacedReplica(rank, top, keys, self._needs(job, charges[None]), shared, after, serves=False)
+            after = keys[0]
+
+    def _follow_minimum(self, book: ChargeBook | None, subject: Subject) -> None:
+        if not isinstance(subject, JobKey):
+            return
+        reading, job = self.readings.get(subject, _NOTHING), self._jobs.get(subject)
+        is_training = job and job.preemptibility == SEMI_PREEMPTIBLE and reading.surplus and not reading.service
+        now = self._minimum(book, self._jobs.whole(job), reading) if job and is_training else None
+        if (before := exchange(self._minimums, subject, now)) != now:
+            for key in before.exchangeable if before else ():
+                self.exchangeable.pop(key, None)
+            self.exchangeable.update(now.exchangeable if now else {})
+            self.reconsider(reading.pods)
+
+    def _minimum(self, book: ChargeBook | None, job: Job, reading: _Reading) -> _Minimum | None:
+        jobs, at = self._jobs, self._sources.placements
+        placed = [pod for pod in jobs.rollouts.pods(reading.pods) if at.commitment_of(pod.key)]
+        borrowing = reading.surplus - self.in_quota
+        kept = [pod for pod in placed if pod.key not in borrowing and self._stays(pod)]
+        # Victims count: until they are gone, the gang seems to have met a raised minimum.
+        if not 0 < len(kept) < len(placed):
+            return None
+
+        def size(pod: Pod) -> Amounts:
+            return sum_of(_charges(book, job, [pod.key]).values()) if book else {}
+
+        leaf_of, holds = partial(jobs.leaf_of, job), self._sources.holds
+        spare = [pod for pod in placed if pod.key in borrowing and self._stays(pod)]
+        # A held place must not be all that stays, and a member that moves up needs quota.
+        is_safe = not (holds and holds.has_for(job.key)) and (
+            book is None or self.fits_quota(job, sum_of(map(size, kept)))
+        )
+        found = exchangeable(job, kept, spare, leaf_of, size) if is_safe else ()
+        return _Minimum(Counter(map(leaf_of, kept)), {pod.key: self._needs(job, size(pod)) for pod in found})
 
     def _note_end(self, job: Job, pods: Sequence[Pod], parts: Parts) -> None:
         if parts[0] and (last := open_end(self._jobs, job, parts)):
@@ -399,7 +521,7 @@ class ProtectedPods:
             is_firm = first.is_firm if first else is_surge and not any(map(self.is_surge, pods))
             keys = (*sorted(pod.key for pod in pods), *(() if first or is_firm else held))
             charges = _charges(book, job, keys)
-            if first is None and not self.has_quota(job, sum_of(charges.values())):
+            if first is None and not self.fits_quota(job, sum_of(charges.values())):
                 return
             is_unready = len(keys) > len(pods) or not self._are_ready(pods)
             created = min(pod.metadata.creation_timestamp for pod in pods)
@@ -410,7 +532,7 @@ class ProtectedPods:
                 max(role, first.rank.role) if first else role,
                 is_further=True,
                 is_unready=is_unready,
-                founded="",
+                founded=(),
                 created=created,
                 job=subject,
                 part=number,
@@ -421,7 +543,7 @@ class ProtectedPods:
             own, after = self._needs(job, charges[None]), first.pods[0] if first else None
             # A shared claim would stay non-preemptible through its other users.
             may_cede = len(charges) == 1 and self._may_cede(pods[0], job)
-            started = min(pod.status.start_time or _NOT_YET for pod in pods) if may_cede else ""
+            started = min(pod.status.start_time or NOT_YET for pod in pods) if may_cede else ""
             top = self._tree.path(job.queue)[-1]
             yield (replica := PlacedReplica(rank, top, keys, own, shared, after, is_firm, started))
             first = first or replica
@@ -432,22 +554,27 @@ class ProtectedPods:
         replicas = set(filter(None, map(services.replica_of, pods)))
         return all(pod.spec.node_name and is_up(pod) for pod in pods) and all(map(services.is_ready, replicas))
 
-    def _is_paid(self, book: ChargeBook, claim: ObjectKey) -> bool:
+    def _is_paid(self, book: ChargeBook, claim: ObjectKey, surplus: frozenset[ObjectKey] = frozenset()) -> bool:
         """Whether a pod uses the claim that is non-preemptible in any case."""
         if claim not in self._paid:
-            pods = (self._sources.placements.pods[key] for key in book.pods_of[claim] - self._surplus)
+            pods = (self._sources.placements.pods[key] for key in book.pods_of[claim] - self._surplus - surplus)
             users = ((pod, self._jobs.job_of(pod)) for pod in pods if self._stays(pod))
             self._paid[claim] = not all(job.may_borrow_whole or self.may_borrow(pod, job) for pod, job in users)
         return self._paid[claim]
 
     def has_quota(self, job: Job, amounts: Amounts) -> bool:
-        """Whether the quota could cover the amounts. By default an omitted cpu or memory protects nothing."""
+        """Whether the quota could cover any replica of this size. An omitted cpu or memory covers only a first one."""
+        return self.fits_quota(job, amounts) and self._is_written(job, amounts)
+
+    def fits_quota(self, job: Job, amounts: Amounts) -> bool:
+        """Whether the quota could cover the amounts, if only because it is unlimited."""
         tree = self._tree
-        if job.queue not in tree.attached:
-            return False
-        if any(one > tree.terms(key[0]).allowance(key[1]).quota for key, one in self._needs(job, amounts).items()):
-            return False
-        written = tree.terms(job.queue).paths
+        return job.queue in tree.attached and all(
+            one <= tree.terms(key[0]).allowance(key[1]).quota for key, one in self._needs(job, amounts).items()
+        )
+
+    def _is_written(self, job: Job, amounts: Amounts) -> bool:
+        written = self._tree.terms(job.queue).paths
         return has_devices(amounts) or not job.may_borrow_whole or any(name in written for name in amounts)
 
     def _needs(self, job: Job, amounts: Amounts) -> Needs:
@@ -460,6 +587,10 @@ class ProtectedPods:
 
     def _left(self, book: ChargeBook, queue: str, name: str) -> int:
         return self._tree.terms(queue).allowance(name).quota - book.sums.get(queue, Figure.NON_PREEMPTIBLE).get(name, 0)
+
+
+def _is_alike(own: Job, group: Job | None) -> bool:
+    return group is not None and own.preemptibility == group.preemptibility
 
 
 def _charges(book: ChargeBook, job: Job, keys: Sequence[ObjectKey]) -> dict[ObjectKey | None, Amounts]:

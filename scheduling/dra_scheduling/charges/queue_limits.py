@@ -374,7 +374,7 @@ class QueueLimits:
 
     def _beside_replicas(self, pod: Pod, ceiling: Ceiling) -> Ceiling:
         protection = self._charges.protection
-        if ceiling.reason != OVER_QUOTA or not protection.in_quota:
+        if ceiling.reason != OVER_QUOTA or not (protection.in_quota or protection.exchangeable):
             return ceiling
         return ceiling._replace(used=ceiling.used + protection.correction(pod, ceiling.queue, ceiling.resource))
 

@@ -26,8 +26,8 @@ class ReplicaRank(NamedTuple):
     is_further: bool
     """Whether another replica of its service comes before it."""
     is_unready: bool
-    founded: str
-    """When the service of a first replica was created, so that it keeps its quota when its pods are replaced."""
+    founded: tuple[str, ...]
+    """Since when the service of a first replica has been running, through replaced pods, and when it was created."""
     created: str
     job: tuple[str, ...]
     part: int
@@ -51,12 +51,14 @@ class PlacedReplica(NamedTuple):
     """Whether it is non-preemptible whatever the quota is, unless it cedes."""
     started: str = ""
     """Empty if it never cedes."""
+    serves: bool = True
+    """False for members that have moved up into the minimum of a semi-preemptible job."""
 
     def cedes_to(self, first: ReplicaRank) -> bool:
-        """Whether it came after the service of that first replica. If it is a first one too, also after the pod."""
+        """Whether it started after the service of that first replica. If it is a first one too, also after the pod."""
         own = self.rank
         if own.is_further:
-            return self.started >= first.founded
+            return self.started >= first.founded[0]
         return own.founded >= first.founded and self.started >= first.created and own.is_unready >= first.is_unready
 
 
@@ -77,6 +79,8 @@ class ReplicaQuota:
         self._room: dict[str, dict[str, int]] = {}
         self.used = Counter[tuple[str, str]]()
         self.ceded = Counter[tuple[str, str]]()
+        self.of_minimums = Counter[tuple[str, str]]()
+        """The part of `used` that does not serve, without shared claims."""
         self.lent = Counter[tuple[str, str]]()
         """The part of `used` by replicas that need no quota to run, without their shared claims."""
         self._claims: dict[ObjectKey, int] = {}
@@ -190,5 +194,7 @@ class ReplicaQuota:
                 self.used[key] += sign * amount
         for key, amount in () if replica.rank.role else replica.own.items():
             self.lent[key] += sign * amount
+        for key, amount in () if replica.serves else replica.own.items():
+            self.of_minimums[key] += sign * amount
         exchange(self.protected, replica.pods[0], replica if sign > 0 else None)
         self._flip(replica)

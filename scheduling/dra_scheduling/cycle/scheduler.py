@@ -223,6 +223,7 @@ class Scheduler(OldScheduler):
     def _advance(self, now: float) -> None:
         loop = self._loop
         loop.cooldown.advance(now)
+        loop.cluster.jobs.services.tenures.advance(now)
         self._advanced_to = now if loop.plan is None else None
         for part in self._hooks.advancing if loop.plan is None else ():
             if change := part.advance(now):

@@ -34,6 +34,7 @@ from dra_scheduling.cycle.pending.pending_pods import PendingState
 from dra_scheduling.cycle.search_policy import PausedSearch
 from dra_scheduling.devices.ledger import Charge, Holder
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.members.tenures import TenureState
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.crds.holds import Hold
@@ -66,6 +67,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     maintenance_time: float | None = None
     cooldown: tuple[tuple[DeviceID, float], ...] = ()
     charges: tuple[tuple[DeviceID, Charge], ...] = ()
+    tenures: TenureState = ()
     kept_queues: dict[str, str] = field(default_factory=dict)
     last_charges: tuple[LastCharge, ...] = ()
     forced_deletions: tuple[PodCooldown, ...] = ()

@@ -92,6 +92,7 @@ class Wiring:
             cluster.set_time(known.maintenance_time)
         for value in (*objects, *known.leaders.objects):
             cluster.apply(value)
+        cluster.jobs.services.tenures.restore(known.tenures)
         if state is not None:
             _count_decided(cluster, state)
         self.cooldown.restart(known.cooldown)
@@ -253,6 +254,7 @@ class Wiring:
             is_leading=is_leading,
             cooldown=self.cooldown.state,
             charges=cluster.ledger.charges,
+            tenures=cluster.jobs.services.tenures.state,
             kept_queues=dict(cluster.jobs.kept_queues.remembered),
             last_charges=cluster.charges.state,
             assignments=cluster.placements.assumed(),

@@ -26,6 +26,7 @@ from dra_scheduling.jobs.job import (
 )
 from dra_scheduling.jobs.job_names import WorkloadName, job_name, with_job_names
 from dra_scheduling.jobs.kept_queues import KeptQueues, is_loose
+from dra_scheduling.jobs.members.grants import GroupGrants, as_bound
 from dra_scheduling.jobs.members.leftover_names import LeftoverNames
 from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
 from dra_scheduling.jobs.members.membership import (
@@ -125,7 +126,7 @@ class JobIndex:
         self._owners, self._siblings = OwnerIndex(self._keep_queues, self.retime), Siblings()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
         self.drivers, self.kept_queues = DriverIndex(placements.pods), KeptQueues()
-        self.services, self.sweeps = ServiceIndex(), SweepLimits()
+        self.services, self.sweeps, self._grants = ServiceIndex(), SweepLimits(), GroupGrants()
         facts = PodFacts(
             lambda pod: self._owners.former_lineage(pod).kind,
             lambda pod: self._description(self.membership(pod)).is_spare,
@@ -222,7 +223,8 @@ class JobIndex:
 
     def job_of(self, pod: Pod) -> Job:
         """Return the job of any pod."""
-        return self.group_of(pod) or self._lone_job(pod)
+        job = self.group_of(pod) or self._lone_job(pod)
+        return as_bound(job, pod) if pod.spec.node_name and self._has_queues else job
 
     def name_of(self, key: JobKey) -> WorkloadName:
         """Return the name that people know a job by: that of its workload, if its group was made for one."""
@@ -471,6 +473,7 @@ class JobIndex:
             self._leave(key)
         if membership is not None:
             self._join(pod, membership)
+        self._settle_each(self._grants.set_pod(key, pod, membership.job if membership and self._has_queues else None))
         self._follow_counts(self._lifecycles.set_pod(key, pod, membership))
         self._follow_admissions(admitted)
         self._set_replica(pod, lineage)
@@ -491,6 +494,7 @@ class JobIndex:
         if key in self._memberships:
             admitted = self.kueue.remove_pod(key)
             self._leave(key)
+            self._settle_each(self._grants.set_pod(key, None, None))
             self._follow_counts(self._lifecycles.set_pod(key, None, None))
             self._follow_admissions(admitted)
             self._siblings.follow(key, None)
@@ -879,7 +883,7 @@ class JobIndex:
         else:
             self._jobs.pop(key, None)
         if (after := self._jobs.get(key)) is not None:
-            after = self._jobs[key] = self.remainder.applied_to(after)
+            after = self._jobs[key] = self._grants.applied_to(self.remainder.applied_to(after))
         if after == before:
             return
         move_member(self._by_namespace, key, key.namespace if before else None, key.namespace if after else None)

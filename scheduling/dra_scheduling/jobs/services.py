@@ -7,6 +7,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.jobs.families.family import WHOLE, Replica, ServiceKey
 from dra_scheduling.jobs.members.readiness import is_available
+from dra_scheduling.jobs.members.tenures import Tenures
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
@@ -30,6 +31,7 @@ class ServiceIndex:
         self._ready: dict[ServiceKey, list[Replica]] = {}
         self._indispensable: dict[ServiceKey, set[ObjectKey]] = {}
         self._cohorts: dict[ServiceKey, dict[tuple[str, bool], int]] = {}
+        self.tenures = Tenures()
         self.unbound: dict[ServiceKey, set[ObjectKey]] = {}
         self.watchers: list[Callable[[Replica], object]] = []
         """Each is called with a replica whose pods have changed, which may be before the placements see that."""
@@ -94,11 +96,13 @@ class ServiceIndex:
     def set_pod(self, pod: Pod, replica: Replica, needed: int) -> None:
         """Take over a pod of a replica that works with `needed` pods."""
         meta, node = pod.metadata, pod.spec.node_name
+        self.tenures.set_pod(pod, replica.service)
         self._set(pod.key, _Member(replica, needed, is_available(pod), (meta.uid, node, meta.is_deleting)))
 
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget a pod, if it is known."""
         if key in self._members:
+            self.tenures.remove_pod(key)
             self._set(key, None)
 
     def _is_redundant(self, service: ServiceKey) -> bool:

@@ -42,6 +42,8 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     """The queue that the pod keeps once it is bound; empty in a cluster without Queues."""
     run_limit: str = ""
     """The annotation with the `maxRunTime` that it is bound under; empty if it has none."""
+    grant: str = ""
+    """The annotation with the preemptibility that it keeps; empty without a `queue`."""
 
     @property
     def is_plain(self) -> bool:

@@ -71,6 +71,8 @@ class VictimAttributes(NamedTuple):
     is_overrun: bool = False
     """Whether it has outrun its queue's `maxRunTime`."""
     protection: Protection = Protection.NONE
+    is_exchangeable: bool = False
+    """Whether it may go as surplus despite its `protection`, since another member takes its place in the minimum."""
 
     @property
     def may_move(self) -> bool:
@@ -90,9 +92,10 @@ class Occupant:
         self.pod, self.node, self.hold = pod, node, hold
         job = cluster.jobs.job_of(pod) if hold is None else _job_of(cluster, hold)
         # The places of members that are not created yet are no surplus.
-        self.job = job = cluster.jobs.whole(job) if job.is_gang and hold is None else job
+        self.job = job = _as_running(cluster, job) if hold is None else job
         state = _state_of(cluster, pod) if hold is None else OccupantState.RUNNING
         is_running = state is OccupantState.RUNNING and hold is None
+        is_overrun = cluster.run_limits.is_over(pod, job)
         self.attributes = VictimAttributes(
             state,
             job.queue,
@@ -106,7 +109,8 @@ class Occupant:
             job.names_priority,
             is_in_quota=pod.key in cluster.charges.protection.in_quota,
             harm=harm_of(cluster.jobs, pod, job) if is_running else Harm.RESTART,
-            is_overrun=cluster.run_limits.is_over(pod, job),
+            is_overrun=is_overrun,
+            is_exchangeable=is_running and not is_overrun and pod.key in cluster.charges.protection.exchangeable,
             protection=cluster.charges.protection.reason(pod, job),
         )
         self.is_grouped = job.key.kind != LONE_POD
@@ -159,7 +163,7 @@ class Occupant:
         if self.is_grouped:
             jobs = self._cluster.jobs
             job = jobs.job_of(pod)
-            if self.job != (jobs.whole(job) if job.is_gang else job) or self.has_pod_group != (job.key in jobs.groups):
+            if self.job != _as_running(self._cluster, job) or self.has_pod_group != (job.key in jobs.groups):
                 return False
         if self._read_claims is not None and self._read_claims != self.claims:
             return False
@@ -496,6 +500,10 @@ def _as_pod(hold: Hold, pod: Pod) -> Pod:
 def job_key_of(hold: Hold) -> JobKey:
     """Return the job for which a place is held; the next pod of a controller is a job by itself."""
     return JobKey(*hold.key, LONE_POD) if hold.beneficiary.kind == CONTROLLER else JobKey(*hold.beneficiary)
+
+
+def _as_running(cluster: Cluster, job: Job) -> Job:
+    return cluster.charges.protection.as_granted(cluster.jobs.whole(job)) if job.is_gang else job
 
 
 def _job_of(cluster: Cluster, hold: Hold) -> Job:

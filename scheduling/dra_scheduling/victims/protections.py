@@ -18,7 +18,7 @@ from dra_scheduling.victims.handover import evicting_nominees
 from dra_scheduling.victims.lost_work import end_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.rights import BEING_BOUND, RANKED_ABOVE, Rights
+from dra_scheduling.victims.rights import BEING_BOUND, NOT_PREEMPTIBLE, RANKED_ABOVE, Rights
 
 OVERDUE_SECONDS = 30.0
 """So long after the end of its grace period, nobody counts on a pod to go."""
@@ -50,7 +50,9 @@ class Protections:
 
     def without(self, units: Sequence[Unit], protected: Mapping[Unit, str]) -> list[Unit]:
         """Note why the `protected` units stay, and return the others."""
-        self._reasons |= {one: why for unit, why in protected.items() for one in unit.occupants}
+        stay = ((one, why) for unit, why in protected.items() for one in unit.occupants)
+        # The surplus of a semi-preemptible gang may still go by itself.
+        self._reasons |= {one: why for one, why in stay if why != NOT_PREEMPTIBLE or one.attributes.protection}
         return [unit for unit in units if unit not in protected]
 
     def spared(self, victims: Sequence[Occupant], highest: Tier) -> Counter[str]:
@@ -127,9 +129,14 @@ class Protections:
             return "in a gang with guests"
         if self._rights.must_move(unit) and (why := self.pin(unit)):
             return why
-        of_job = (of_members and of_members[0]) or self._min_runtime(unit) or self._pause(unit)
+        of_job = (of_members and of_members[0]) or self._minimum(unit) or self._min_runtime(unit) or self._pause(unit)
         why = of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
         return why or (self._service(unit) if self._has_services else "")
+
+    def _minimum(self, unit: Unit) -> str:
+        """Protect a semi-preemptible gang as a whole, although each of its members could go."""
+        has_minimum = not unit.is_surplus and any(one.attributes.is_exchangeable for one in unit.occupants)
+        return NOT_PREEMPTIBLE if has_minimum and not self._is_system else ""
 
     def _service(self, unit: Unit) -> str:
         if why := self._rights.against_services((unit,)).get(unit):

@@ -169,7 +169,8 @@ class Rights:
         """Return why such pods stay, whichever queue they are in; empty if they need not."""
         if attributes.manager == GUESTS and self._cluster.queues and not self._job.manager:
             return GUEST
-        if self.has_moves and attributes.may_move and not attributes.is_infrastructure:
+        may_go = attributes.may_move if self.has_moves else attributes.is_exchangeable
+        if may_go and not attributes.is_infrastructure:
             return ""
         return _EXEMPTIONS.get(attributes.protection, "")
 

@@ -12,7 +12,7 @@ a higher priority takes only what borrows, until the quota shrinks:
   world:
     nodes: {n1: {gpus: 2}}
     quotas: {a: 1}
-    pods: {a-serve1: {runs: n1, started: 10}, a-serve2: {runs: n1}}
+    pods: {a-serve1: {runs: n1}, a-serve2: {runs: n1, started: 10}}
   steps:
     one: {pods: {a-high: {priority: 75}}, evicts: a-serve2, binds: a-high@n1}
     two: {pods: {a-next: {priority: 75}}, waits: {a-next: "serving within their queue's quota: 1"}}
@@ -37,7 +37,7 @@ the quota of a parent holds for all its children:
   world:
     nodes: {n1: {gpus: 2}}
     quotas: {top: 1, a: {quota: 1, parent: top}, b: {quota: 1, parent: top}, c: 1}
-    pods: {a-serve: {runs: n1, started: 10}, b-serve: {runs: n1}}
+    pods: {a-serve: {runs: n1}, b-serve: {runs: n1, started: 10}}
   steps:
     asks: {pods: {c: {priority: 100}}, evicts: b-serve, reason: Reclaim, binds: c@n1}
 
@@ -81,13 +81,15 @@ a waiting replica reclaims without delay:
   steps:
     asks: {pods: {a-serve: {}}, evicts: b, reason: Reclaim, binds: a-serve@n1}
 
-a replica without devices needs a written quota:
+without a written quota, a service without devices keeps one replica:
   world:
-    nodes: {n1: {cpu: 2}}
-    quotas: {a: 1, b: {resources: {cpu: {quota: 1000, limit: -1}}}}
-    pods: {a-serve: &cpu {runs: n1, gpus: 0, cpu: 1}, b-serve: *cpu}
+    nodes: {n1: {cpu: 4}}
+    quotas: {a: 1, b: {resources: {cpu: {quota: 2000, limit: -1}}}}
+    groups: {a: {min: 1, queue: a}, b: {min: 1, queue: b}}
+    pods: {a-serve: &cpu {runs: {n1: 2}, gpus: 0, cpu: 1, group: a}, b-serve: {<<: *cpu, group: b}}
   steps:
-    omitted: {pods: {a-high: &high {priority: 75, gpus: 0, cpu: 1}}, evicts: a-serve, binds: a-high@n1}
+    omitted: {pods: {a-high: &high {priority: 75, gpus: 0, cpu: 1}}, evicts: a-serve-*, binds: a-high@n1}
+    the last: {pods: {a-next: *high}, waits: {a-next: serving within}}
     written: {pods: {b-high: *high}, waits: {b-high: serving within}}
 
 a semi-preemptible service borrows whatever its priority:
@@ -115,7 +117,7 @@ the surplus of a semi-preemptible gang can be a subgroup, also without queues:
     groups: {g: {minGroups: 1, subgroups: {x: {min: 2}, y: {min: 2}}, spec: *semi}}
     pods: {x: {runs: {n1: 2}, group: g/x, started: 10}, y: {runs: {n1: 2}, group: g/y}}
   steps:
-    more than the surplus: {pods: {big: {priority: 75, gpus: 3}}, waits: {big: "not preemptible: 2"}}
+    more than the surplus: {pods: {big: {priority: 75, gpus: 3}}, waits: {big: "the minimum of their gang: 2"}}
     the surplus: {pods: {high: {priority: 76}}, evicts: 2 x-*, binds: high@n1}
 
 a replica within the quota passes the reservation of equal training:
@@ -156,3 +158,96 @@ a semi-preemptible replica within the quota does not move:
     pods: {a-web: {runs: {n1: 1, n2: 1}, replicaOf: web, started: 60, is: semi-preemptible}}
   steps:
     asks: {pods: {b: {gpus: 8}}, waits: {b: serving within}}
+
+the only replica of a database does not give way to a job with GPUs:
+  world: {nodes: {n1: {gpus: 8, cpu: 4}}, quotas: {a: 0, b: 8}, pods: {a-serve: {runs: n1, gpus: 0, cpu: 3}}}
+  steps:
+    asks: {pods: {b: {gpus: 8, cpu: 2}}, waits: {b: serving within}}
+
+any members of a semi-preemptible gang go while its minimum stays:
+  world: &spread
+    nodes: {n1: {gpus: 4}, n2: {gpus: 4}}
+    quotas: {a: 4, b: 4}
+    groups: {g: {min: 1, queue: b, spec: *semi}}
+    pods:
+      b-g: {runs: {n1: 2}, gpus: 2, group: g, started: 900}
+      b-last: &last {runs: n2, gpus: 2, group: g, started: 10}
+      b-firm: {runs: n2, gpus: 2, priority: 100}
+  steps:
+    asks: {pods: {a: {gpus: 4}}, evicts: 2 b-g-*, reason: Reclaim, binds: a@n1}
+    the last is protected: {pods: {b-high: {priority: 75, gpus: 2}}, waits: {b-high: "0 of 2 can be freed"}}
+
+a member does not go in place of a larger one:
+  world:
+    <<: *spread
+    quotas: {a: 4, b: 3}
+    pods: {b-g: {runs: n1, group: g, started: 900}, b-last: *last, b-firm: {runs: n2, gpus: 2, priority: 100}}
+  steps:
+    asks: {pods: {a: {gpus: 4}}, waits: {a: not preemptible}}
+
+a member that another one would replace frees no quota:
+  world: {nodes: {n1: {gpus: 3}}, quotas: {a: 1}, groups: {g: {min: 1, queue: a, spec: *semi}}}
+  steps:
+    starts: {pods: {a-g: {count: 3, group: g}}, binds: 3 a-g-*}
+    asks: {pods: {a-book: {priority: 100}}, waits: {a-book: "2 > 1"}}
+
+the end of the minimum protects no larger member:
+  world: {nodes: {n1: {gpus: 8}}, quotas: {a: 1, b: 7}, groups: {g: {min: 1, queue: a, spec: *semi}}}
+  steps:
+    starts: {pods: {a-small: {group: g}}, binds: a-small@n1}
+    borrows: {pods: {a-x: {group: g, gpus: 7}}, binds: a-x@n1}
+    ends: {finishes: {a-small: Succeeded}}
+    reclaim: {pods: {b: {gpus: 7}}, evicts: a-x, reason: Reclaim, binds: b@n1}
+
+an equal member takes the place of one that has ended:
+  world: {nodes: {n1: {gpus: 2}}, quotas: {a: 1}, groups: {g: {min: 1, queue: a, spec: *semi}}}
+  steps:
+    starts: {pods: {a-g: {count: 2, group: g}}, binds: 2 a-g-*}
+    ends: {finishes: {a-g-00: Failed}}
+    asks: {pods: {a-high: {priority: 75, gpus: 2}}, waits: {a-high: "not preemptible: 1"}}
+
+a raised minimum protects no more members, and the gang runs on without them:
+  world: {nodes: {n1: {gpus: 4}}, quotas: {a: 2, b: 2}, groups: {g: {min: 2, queue: a, spec: *semi}}}
+  steps:
+    starts: {pods: {a-g: {count: 4, group: g}}, binds: 4 a-g-*}
+    raised: {adds: {groups: {g: {min: 4, queue: a, spec: *semi}}}}
+    reclaim: {pods: {b: {gpus: 2}}, evicts: 2 a-g-*, reason: Reclaim, binds: b@n1, seconds: 600}
+
+it takes no quota from a replica either:
+  world: {nodes: {n1: {gpus: 3}}, quotas: {a: 2, b: 1}, groups: {g: {min: 1, queue: a, spec: *semi}}}
+  steps:
+    starts: {pods: {a-g: {count: 2, group: g}, a-serve: {}}, binds: "2 a-g-*, a-serve@n1"}
+    raised: {adds: {groups: {g: {min: 2, queue: a, spec: *semi}}}}
+    reclaim: {pods: {b: {}}, evicts: a-g-*, reason: Reclaim, binds: b@n1}
+
+where nothing is stored, the members that were bound first have the quota:
+  world:
+    nodes: {n1: {gpus: 4}}
+    quotas: {a: 2, b: 2}
+    groups: {g: {min: 4, queue: a, spec: *semi}}
+    pods: {a-first: {runs: {n1: 2}, group: g, started: 900}, a-later: {runs: {n1: 2}, group: g, started: 10}}
+  steps:
+    reclaim: {pods: {b: {gpus: 2}}, evicts: 2 a-later-*, reason: Reclaim, binds: b@n1, seconds: 600}
+
+a lower quota exposes no minimum that was granted:
+  world: {nodes: {n1: {gpus: 3}}, quotas: {a: 2, b: 0}, groups: {g: {min: 2, queue: a, spec: *semi}}}
+  steps:
+    starts: {pods: {a-g: {count: 3, group: g}}, binds: 3 a-g-*}
+    lowered: {adds: {quotas: {a: 0, b: 3}}, pods: {b: {gpus: 2}}, waits: {b: "not preemptible: 2"}}
+
+a gang that is made non-preemptible still borrows, with a new member too:
+  world: {nodes: {n1: {gpus: 4}}, quotas: {a: 1, b: 3}, groups: {g: {min: 3, queue: a}}}
+  steps:
+    starts: {pods: {a-g: {count: 3, group: g}}, binds: 3 a-g-*}
+    edited: {adds: {groups: {g: {min: 3, queue: a, spec: {preemptibility: non-preemptible}}}}}
+    replaces: {removes: [Pod/a-g-00], pods: {a-g-new: {group: g}}, binds: a-g-new@n1}
+    reclaim: {pods: {b: {gpus: 3}}, evicts: 3 a-g-*, reason: Reclaim, binds: b@n1}
+    a new run: {pods: {a-next: {count: 3, group: g}}, waits: {a-next-00: quota for non-preemptible pods}}
+
+pods that go singly each keep their own terms:
+  world: {nodes: {n1: {gpus: 2}}, quotas: {a: 1}, groups: {g: {min: 1, queue: a, spec: {preemptibility: non-preemptible}}}}
+  steps:
+    starts: {pods: {a-1: {group: g}, a-2: {group: g}}, binds: a-1@n1}
+    edited: {adds: {groups: {g: {min: 1, queue: a, spec: {preemptibility: preemptible}}}}, binds: a-2@n1}
+    one: {pods: {a-high: {priority: 75}}, evicts: a-2, binds: a-high@n1}
+    two: {pods: {a-next: {priority: 75}}, waits: {a-next: "not preemptible: 1"}}

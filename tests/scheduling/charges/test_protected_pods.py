@@ -22,6 +22,7 @@ from dra_scheduling.charges import protected_pods
 from dra_scheduling.cluster.pod_placement import NO_HINTS, decide_pod
 from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.jobs.owners.job_labels import SERVES_LABEL
+from dra_scheduling.model.metadata.grant import Grant, grant_of, with_grant
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import key_of, read, write, write_value
 
@@ -40,7 +41,7 @@ def with_defaults(part):
 
 
 def play(case, restarts, more=()):
-    steps = {name: with_defaults(one) | {"restarts": restarts} for name, one in case["steps"].items()}
+    steps = {name: {"restarts": restarts} | with_defaults(one) for name, one in case["steps"].items()}
     scenario = msgspec.convert({"name": "", "world": with_defaults(case["world"]), "steps": steps}, Scenario)
     first = iter([more])
     run = LibraryRun(scenario, lambda found: [*found, *next(first, ())])
@@ -135,15 +136,22 @@ def stateful_set(name, age, of="example.com/v1 Model"):
     return {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": meta}
 
 
-@pytest.mark.parametrize("restarts", [False, True])
-def test_a_service_keeps_its_quota_when_its_pod_is_replaced(restarts):
-    pods = {"a-old": owned("old", 900) | {"runs": "n1"}, "a-late": owned("late", 500) | {"runs": "n1"}}
-    steps = {
-        "update": {"removes": ["Pod/a-old"], "pods": {"a-new": owned("old")}, "binds": "a-new@n1"},
-        "asks": {"pods": {"a-high": {"priority": 75}}, "evicts": "a-late", "binds": "a-high@n1"},
+@pytest.mark.parametrize(("gap", "victim"), [(20, "a-late"), (600, "a-new")], ids=["replaced", "woken up"])
+@pytest.mark.parametrize("of", ["example.com/v1 Model", KSERVE])
+def test_a_service_keeps_its_quota_when_its_pod_is_replaced_but_not_while_it_sleeps(of, gap, victim):
+    pods = {
+        "a-old": owned("old") | {"runs": "n1", "started": 900},
+        "a-late": owned("late") | {"runs": "n1", "started": 500},
     }
-    world = {"nodes": {"n1": {"gpus": 2}}, "quotas": {"a": 1}, "pods": pods}
-    play({"world": world, "steps": steps}, restarts, [stateful_set("old", 900), stateful_set("late", 500)])
+    steps = {
+        "ends": {"removes": ["Pod/a-old"], "seconds": gap},
+        "starts": {"pods": {"a-new": owned("old")}, "binds": "a-new@n1"},
+        "asks": {"restarts": True, "pods": {"b": {}}, "evicts": victim, "reason": "Reclaim", "binds": "b@n1"},
+    }
+    world = {"nodes": {"n1": {"gpus": 2}}, "quotas": {"a": 1, "b": 1}, "priorities": SHIPPED, "pods": pods}
+    play(
+        {"world": world, "steps": steps}, restarts=False, more=[stateful_set("old", 900, of), stateful_set("late", 500)]
+    )
 
 
 def test_an_old_notebook_that_is_resumed_takes_no_quota_from_a_service():
@@ -198,13 +206,15 @@ def test_a_replica_that_has_ceded_its_quota_still_counts_against_it():
 
 @pytest.mark.parametrize(
     ("age", "started", "count", "victim"),
-    [(900, 800, 2, "a-web"), (900, 9, 1, "a-web"), (300, 200, 1, "a-web"), (300, 9, 1, "a-chat*")],
-    ids=["ran before the service", "only replica of the older", "only replica ran before the pod", "came last"],
+    [(900, 800, 2, "a-web"), (900, 9, 1, "a-chat*"), (300, 200, 1, "a-web"), (300, 9, 1, "a-chat*")],
+    ids=["ran before the service", "the older woke up", "only replica ran before the pod", "came last"],
 )
 def test_a_non_preemptible_replica_cedes_its_quota_only_to_what_was_there_first(age, started, count, victim):
     chat = owned("chat", started) | {"runs": {"n1": count}, "started": started}
     steps = {"asks": {"pods": {"b": {"priority": 100}}, "evicts": victim, "reason": "Reclaim", "binds": "b@n1"}}
-    play_beside_chat({"a-web": owned("web", 100) | {"runs": "n1"}, "a-chat": chat}, steps, age, quota=count)
+    play_beside_chat(
+        {"a-web": owned("web", 100) | {"runs": "n1", "started": 100}, "a-chat": chat}, steps, age, quota=count
+    )
 
 
 def test_a_service_does_not_wait_behind_equal_pods_that_get_no_quota_from_replicas():
@@ -323,3 +333,57 @@ def test_the_quota_follows_the_requests_to_the_second_cluster_of_a_ray_service(u
 
     kept = (key.name for key, pod in cluster.placements.pods.items() if not cluster.charges.is_preemptible(pod))
     assert [name.partition("-")[0] for name in kept] == [safe] * (1 + workers)
+
+
+def job_with(labels):
+    meta = {"name": "j", "namespace": "default", "uid": "j", "labels": {"kai.scheduler/queue": "a", **labels}}
+    return {"objects": {"j": {"apiVersion": "batch/v1", "kind": "Job", "metadata": meta, "spec": {"backoffLimit": 9}}}}
+
+
+NON_PREEMPTIBLE, OF_JOB = {"kai.scheduler/preemptibility": "non-preemptible"}, owned("j", kind="batch/v1 Job")
+EDITS = [NON_PREEMPTIBLE, {"priorityClassName": "build"}, {"kai.scheduler/preemptibility": "semi-preemptible"}]
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("labels", [*EDITS, SERVES["labels"]], ids=str)
+def test_an_edit_of_its_owner_does_not_protect_a_running_pod(labels, restarts):
+    steps = {
+        "starts": {"pods": {"a-job": OF_JOB}, "binds": "a-job@n1"},
+        "edited": {"adds": job_with(labels)},
+        "asks": {"pods": {"a-high": {"priority": 200, "is": "preemptible"}}, "evicts": "a-job", "binds": "a-high@n1"},
+    }
+    world = {"nodes": {"n1": {"gpus": 1}}, "quotas": {"a": 1}, "priorities": SHIPPED, **job_with({})}
+    play({"world": world, "steps": steps}, restarts).assert_settled()
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("labels", [*EDITS, SERVES["labels"]], ids=str)
+def test_nor_does_one_expose_it(labels, restarts):
+    steps = {
+        "starts": {"pods": {"a-job": OF_JOB}, "binds": "a-job@n1"},
+        "edited": {"adds": job_with({})},
+        "asks": {"pods": {"a-high": {"priority": 200, "is": "preemptible"}}, "waits": {"a-high": ": 1"}},
+    }
+    world = {"nodes": {"n1": {"gpus": 1}}, "quotas": {"a": 1}, "priorities": SHIPPED, **job_with(labels)}
+    play({"world": world, "steps": steps}, restarts).assert_settled()
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_job_that_is_labelled_as_a_service_keeps_its_maximum_run_time(restarts):
+    steps = {
+        "starts": {"pods": {"a-job": OF_JOB}, "binds": "a-job@n1"},
+        "edited": {"adds": job_with(SERVES["labels"]), "seconds": 600},
+        "asks": {"pods": {"a-next": {}}, "evicts": "a-job", "reason": "Overrun", "binds": "a-next@n1"},
+    }
+    world = {"nodes": {"n1": {"gpus": 1}}, "quotas": {"a": {"quota": 1, "spec": {"maxRunTime": "5m"}}}, **job_with({})}
+    play({"world": world, "steps": steps}, restarts)
+
+
+@pytest.mark.parametrize("grant", [Grant("preemptible"), Grant("semi-preemptible", serves=True, above=2, since="2026")])
+def test_a_grant_counts_only_on_a_bound_pod_and_if_it_can_be_read(grant):
+    bound, pending = (one for one in objects({"pods": {"a": {"runs": "n"}, "b": {}}}) if isinstance(one, Pod))
+
+    assert grant_of(with_grant(bound, f"{grant} later=word")) == grant
+    assert grant_of(with_grant(pending, str(grant))) is None
+    for text in ("", "always", "preemptible above=-1", "preemptible above=" + "9" * 5000):
+        assert grant_of(with_grant(bound, text)) is None

@@ -419,7 +419,8 @@ class JobAttempts:
                 was_promised = reported.was_promised or self._promises.is_withdrawn(reported.pod)
                 queue = self.cluster.jobs.queue_to_keep(reported.pod)
                 limit = self.cluster.run_limits.annotation_for(reported.pod)
-                reported = replace(reported, queue=queue, run_limit=limit, was_promised=was_promised)
+                grant = self.cluster.charges.grant_for(reported.pod)
+                reported = replace(reported, queue=queue, run_limit=limit, grant=grant, was_promised=was_promised)
             is_shown = self._yielding is None or self._yielding.is_reported(outcome, now)
             if reported is not None and is_shown:
                 found.append(reported)

@@ -198,7 +198,9 @@ class StaleGangs(GangTimers):
             exchange(clocks, job.key, {part: start for part, start in starts.items() if part not in whole} or None)
 
     def _note_reached(self, job: Job) -> ReachedMinimums | None:
-        reached = reached_minimums(self._cluster.jobs, job, self._reached.get(job.key))
+        self._cluster.charges.settle_protection()
+        granted = self._cluster.charges.protection.as_granted(job)
+        reached = reached_minimums(self._cluster.jobs, granted, self._reached.get(job.key))
         exchange(self._reached, job.key, reached)
         return reached
 

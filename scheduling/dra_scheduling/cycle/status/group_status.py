@@ -74,7 +74,9 @@ def group_report(
     jobs = cluster.jobs
     report = _report(cluster, job, jobs.members(job), waiting)
     may_be_stale = job.is_gang and staleness.grace_of(job) < math.inf
-    reached = reached_minimums(jobs, job, cluster.reached_minimums.get(job.key)) if may_be_stale else None
+    cluster.charges.settle_protection()
+    granted = cluster.charges.protection.as_granted(job)
+    reached = reached_minimums(jobs, granted, cluster.reached_minimums.get(job.key)) if may_be_stale else None
     if reached is None:
         return report
     stale = staleness.stale_condition(jobs, job, reached, now)

@@ -7,13 +7,22 @@ from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.jobs.owners.owner_kinds import family_of, labelled_family, lifetime_by_kind
 from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.metadata.grant import grant_of
 from dra_scheduling.model.metadata.guest_pods import is_unqueued_guest
+from dra_scheduling.model.metadata.run_limit import run_limit
 from dra_scheduling.model.metadata.workload_descriptions import Description
 from dra_scheduling.model.pods import Pod
 
 
 def lifetime_of(pod: Pod, lineage: Lineage, description: Description) -> Lifetime | None:
-    """Return whether the pod ends by itself, None if nothing says so."""
+    """Return whether the pod ends by itself, None if nothing says so. A bound pod stays what it was."""
+    if (grant := grant_of(pod)) and grant.serves:
+        return Lifetime.SERVICE
+    found = _present_lifetime(pod, lineage, description)
+    return Lifetime.JOB if found is Lifetime.SERVICE and pod.spec.node_name and run_limit(pod) else found
+
+
+def _present_lifetime(pod: Pod, lineage: Lineage, description: Description) -> Lifetime | None:
     if description.ends is not None:
         return Lifetime.JOB if description.ends else Lifetime.SERVICE
     said, by_kind = _label(pod, lineage), lifetime_by_kind(pod.metadata, lineage.top)
@@ -29,6 +38,8 @@ def takes_requests(pod: Pod, lineage: Lineage, description: Description) -> bool
         return False
     if is_unqueued_guest(pod, lineage.terms.queue):
         return False
+    if grant := grant_of(pod):
+        return grant.serves
     said = "true" if description.ends is False else _label(pod, lineage)
     return not lineage.kind.is_node_agent and (said == "true" if said else pod.spec.priority >= 0)
 

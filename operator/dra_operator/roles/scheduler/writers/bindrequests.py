@@ -43,6 +43,7 @@ from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.grant import with_grant
 from dra_scheduling.model.metadata.kept_queue import with_kept_queue
 from dra_scheduling.model.metadata.revocations import (
     TermStart,
@@ -205,7 +206,7 @@ class BindRequestWriter(QueuedWriter, OldBindRequestWriter):
             if writes.is_incomplete:
                 return WriteResult.DROPPED
             wanted = bind_request(assignment, self.backoff_limit, writes.gang_id, self.gpu)
-            wanted = with_run_limit(wanted, assignment.run_limit)
+            wanted = with_grant(with_run_limit(wanted, assignment.run_limit), assignment.grant)
             wanted = with_term(with_kept_queue(wanted, assignment.queue), self.term())
             wanted = with_pod_version(wanted, (self.cache.get(Pod, pod.key) or pod).metadata.resource_version)
             try:

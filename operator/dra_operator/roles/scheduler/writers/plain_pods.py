@@ -99,7 +99,8 @@ class PlainPodBinder(QueuedWriter):
         ports = DirectPorts(
             pods=self._pods, sleep=slot.sleep, may_write=may_write, unsettled=unsettled, other_schedulers=self._room
         )
-        return await DirectBind(ports, pod, assignment.node, assignment.queue, assignment.run_limit).run(self._attempts)
+        bind = DirectBind(ports, pod, assignment.node, assignment.queue, assignment.run_limit, assignment.grant)
+        return await bind.run(self._attempts)
 
     def _report(self, assignment: Assignment, end: Bound | GiveUp | Gone) -> WriteResult:
         pod = assignment.pod

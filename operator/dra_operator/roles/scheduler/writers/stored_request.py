@@ -18,6 +18,7 @@ from dra_operator.api_resources import BIND_REQUESTS
 from dra_operator.logs import log
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.grant import grant_text, with_grant
 from dra_scheduling.model.metadata.kept_queue import kept_queue, with_kept_queue
 from dra_scheduling.model.metadata.revocations import (
     is_withdrawn,
@@ -189,5 +190,5 @@ def _successor(found: BindRequest, wanted: BindRequest) -> BindRequest:
         owner_references=wanted.metadata.owner_references,
     )
     successor = with_kept_queue(BindRequest(metadata=metadata, spec=spec), kept_queue(wanted))
-    successor = with_run_limit(successor, run_limit(wanted))
+    successor = with_grant(with_run_limit(successor, run_limit(wanted)), grant_text(wanted))
     return with_term(with_pod_version(successor, pod_version(wanted)), term_of(wanted))

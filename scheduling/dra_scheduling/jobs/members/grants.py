@@ -1,0 +1,75 @@
+"""Running pods keep the preemptibility that they were bound with, whatever their labels, owners and groups say later.
+
+Pods that are evicted singly each keep their own. Any other job keeps that of its running members, for new ones too:
+a single non-preemptible member would shield a whole gang.
+"""
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.mappings import count_member, exchange
+from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE, SEMI_PREEMPTIBLE
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.grant import Grant, grant_of
+from dra_scheduling.model.pods import Pod
+
+_WEAKEST_FIRST = (PREEMPTIBLE, SEMI_PREEMPTIBLE, NON_PREEMPTIBLE)
+
+
+def preemptibility_of(job: Job, *, serves: bool) -> str:
+    """Return the job's preemptibility with defaults filled in. A replica that names nothing is safe within quota."""
+    if job.preemptibility:
+        return job.preemptibility
+    if not job.may_borrow_whole:
+        return NON_PREEMPTIBLE
+    return SEMI_PREEMPTIBLE if serves and not job.names_priority else PREEMPTIBLE
+
+
+def as_bound(job: Job, pod: Pod) -> Job:
+    """Return the job with the pod's own preemptibility, unless all members have one together."""
+    grant = grant_of(pod)
+    if grant is None or (kept := _with(job, grant)) is job:
+        return job
+    return job if _is_shared(job, grant) and job.key.kind != LONE_POD else kept
+
+
+def _with(job: Job, grant: Grant) -> Job:
+    if job.manager or grant.preemptibility == preemptibility_of(job, serves=grant.serves):
+        return job
+    # A default class gives no claim on more than the written quotas leave, even if they were written later.
+    if job.borrows_by_default and grant.preemptibility == NON_PREEMPTIBLE:
+        return job
+    return replace(job, preemptibility=grant.preemptibility)
+
+
+def _is_shared(job: Job, grant: Grant) -> bool:
+    has_minimum = not grant.serves and SEMI_PREEMPTIBLE in {job.preemptibility, grant.preemptibility}
+    return has_minimum or job.is_one_run
+
+
+class GroupGrants:
+    """The grants of each group's running members."""
+
+    def __init__(self) -> None:
+        self._members: dict[ObjectKey, tuple[JobKey, Grant]] = {}
+        self._counts: dict[JobKey, dict[Grant, int]] = {}
+
+    def applied_to(self, job: Job) -> Job:
+        """Return a group with the preemptibility that its members share: the weakest, of those that serve if any do."""
+        shared = [one for one in self._counts.get(job.key, ()) if _is_shared(job, one)]
+        if not shared:
+            return job
+        return _with(job, min(shared, key=lambda one: (not one.serves, _WEAKEST_FIRST.index(one.preemptibility))))
+
+    def set_pod(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> list[JobKey]:
+        """Take over a pod, or with None forget it; return the groups whose set of grants has changed."""
+        grant = grant_of(pod) if pod and group and not (pod.is_finished or pod.metadata.is_deleting) else None
+        now = (group, Grant(grant.preemptibility, grant.serves)) if group and grant else None
+        before = exchange(self._members, key, now)
+        return [] if before == now else [*self._count(now, 1), *self._count(before, -1)]
+
+    def _count(self, member: tuple[JobKey, Grant] | None, step: int) -> Iterator[JobKey]:
+        if member is not None and count_member(self._counts, *member, step):
+            yield member[0]
