@@ -317,6 +317,7 @@ def test_pools_that_hand_out_nothing_and_drivers_without_a_class_are_named(plane
 def test_the_common_mistakes_are_read_from_the_server(plane) -> None:
     queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "team"}, "spec": {}}
     metadata = {"name": "big", "namespace": "default", "annotations": {"kai.scheduler/batch-min-member": "2"}}
+    metadata["labels"] = {"kai.scheduler/queue": "typo"}
     template = {"spec": manifests.pod("", limits={"nvidia.com/gpu": 1}, restartPolicy="Never")["spec"]}
     job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata}
     api = plane.client()
@@ -331,7 +332,7 @@ def test_the_common_mistakes_are_read_from_the_server(plane) -> None:
     assert has(
         lines, "resources warning", "2 pending pods", "extendedResourceName: nvidia.com/gpu on DeviceClass gpu.n"
     )
-    assert has(lines, "queues warning", "queue default-queue", "2 pending pods")
+    assert has(lines, "queues warning", "queue typo", "2 pending pods")
     assert has(lines, "gangs warning", "Job default/big", "podFailurePolicy")
 
 

@@ -21,6 +21,7 @@ from dra_cli.commands.doctor.shard_checks import shard_findings
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_operator.settings import Settings
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.namespaces import OPT_IN_LABEL
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.wire import read
@@ -92,8 +93,7 @@ def test_check_names_that_class_too() -> None:
 DEFAULT = queue("default-queue")
 QUEUES = {
     "all is well": ([DEFAULT, pod("p")], "ok: 1 Queue,"),
-    "no default": ([queue("team")], "warning: queue default-queue, which takes the jobs that name no queue, does not"),
-    "a pod waits for it": ([queue("team"), pod("p")], "does not exist (1 pending pod: default/p)"),
+    "no default": ([queue("team"), pod("p")], "ok: 1 Queue,"),
     "the label of a Job": ([DEFAULT, *with_pods(job({"labels": {QUEUE: "typo"}}))], "typo does not exist (2 pending"),
     "a parent": ([DEFAULT, queue("team", parentQueue="default-queue"), pod("p")], "has child queues (team)"),
     "no limit": (
@@ -113,6 +113,16 @@ def test_a_queue_that_takes_no_pods_is_found(objects, said) -> None:
     (found,) = queue_findings(parsed(*objects), NAMES, None)
 
     assert said in f"{found.status}: {found.message}"
+
+
+def test_without_the_remainder_a_missing_default_queue_is_found() -> None:
+    objects = parsed(queue("team"), pod("p"))
+    state = cluster_with_jobs(objects, NAMES, Queue)
+    state.use_remainder(is_on=False)
+
+    (found,) = queue_findings(objects, NAMES, None, state)
+
+    assert found.message.endswith("that name no queue, does not exist (1 pending pod: default/p)")
 
 
 def test_the_checks_of_queues_and_gangs_share_one_index_of_jobs() -> None:

@@ -758,10 +758,11 @@ class JobIndex:
         if known is not None and known[0] is pod and known[1] is lineage:
             job = known[2]
         else:
-            job = self.remainder.applied_to(lone_job(pod, lineage, self.priority_classes if self._has_queues else {}))
+            job = lone_job(pod, lineage, self.priority_classes if self._has_queues else {})
+            job = self.remainder.applied_to(job, pod)
             keep_bounded(self._lone_jobs, pod.metadata.name, (pod, lineage, job), KEPT_LONE_JOBS)
         kept = pod.spec.node_name and self.kept_queues.of(pod)
-        return self.remainder.applied_to(replace(job, queue=kept)) if kept and kept != job.queue else job
+        return self.remainder.applied_to(replace(job, queue=kept), pod) if kept and kept != job.queue else job
 
     def _keep_queues(self, keys: Iterable[ObjectKey], before: Lineage) -> None:
         for pod in filter(None, map(self._placements.pods.get, keys)) if self._has_queues else ():

@@ -10,8 +10,9 @@ from dra_builders.shorthand import merged
 from dra_builders.worlds import copies
 from dra_cases.gpu_clusters import cluster_of, gpus, objects, objects_of
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
-from dra_cases.victim_worlds import ReplacingWorld
+from dra_cases.victim_worlds import ReplacingWorld, VictimWorld
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerState
@@ -212,6 +213,40 @@ def test_pods_from_before_the_stored_time_stay(kind, default, restart):
     world = stepped({"a": 8, **default}, pods, restart=restart, since=500)
 
     assert [name.partition("-")[0] for name in world.victims] == ["newer"], world.says
+
+
+def test_an_old_replica_is_not_preempted_in_the_default_queue():
+    pods = {"web": running(8, {}), "urgent": waiting(1, {"priority": 500, "is": "preemptible"})}
+    said = deployment(world_of({"a": 8}, pods))
+
+    assert [len(stepped(**{**said, "since": since}).victims) for since in (None, 500)] == [1, 0]
+
+
+@KINDS
+@pytest.mark.parametrize(("most", "nodes"), [(8, 0), (16, 1)])
+def test_what_a_nodepool_can_launch_counts_for_non_preemptible_pods(kind, default, most, nodes):
+    # The quota takes the present node, and all of the next one.
+    supply = {
+        "pools": {"default": {"limits": {"cpu": most}}},
+        "types": {"t": {"cpu": 8, "devices": [{"driver": "a", "count": 4}]}},
+    }
+    pods = {"own": running(8, {"queue": "a"}), "p": waiting(1, kind, priority=125)}
+    world = VictimWorld(
+        objects_of(world_of({"a": 12, **default}, pods, **supply)), replace(SETTINGS, plan=PlanSettings())
+    )
+
+    assert sum(len(made.node_claims) for seconds in (0, 15) for made in world.run(seconds)) == nodes
+
+
+def test_the_own_pods_of_a_parent_can_be_reclaimed_beside_those_of_its_child():
+    quotas = {"a": 4, "department": 4, "team": {"quota": 2, "parent": "department"}}
+    pods = {
+        "own": running(6, {"queue": "department"}),
+        "t": running(2, {"queue": "team"}),
+        "new": waiting(4, {"queue": "a"}),
+    }
+
+    assert answer(quotas, pods) == "own*4 > new*4"
 
 
 @pytest.mark.parametrize("kind", [GUEST, {}], ids=["guest", "default"])

@@ -209,7 +209,7 @@ FLAWS: dict[str, Callable[[StuckJob, Random], object]] = {
     "quota": _over_quota,
     "constraint": _split_by_numa,
     "limit": lambda world, random: world.queues.update(team=queue("team", limit=random.randint(0, 2))),
-    "no queue": lambda world, _: world.job["metadata"]["labels"].pop(QUEUE, None),
+    "no queue": lambda world, _: world.job["metadata"]["labels"].update({QUEUE: "nowhere"}),
     "gate": lambda world, _: world.spec.update(schedulingGates=[{"name": "example.com/wait"}]),
     "node selector": lambda world, random: world.spec.update(nodeSelector={"rack": random.choice(("r9", "r9", "r1"))}),
     "affinity": lambda world, _: world.spec.update(

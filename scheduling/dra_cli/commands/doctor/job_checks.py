@@ -44,9 +44,9 @@ async def check_queues(cluster: ExaminedCluster, installation: Installation) -> 
         return []
     shards = await shards_of(cluster, installation)
     names, shard = _names(installation), next(iter(shards), None)
-    return queue_findings(
-        cluster.objects(Queue, DeviceClass, *JOB_KINDS), names, shard, cluster.derived(_live_state, names)
-    )
+    state = cluster.derived(_live_state, names)
+    state.use_remainder(is_on=installation.settings_of(Role.SCHEDULER).quota_remainder)
+    return queue_findings(cluster.objects(Queue, DeviceClass, *JOB_KINDS), names, shard, state)
 
 
 def queue_findings(
@@ -69,7 +69,7 @@ def queue_findings(
         for name in sorted(tree.objects)
         for error in tree.errors(name)
     ]
-    found += _suspicious_queues(objects, shard)
+    found += _suspicious_queues(objects, shard, has_remainder=tree.has_remainder)
     for name in sorted({DEFAULT_QUEUE, *waiting} - {""}):
         pods = waiting.get(name, ())
         if name not in tree.objects and tree.refusal(name):
@@ -79,11 +79,14 @@ def queue_findings(
     return found or [Diagnosis(Health.OK, f"{counted(len(tree.objects), 'Queue')}, and no pod waits for a missing one")]
 
 
-def _suspicious_queues(objects: Sequence[KubernetesObject], shard: Shard | None) -> Iterator[Diagnosis]:
+def _suspicious_queues(
+    objects: Sequence[KubernetesObject], shard: Shard | None, *, has_remainder: bool
+) -> Iterator[Diagnosis]:
     classes = {one.name for one in objects if isinstance(one, DeviceClass)}
     queues = (one for one in objects if isinstance(one, Queue))
     for of_shard in grouped_by(queues, lambda one: shard.named_in(one.metadata.labels) if shard else "").values():
         tree = QueueTree()
+        tree.use_remainder(is_on=has_remainder)
         for queue in of_shard:
             tree.apply(queue)
         for name in sorted(tree.objects):

@@ -63,13 +63,14 @@ class RemainderTerms:
             return label != PREEMPTIBLE
         return job.priority >= NON_PREEMPTIBLE_PRIORITY and names_priority(pod, NO_TERMS, self._classes)
 
-    def applied_to(self, job: Job) -> Job:
+    def applied_to(self, job: Job, only_pod: Pod | None = None) -> Job:
         """Return the job as one that may borrow, if it has the remainder and only a default class forbids that."""
         borrows = (
             self.bounds_default
             and job.priority >= NON_PREEMPTIBLE_PRIORITY
             and job.queue == DEFAULT_QUEUE
             and not (job.preemptibility or job.names_priority or job.manager)
+            and not (only_pod and self.ran_before(only_pod))
         )
         return job if borrows == job.borrows_by_default else replace(job, borrows_by_default=borrows)
 

@@ -294,7 +294,7 @@ def test_no_victims_are_searched_for_a_job_without_a_queue():
 
     found = json.loads("".join(said(world, output="json")))
 
-    assert "default-queue" in found["wait"]["cause"]
+    assert "queue nowhere" in found["wait"]["cause"]
     assert found["job"]["preemption"] == ""
 
 
@@ -416,10 +416,11 @@ def test_a_mistyped_node_label_gets_the_values_that_exist():
 
 
 def test_a_queue_in_an_annotation_is_to_become_a_label():
-    world = gang("no queue")
-    world.notes[QUEUE] = "team"
+    world = gang()
+    world.notes[QUEUE] = world.job["metadata"]["labels"].pop(QUEUE)
+    assert any(f"annotation {QUEUE} of Job job is ignored" in line for line in said(world))
 
-    _, why, _, advice = said(world)
+    _, why, _, advice = said(world, "explain", "job", "job", "--quota-remainder=false")
 
     assert why.endswith(f"The annotation {QUEUE} of Job job is ignored")
     assert advice == f"First step: set the label {QUEUE}=team instead"

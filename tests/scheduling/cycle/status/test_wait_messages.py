@@ -206,8 +206,11 @@ def test_without_a_class_that_could_be_meant_the_nodes_are_what_is_missing():
     )
 
 
+NEEDS_DEFAULT = SchedulerSettings(quota_remainder=False)
+
+
 def test_a_missing_default_queue_is_all_that_a_gang_says():
-    world = VictimWorld([*objects_of({"nodes": NODES, "quotas": {"a": 4}}), *gang()])
+    world = VictimWorld([*objects_of({"nodes": NODES, "quotas": {"a": 4}}), *gang()], NEEDS_DEFAULT)
 
     assert says(world)["big-0"] == (
         "queue default-queue, which takes the jobs that name no queue, does not exist: "
@@ -221,7 +224,7 @@ def test_a_queue_of_another_shard_names_what_to_label():
     other = replace(queue, metadata=replace(queue.metadata, name="default-queue", labels={SHARD_LABEL: "east"}))
     scope = ShardScope(Shard("default"), frozenset(), [other])
 
-    said = says(VictimWorld([*every, *gang()]), other_shard=scope.other_shard_of)
+    said = says(VictimWorld([*every, *gang()], NEEDS_DEFAULT), other_shard=scope.other_shard_of)
 
     assert said["big-0"].endswith(f"is in the shard default: label Job big {SHARD_LABEL}=east")
     assert said["lone"].endswith(f"label the pod {SHARD_LABEL}=east")
