@@ -12,7 +12,7 @@ from dra_scheduling.basics.mappings import plus
 from dra_scheduling.model.crds.bindrequests import OVERRUN
 from dra_scheduling.queues.amounts import NO_AMOUNTS
 from dra_scheduling.queues.reclaim_rights import ReclaimRights
-from dra_scheduling.victims.eviction_units import FREE, Tier, Unit, occupants_of
+from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Tier, Unit, occupants_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Budgets
@@ -20,8 +20,6 @@ from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.rights import EvictOverruns, Preempt, Rights
 
 OVERRUN_RANK, PREEMPT_RANK = -2, -1
-OWN_WORK_RANK = 1_000_000
-"""A job within its quota takes the work of its own queue last."""
 LOSES_OVERRUN = "of a queue that loses an overrun too"
 
 

@@ -25,6 +25,8 @@ class Tier(NamedTuple):
 
 
 FREE = Tier(OccupantState.LEAVING)
+OWN_WORK_RANK = 10**9
+"""The `queue_rank` of its own queue for a job within quota. Such work also weighs so many times more than borrowed."""
 
 
 class Cost(NamedTuple):
@@ -95,7 +97,10 @@ def loss_by(units: Iterable[Unit], now: float) -> int:
     """Return what is lost by evicting the units; nothing for pods that leave anyway."""
     paid = [unit for unit in units if unit.tier != FREE]
     stops = [stop_loss(unit.occupants, now) for unit in paid if not unit.is_surplus]
-    return loss_of(occupants_of(paid), now) + sum(stops)
+    own = [unit for unit in paid if unit.tier.queue_rank == OWN_WORK_RANK]
+    return (
+        loss_of(occupants_of(paid), now) + sum(stops) + (OWN_WORK_RANK * loss_of(occupants_of(own), now) if own else 0)
+    )
 
 
 def key_of_tiers(tiers: Mapping[VictimAttributes, Tier]) -> Hashable:

@@ -9,9 +9,9 @@ from copy import copy
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.victims.combined_rights import OWN_WORK_RANK, CombinedRights
+from dra_scheduling.victims.combined_rights import CombinedRights
 from dra_scheduling.victims.consolidation import STUCK, Consolidate
-from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
+from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Cost, Tier, Unit
 from dra_scheduling.victims.occupants import Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim
