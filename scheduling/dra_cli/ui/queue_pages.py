@@ -35,6 +35,7 @@ from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering, S
 from dra_cli.ui.plots.daily_plot import daily_plot
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.crds.device_usage import DailyUsageEntry, DeviceUsageEntry
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
@@ -201,6 +202,9 @@ def _models(snapshot: Snapshot) -> list[str]:
 def _states(snapshot: Snapshot) -> dict[str, QueueSummary]:
     tree = snapshot.cluster.queues
     names = queue_states.tree_lines(tree, job_summaries(snapshot).queues) if tree else {}
+    if snapshot.is_partial:
+        # No status has their amounts.
+        names.pop(GUEST_QUEUE, None)
     return {one.name: one for one in queue_states.seen_queue_states(snapshot, names)}
 
 

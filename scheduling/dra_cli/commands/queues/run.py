@@ -18,6 +18,7 @@ from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.output import Block, Table
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob
+from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
@@ -38,6 +39,9 @@ def _listing(snapshot: Snapshot) -> Listing:
     if Queue in snapshot.unseen:
         return _without_queues(snapshot)
     labels = queue_tables.tree_labels(cluster, arguments.name and bare_name(arguments.name, "Queue"))
+    if snapshot.is_partial:
+        # No status has their amounts.
+        labels.pop(GUEST_QUEUE, None)
     stored = {one.metadata.name: one.metadata for one in snapshot.of(Queue)}
     if arguments.selector.terms:
         # What is left is no tree.

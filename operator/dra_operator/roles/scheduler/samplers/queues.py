@@ -14,6 +14,7 @@ from dra_scheduling.charges.capacity import ResourceView
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT
 from dra_scheduling.charges.unlisted_classes import by_resource, unlisted_in
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.queues.amounts import INFINITE, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_status import QueueFigures, figures_of
@@ -66,6 +67,8 @@ class QueueSampler:
         self._mark = 0
         self._table: ShareTable | None = None
         self._queues: dict[str, QueueFigures] = {}
+        self._guests: QueueFigures | None = None
+        """They have metrics, but no status."""
         self._pools: dict[ResourceView, frozenset[str]] = {}
         self._class_revision = 0
         self._reads: Iterator[None] | None = None
@@ -104,6 +107,10 @@ class QueueSampler:
                 figures = figures_of(table, name, cluster.classes.classes, unlisted, gaps)
             _measure(name, exchange(self._queues, name, figures), figures)
             yield
+        has_guests = cluster.charges.requested(GUEST_QUEUE) or cluster.charges.charged(GUEST_QUEUE)
+        before, self._guests = self._guests, figures_of(table, GUEST_QUEUE, (), {}) if has_guests else None
+        if before or self._guests:
+            _measure(GUEST_QUEUE, before, self._guests)
 
     def _read_pools(self) -> Iterator[None]:
         classes = self._cluster.classes

@@ -176,3 +176,18 @@ async def test_the_usage_of_users_is_stored_in_their_queue_and_decays_under_the_
     second.see(replace(second.cluster.queues.objects["a"], spec=queue("a").spec))
     await second.written()
     assert "users" not in second.api.sent["status"]
+
+
+def test_guests_have_metrics_while_there_are_any_and_no_status() -> None:
+    guest = {"gpus": 3, "runs": "n", "metadata": {"annotations": {"dra-scheduler.dev/guest": "true"}}}
+    cluster = cluster_of({"nodes": {"n": {"gpus": 8}}, "quotas": {"a": 6}, "pods": {"guest": guest}})
+    sampler = QueueSampler(cluster, (samples := list[QueueSample]()).append)
+
+    def measured(now: float) -> list[float | None]:
+        sampler.run(now)
+        labels = {"queue": "~guests", "resource": "gpu"}
+        return [REGISTRY.get_sample_value(f"dra_scheduler_queue_{one}", labels) for one in ("quota", "charged")]
+
+    assert (measured(0), list(samples[0].queues)) == ([2, 3], ["a"])
+    cluster.remove(Queue, ObjectKey("", "a"))
+    assert measured(SAMPLE_SECONDS) == [None, None]
