@@ -129,7 +129,7 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         job = self.sources.jobs.job_of(pod)
         # Queues divide what the jobs of another manager leave, as with the pods of other schedulers.
         stage, manager = self._stage(pod, commitment), job.manager if is_ours else ""
-        is_guest = job.is_guest and is_ours and self.sources.tree.has_remainder
+        is_guest = manager and job.is_guest and self.sources.tree.has_remainder
         if manager and not is_guest and not self._counts(pod, commitment, is_ours=False):
             if stage in {Stage.PENDING, Stage.PROMISED}:
                 return None

@@ -11,7 +11,7 @@ from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.jobs.priority_classes import names_priority
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, PriorityClass
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.guest_pods import is_guest
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, is_guest
 from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Pod
 
@@ -39,7 +39,8 @@ class RemainderTerms:
 
     def is_guest(self, pod: Pod) -> bool:
         """Whether the pod has the mark and names no Queue. Admission cannot see the label of an owner."""
-        if not is_guest(pod) or (pod.spec.node_name and kept_queue(pod)):
+        # Asked a dozen times for each pod, so it makes no call for most.
+        if pod.metadata.annotations.get(GUEST_ANNOTATION) != "true" or (pod.spec.node_name and kept_queue(pod)):
             return False
         return not self.is_on or self.ran_before(pod) or self._terms_of(pod).queue not in self.queues
 
