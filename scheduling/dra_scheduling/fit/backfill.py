@@ -63,11 +63,17 @@ class JobRank(NamedTuple):
     is_in_quota: bool = False
     """Whether it is a replica that will be protected."""
     is_guaranteed: bool = False
-    """Whether it is within a finite quota that its queue has written."""
+    """Whether it is within a finite quota."""
+    takes_remainder: bool = False
+    """Whether it has no written quota. Such jobs share what the others leave, and owe each other none of it."""
 
     def is_owed_room_of(self, other: "JobRank") -> bool:
         """Whether the job is within its quota and the other is not, be it of the same queue."""
-        return self.is_guaranteed and other.share is not ShareRank.WITHIN_QUOTA and not self.yields_to(other)
+        return other.share is not ShareRank.WITHIN_QUOTA and self.has_quota_against(other)
+
+    def has_quota_against(self, other: "JobRank") -> bool:
+        """Whether the job is within a quota that the other has to respect."""
+        return self.is_guaranteed and not (self.yields_to(other) or (self.takes_remainder and other.takes_remainder))
 
     def is_ahead_of(self, other: "JobRank") -> bool:
         """Whether the job passes the other's reservation."""
@@ -83,16 +89,18 @@ class JobRank(NamedTuple):
 def job_rank(table: ShareTable, queue: str, demand: Amounts, *, gives_way: bool) -> JobRank:
     """Return the rank of a job with this demand. `gives_way` counts only if it asks for no devices."""
     share, path = share_rank(table, queue, demand), table.tree.path(queue)
+    rank = JobRank(share, takes_remainder=table.tree.takes_remainder(queue))
     if queue in {"", GUEST_QUEUE}:
-        return JobRank(share)
-    is_guaranteed = share is ShareRank.WITHIN_QUOTA and _has_written_quota(table, queue, demand)
-    if (with_devices := has_devices(demand)) or not gives_way:
-        return JobRank(share, path, with_devices, is_guaranteed=is_guaranteed)
+        return rank
+    is_guaranteed = share is ShareRank.WITHIN_QUOTA and _has_finite_quota(table, queue, demand)
+    rank = rank._replace(path=path, has_devices=has_devices(demand), is_guaranteed=is_guaranteed)
+    if rank.has_devices or not gives_way:
+        return rank
     guarantors = (one for one in path if table.guarantees(one, demand, plus(table.charges.staying(one), demand)))
-    return JobRank(share, path, gives_way=True, guarantors=frozenset(guarantors), is_guaranteed=is_guaranteed)
+    return rank._replace(gives_way=True, guarantors=frozenset(guarantors))
 
 
-def _has_written_quota(table: ShareTable, queue: str, demand: Amounts) -> bool:
+def _has_finite_quota(table: ShareTable, queue: str, demand: Amounts) -> bool:
     """Whether the queue has a finite quota of the devices in the demand, or if there are none, of anything in it."""
     asked = {name for name, amount in table.tree.models.judged(demand).items() if amount}
     terms = table.tree.terms(queue)
@@ -245,6 +253,7 @@ class ReservedNodes(OldReservedNodes):
         job = self.sources.jobs.job_of(pod)
         if not (self._overruns[1] and self.may_evict and self.may_preempt(pod)) or job.manager or job.priority < 0:
             return []
+        self.refresh()
         return [
             one
             for one in self._overruns[1]
@@ -378,12 +387,14 @@ class ReservedNodes(OldReservedNodes):
         """Whether the pod passes by quota. Only an earlier job that is within its own and may evict stops it."""
         if not self.sources.tree or (terms := self.terms.get(holder)) is None:
             return False
-        own, other = self.job_rank_of(job, pod), self._holder_rank(terms)
-        if not own.is_guaranteed or own.yields_to(other) or job.priority < 0:
+        if not (own := self.job_rank_of(job, pod)).is_guaranteed or job.priority < 0:
             return False
-        if own.is_owed_room_of(other) or terms.queue == GUEST_QUEUE:
-            return True
-        if self._only_waits(holder) and self.may_preempt(pod):
+        if not own.has_quota_against(other := self._holder_rank(terms)):
+            return False
+        if terms.queue == GUEST_QUEUE:
+            # A guest never reclaims, and has no quota of its own.
+            return other.takes_remainder
+        if own.is_owed_room_of(other) or (self._only_waits(holder) and self.may_preempt(pod)):
             return True
         # Within a queue, the job that reserves is the first in its order.
         return job.queue != terms.queue and self._arrival(job.key if job.is_gang else pod) < self._arrival(holder)
@@ -416,7 +427,7 @@ class ReservedNodes(OldReservedNodes):
         return not terms.is_in_quota and self.job_rank_of(job, pod).is_ahead_of(self._holder_rank(terms))
 
     def _holder_rank(self, terms: ReservationTerms) -> JobRank:
-        self.refresh()
+        """Return the rank of a reserving job as of the last `refresh`."""
         if (key := (terms.queue, *terms.demand.items())) not in self._ranks:
             # A holder without devices that does not give way `is_in_quota`, or above it and passed in any case.
             demand = whole_amounts(terms.demand)

@@ -1,7 +1,7 @@
 """The members of a gang that another scheduler places, as when its namespace opts in or out while it exists.
 
 They count towards the minimum once they are bound. A required topology level holds for our members only, in the domains
-where the others run. Of such a gang, only pods that it can spare are preempted.
+where the others run. If one of them has devices, only pods that the gang can spare are preempted.
 """
 
 from dra_scheduling.cluster import Cluster

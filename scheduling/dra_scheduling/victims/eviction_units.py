@@ -175,7 +175,7 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
         others = _each_alone(occupants, [one for one in youngest_first if (one,) not in surplus])
         yield from (Unit(pods, tier, is_surplus=True, is_substitute=True) for pods in others if pods not in surplus)
     if set(candidates).difference(*surplus):
-        yield Unit(_in_order(one for pods in leaves.values() for one in pods if not _stays_behind(one)), tier)
+        yield Unit(_in_order(one for pods in leaves.values() for one in pods if not one.stays_behind), tier)
 
 
 def may_have_surplus(occupants: Occupants, member: Occupant) -> bool:
@@ -246,18 +246,13 @@ def _units_of_tree(
 ) -> Iterator[Unit]:
     """Yield each candidate with all pods below its highest ancestor that goes as a whole, else alone."""
     if group.is_whole:
-        pods = [one for leaf in group.leaves() for one in leaves.get(leaf.name, ()) if not _stays_behind(one)]
+        pods = [one for leaf in group.leaves() for one in leaves.get(leaf.name, ()) if not one.stays_behind]
         if not candidates.isdisjoint(pods):
             yield Unit(_in_order(pods), tier)
         return
     yield from (Unit((one,), tier) for one in candidates.intersection(leaves.get(group.name, ())))
     for child in group.children:
         yield from _units_of_tree(child, leaves, candidates, tier)
-
-
-def _stays_behind(one: Occupant) -> bool:
-    """Whether it `is_foreign_launcher`, read from its attributes."""
-    return one.attributes.state is OccupantState.FOREIGN and one.attributes.is_cpu_pod
 
 
 def _in_order(pods: Iterable[Occupant]) -> tuple[Occupant, ...]:

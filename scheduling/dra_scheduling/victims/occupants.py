@@ -26,8 +26,8 @@ from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.priority_classes import names_priority
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
 from dra_scheduling.model.claims import EXACT_COUNT, AllocationResult, ResourceClaim
-from dra_scheduling.model.crds.holds import CONTROLLER, Hold, HoldCharge
-from dra_scheduling.model.crds.podgroups import PREEMPTIBLE
+from dra_scheduling.model.crds.holds import CONTROLLER, MOVE, Hold, HoldCharge
+from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.nodeclaims.termination import MIRROR
@@ -138,6 +138,11 @@ class Occupant:
     def uid(self) -> str:
         """The UID of the pod."""
         return self.pod.metadata.uid
+
+    @property
+    def stays_behind(self) -> bool:
+        """Whether it `is_foreign_launcher`, so that its gang goes without it."""
+        return self.attributes.state is OccupantState.FOREIGN and self.attributes.is_cpu_pod
 
     @property
     def title(self) -> str:
@@ -350,7 +355,7 @@ class Occupants:
         leaves = self.groups.get(job.key, {}).values()
         if job.disruption is DisruptionMode.MINIMUM and sum(map(len, leaves)) > job.root.lacking({}):
             return []
-        return [one for leaf in leaves for one in leaf]
+        return [one for leaf in leaves for one in leaf if not one.stays_behind]
 
     def of(self, pods: Iterable[Pod]) -> list[Occupant]:
         """Return those of the pods that take room on a known node."""
@@ -509,8 +514,8 @@ def _as_running(cluster: Cluster, job: Job) -> Job:
 def _job_of(cluster: Cluster, hold: Hold) -> Job:
     key, charge = job_key_of(hold), hold.charge or HoldCharge(queue="")
     job = cluster.jobs.get(key) or Job(key=key, preemptibility=charge.preemptibility, priority=charge.priority)
-    if charge.preemptibility == PREEMPTIBLE:
-        job = replace(job, preemptibility=PREEMPTIBLE)
+    if charge.preemptibility == PREEMPTIBLE or (charge.preemptibility, hold.kind) == (NON_PREEMPTIBLE, MOVE):
+        job = replace(job, preemptibility=charge.preemptibility)
     # A group without pods has forgotten the queue, the priority and the manager that it had from them.
     priority = max(job.priority, charge.priority)
     manager = job.manager or (cluster.jobs.manager_of(hold.pod) if hold.pod else "")

@@ -5,6 +5,16 @@
   pods: {l: &placeholder {runs: a, gpus: 2, queue: q, priority: -10}, h: &h {gpus: 1, queue: p}}
   victims: [l]
   says: (Preempt)
+- name: a placeholder goes for a guest
+  nodes: *one
+  quotas: *quotas
+  pods: {l: *placeholder, h: {gpus: 1, metadata: &guest {annotations: {dra-scheduler.dev/guest: "true"}}}}
+  victims: [l]
+- name: a placeholder goes although it is a guest
+  nodes: *one
+  quotas: *quotas
+  pods: {l: {runs: a, gpus: 2, priority: -10, metadata: *guest}, h: *h}
+  victims: [l]
 - name: a placeholder goes before a borrower
   nodes: {a: {gpus: 2}, b: {gpus: 1}}
   quotas: {p: 1, q: 2, r: 0}

@@ -100,7 +100,7 @@ def test_a_held_place_counts_for_topology_spread(seconds: int, placed: Json) -> 
     assert world.placed == placed
 
 
-@pytest.mark.parametrize("group", [{}], ids=["lone"])
+@pytest.mark.parametrize("group", [{}, {"group": "g"}], ids=["lone", "in a PodGroup"])
 def test_a_higher_priority_does_not_take_the_place_of_a_replica_within_quota(group: Json) -> None:
     replica = {"gpus": 2, "replicaOf": "web", "queue": "q"}
     pods = {"stays": {**replica, "runs": "a"}, "l": {**replica, **group, "runs": "b", "started": 5}}

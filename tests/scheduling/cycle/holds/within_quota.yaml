@@ -28,6 +28,12 @@ an unlimited quota gives no such right:
   pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
   steps: [{wait: 15}, {add: {pods: {small: {gpus: 1, queue: q}}}, says: {small: reserved for Pod default/big}}]
 
+nor does what the written quotas leave:
+  nodes: {a: {gpus: 4}, b: {gpus: 2}}
+  quotas: {q: 2, default-queue: -1}
+  pods: {x: {gpus: 1, runs: a}, team: {gpus: 2, runs: b, queue: q}, big: {gpus: 4}}
+  steps: [*reserves, {add: {pods: {small: {gpus: 1}}}, says: {small: reserved for Pod default/big}}]
+
 it waits for an earlier job within quota, until that one is above it:
   nodes: {a: {gpus: 4}, b: {gpus: 1, labels: {small: "yes"}}}
   quotas: {q: 4, r: 2}
