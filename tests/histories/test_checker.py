@@ -10,6 +10,7 @@ import pytest
 import dra_histories
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import INVARIANTS, violations
+from dra_histories.checker.promise.reader import PROMISE
 from dra_histories.checker.waits import account
 
 NODE = ev.NodeSet("n", 4)
@@ -701,7 +702,7 @@ def test_the_account_leaves_out_faults_and_names_what_was_not_judged():
 
 
 def test_each_invariant_has_a_planted_fault():
-    assert {broken for broken, _ in CASES.values()} >= {"", *INVARIANTS}
+    assert {broken for broken, _ in CASES.values()} >= {"", *INVARIANTS} - {PROMISE}, "tests/guarantee plants the rest"
 
 
 def test_the_checker_imports_nothing_but_itself_and_the_standard_library():

@@ -1,10 +1,9 @@
 """Plays a world, and says where it breaks the promise."""
 
 from collections import Counter
-from itertools import groupby
+from collections.abc import Iterator
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books
 from dra_histories.checker.promise import reader
 from dra_histories.failures import Judged, judged
 from dra_histories.plans import Plan
@@ -21,25 +20,30 @@ def judge(plan: Plan, counts: Counter | None = None) -> Judged:
 
 def findings(history: ev.History, counts: Counter | None = None) -> list[ev.Violation]:
     """Return the first finding of each kind. The jobs that were owed a start are added to `counts`."""
-    books, found = Books(), {}
-    promise, returns, acted_at = reader.Promise(books), Counter(), 0.0
-    for (time, kind), run in groupby(history, key=lambda entry: (entry[0], type(entry[1]))):
-        events, faults = [event for _, event in run], [*promise.until(time)]
-        books.now = time
-        if kind is ev.Evicted:
-            faults += promise.evicting(events)
-            returns.update({pod.made.workload for one in events if (pod := books.pods[one.pod]).bound_at > acted_at})
-        elif kind is ev.Acted:
-            returns, acted_at = Counter(), time
-        sizes = Counter(one.made.workload for one in books.pods.values())
-        loops = [name for name, count in returns.items() if count > MOST_RETURNS * max(sizes[name], 1)]
-        if loops or kind is ev.Braked or (kind is ev.Stopped and not events[0].is_at_rest):
-            faults.append(("endless", f"{' and '.join(loops) or 'some job'} is evicted again and again"))
-        for event in events:
-            books.add(event)
-            promise.see(event)
-        for name, text in faults:
-            found.setdefault(name, ev.Violation(name, time, text))
+    promise, first = reader.Promise(), {}
+    for one in (*promise.findings(history), *_loops(history)):
+        first.setdefault(one.invariant, one)
     if counts is not None:
         counts[OWED] += len(promise.owed)
-    return list(found.values())
+    return list(first.values())
+
+
+def _loops(history: ev.History) -> Iterator[ev.Violation]:
+    """Yield where evictions repeat, the scheduler's back-off has to stop them, or the world does not come to rest."""
+    workloads, started, returns = {}, set(), Counter()
+    for time, event in history:
+        match event:
+            case ev.Created(pod, workload):
+                workloads[pod] = workload
+            case ev.Gone(pod):
+                del workloads[pod]
+            case ev.Bound(pod):
+                started.add(pod)
+            case ev.Acted():
+                started, returns = set(), Counter()
+            case ev.Evicted(pod) if pod in started:
+                returns[name := workloads[pod]] += 1
+                if returns[name] > MOST_RETURNS * [*workloads.values()].count(name):
+                    yield ev.Violation("endless", time, f"{name} is evicted again and again")
+            case ev.Braked() | ev.Stopped(is_at_rest=False):
+                yield ev.Violation("endless", time, "the evictions do not end by themselves")

@@ -7,6 +7,7 @@ from itertools import groupby
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import violations
+from dra_histories.checker.promise.reader import Promise, as_invariant
 from dra_histories.plans import TRAIN, Plan, Wish
 from dra_histories.play import play
 
@@ -15,7 +16,16 @@ MOST_LINES = 70
 Judged = tuple[ev.History, list[ev.Violation]]
 
 
-def judged(plan: Plan, waited: Counter | None = None, check: Callable = violations) -> Judged:
+def with_promise(history: ev.History, waited: Counter | None = None) -> list[ev.Violation]:
+    """Return the first violation of each invariant, the promise of quotas among them."""
+    found = violations(history, waited)
+    if first := next(Promise().findings(history), None):
+        invariant, text = as_invariant((first.invariant, first.text))
+        found.append(ev.Violation(invariant, first.time, text))
+    return found
+
+
+def judged(plan: Plan, waited: Counter | None = None, check: Callable = with_promise) -> Judged:
     try:
         history = play(plan)
     except Exception:  # noqa: BLE001  one history is not to end a long run

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus, halves, has, loads
 from dra_histories.checker.packing import usable_room
-from dra_histories.checker.room import serves, sizes_of
+from dra_histories.checker.room import lacks_remainder, serves, sizes_of
 from dra_histories.checker.services import is_safe_in_quota, may_be_safe, may_surge, safe_pods
 
 
@@ -135,12 +135,14 @@ def is_allowed(books: Books, ask: Ask, staying: Collection[Member], beside: Ask 
             and gpus(books.below(queue, safe)) + amount > queue.quota
         ):
             return False
+    if lacks_remainder(books, ask.job, sum(ask.sizes), staying):
+        return False
     return not books.is_detached(ask.job) and not books.is_too_long(ask.gang)
 
 
 def is_in_quota(books: Books, ask: Ask, staying: Collection[Member]) -> bool:
-    """Whether it is so on every model that it may use. A queue guarantees no CPUs."""
-    return not books.has_only_cpus(ask.job) and all(
+    """Whether it is so on every model that it may use. A queue guarantees no CPUs, and nothing to placeholders."""
+    return not (books.has_only_cpus(ask.job) or ask.job.priority < 0) and all(
         gpus(books.below(one, staying, account)) + sum(ask.sizes) <= books.quota(one, account)
         for one in books.path(ask.job.queue)
         for account in (books.accounts(ask.job.model) if ask.account is None else [ask.account])

@@ -446,17 +446,18 @@ class Books:
         """Whether it starts without quota. A replica may be safe all the same, and a gang's surplus may not."""
         if workload.is_semi:
             return workload.serves and bool(self.queues)
-        return not (workload.is_system or workload.is_kueues or workload.is_rivals) and (
-            not self.queues or workload.is_guest or workload.priority < NON_PREEMPTIBLE
-        )
+        is_outside = workload.is_system or workload.is_kueues or workload.is_rivals
+        return not is_outside and (not self.queues or workload.priority < NON_PREEMPTIBLE)
 
     def outranks(self, one: ev.Submitted, other: ev.Submitted) -> bool:
         """Whether the one may preempt the other, whatever their queues hold."""
+        if other.priority < min(one.priority, 0) and self.is_preemptible(other):
+            return True
         if one.is_kueues:
-            return other.priority < min(one.priority, 0) and self.is_preemptible(other)
+            return False
         if not (self.queues or one.names_priority or other.names_priority):
             return False
-        is_allowed = one.is_system or (one.queue == other.queue and self.is_preemptible(other))
+        is_allowed = one.is_system or (one.queue == other.queue and (other.is_guest or self.is_preemptible(other)))
         return is_allowed and one.priority > other.priority and not (other.is_kueues or other.is_rivals)
 
     def peers(self, pod: Member) -> list[Member]:
@@ -493,7 +494,9 @@ class Books:
 
     def _note_whole(self, gang: Gang) -> None:
         if (pods := gang.running) and has(pods, gang.needs.minimum):
-            gang.reached, gang.lost_room = dict(gang.needs.minimum), False
+            # What a semi-preemptible gang has borrowed stays borrowed when its minimum is raised.
+            is_granted = gang.workload.is_semi and not gang.workload.serves and bool(self.queues)
+            gang.reached, gang.lost_room = gang.floor if is_granted else dict(gang.needs.minimum), False
             if not halves(pods):
                 gang.lost_at = inf
         elif pods and gang.reached is None and gang.edit is not None:

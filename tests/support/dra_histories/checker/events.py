@@ -120,7 +120,7 @@ class Submitted(NamedTuple):
     is_never_stale: bool = False
     """What is left of a gang is neither evicted nor moved."""
     is_guest: bool = False
-    """It has no queue, and only a higher priority evicts it: beside queues, that of a guest or a system pod."""
+    """It has no queue, is never moved, and has what the written quotas leave."""
     is_rivals: bool = False
     """The second scheduler places its pods, and they are never victims."""
     model: str = ""

@@ -11,6 +11,7 @@ from dra_histories.checker.launches import Launches
 from dra_histories.checker.maintenance import Maintenance
 from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.places import Places
+from dra_histories.checker.promise.reader import PROMISE
 from dra_histories.checker.rights import Evictions, awaits_victims_until
 from dra_histories.checker.room import bind_faults, idle_faults
 from dra_histories.checker.run_limits import overlong_starts
@@ -45,6 +46,7 @@ INVARIANTS = {
     "pause": "a paused queue starts only replacements and keeps no room for new jobs, and a drained one gets empty",
     "outage": "a service within its quota keeps a ready replica, unless priorities that a user named demand otherwise",
     "rollout": "a rollout that has room ends",
+    PROMISE: "a job within its quota is never late, and no eviction is wrongful",
 }
 UNREST = "rest", "the cluster is still changing"
 PART_SECONDS = 300.0
@@ -54,7 +56,10 @@ MOST_EVICTIONS = 3
 
 
 def violations(history: ev.History, waited: Counter | None = None) -> list[ev.Violation]:
-    """Return the first violation of each invariant, in the order of time. Waiting time is added to `waited`."""
+    """Return the first violation of each invariant but the promise, in the order of time.
+
+    Waiting time is added to `waited`.
+    """
     reader, found = _Reader(Counter() if waited is None else waited), {}
     for (time, kind, _), run in groupby(history, key=_step_of):
         for invariant, text in reader.read(time, kind, [event for _, event in run]):

@@ -107,14 +107,17 @@ class Evictions:
             yield "right", "for its own gang"
         elif eviction.reason == ev.OVERRUN:
             yield from overrun_faults(books, pod, preemptor)
+        elif victim.is_guest or job.is_guest:
+            # The promise says how much of the guests' room a job within its quota may reclaim.
+            may_reclaim = job.queue in books.queues and books.is_preemptible(victim)
+            if eviction.reason == ev.MOVED or not (books.outranks(job, victim) or may_reclaim):
+                yield "right", f"for {eviction.preemptor}, though guests only preempt, and are never moved"
         elif not is_exempt and is_safe(books, pod.gang, preemptor.gang) and not self._is_marked_surplus(pod):
             yield "right", "though it is not preemptible"
-        elif (victim.is_guest or job.is_guest) and (eviction.reason == ev.MOVED or not books.outranks(job, victim)):
-            yield "right", f"for {eviction.preemptor}, though guests only preempt and are only preempted"
         elif eviction.reason == ev.MOVED:
             if victim.priority > job.priority:
                 yield "right", f"for {eviction.preemptor}, whose priority is lower"
-        elif job.is_system or job.is_kueues or job.queue == victim.queue:
+        elif job.is_system or job.is_kueues or job.queue == victim.queue or min(job.priority, victim.priority) < 0:
             if not _may_preempt(books, job, victim):
                 yield "right", f"for {eviction.preemptor}, whose priority is not higher"
         else:
@@ -233,7 +236,7 @@ def _may_take(books: Books, job: ev.Submitted, gang: Gang) -> bool:
     if job.is_kueues or not (books.is_preemptible(victim) or may_borrow):
         return False
     if job.is_guest or victim.is_guest:
-        return books.outranks(job, victim)
+        return books.outranks(job, victim) or job.queue in books.queues
     side = _side(books, victim, job)[:1] if victim.queue != job.queue else ()
     borrows = any(
         books.charged(one, account) + books.held_for_later(one) > books.quota(one, account)

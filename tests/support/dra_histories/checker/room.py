@@ -8,6 +8,7 @@ from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, 
 from dra_histories.checker.events import IN_QUEUES, NODE_CPUS
 from dra_histories.checker.packing import model_room, usable_room
 from dra_histories.checker.reclaim_delays import may_spare
+from dra_histories.checker.promise.quotas import REMAINDER, Quotas
 from dra_histories.checker.rivals import collision_fault, collisions
 from dra_histories.checker.services import safe_pods
 
@@ -96,6 +97,15 @@ def idle_faults(
             yield "start", f"{gang.name} stays pending, though it has room"
 
 
+def lacks_remainder(books: Books, job: ev.Submitted, amount: float, staying: Collection[Member]) -> bool:
+    """Whether it is non-preemptible, has no written quota, and may not fit what those leave."""
+    if not (books.queues and amount) or books.is_preemptible(job) or job.queue in books.queues:
+        return False
+    quotas = Quotas(books)
+    used = quotas.used(REMAINDER, safe_pods(books, staying))
+    return quotas.pools(job) == (REMAINDER,) and used + amount > quotas.least[REMAINDER]
+
+
 def serves(node, gang: Gang, sizes: list[float]) -> bool:
     """Whether the node has the kind of GPUs that the pods ask for."""
     if gang.workload.model not in {"", node.model}:
@@ -175,4 +185,6 @@ def _may(books: Books, gang: Gang, amount: float, ahead: set[Gang]) -> bool:
         reserved = sum(sum(sizes_of(one)) for one in rivals if not books.is_preemptible(one.workload))
         if not books.is_preemptible(gang.workload) and gpus(books.below(queue, safe)) + amount + reserved > queue.quota:
             return False
+    if lacks_remainder(books, gang.workload, amount, safe):
+        return False
     return not books.is_detached(gang.workload) and not books.is_too_long(gang)

@@ -78,9 +78,16 @@ def _may_pass(books: Books, pod: Member, node: str, ask: Ask) -> bool:
     if not other.is_small and (pod.gang.has_reserved or pod.gang.running):
         # Large jobs take turns, and one that runs gets its further pods.
         return True
-    if other.queue == job.queue or other.is_guest or job.is_guest:
+    running = [one for one in books.pods.values() if one.runs]
+    has_quota = other.queue in books.queues and is_in_quota(books, Ask(pod.gang, [pod.made.gpus]), running)
+    if has_quota and not (
+        job.queue in books.queues and is_in_quota(books, ask, running) and not books.has_yielded(job)
+    ):
+        # The promise lets a job within its quota wait only for one that is within its own.
+        return True
+    if other.queue == job.queue or other.is_guest or job.is_guest or job.priority < 0:
         return other.priority > job.priority
-    lasting = [one for one in books.pods.values() if one.runs and not one.gang.workload.is_small]
+    lasting = [one for one in running if not one.gang.workload.is_small]
     if is_in_quota(books, ask, lasting):
         return False
     queue = books.queues.get(other.queue)

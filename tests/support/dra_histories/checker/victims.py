@@ -31,7 +31,9 @@ class Victims:
         # Pods that are preempted for the quota alone return at once, and would make a preemptible job a victim.
         self._charged = staying if is_sure and books.is_preemptible(ask.job) else self._staying
         self._has_lower = bool(lower)
-        others = books.queues.keys() - {ask.job.queue} if ask.job.queue in books.queues else ()
+        others = (
+            books.queues.keys() - {ask.job.queue} if ask.job.queue in books.queues and ask.job.priority >= 0 else ()
+        )
         foreign = [one for one in exposed if one.workload.queue in others and not books.has_only_cpus(ask.job)]
         self._foreign = [one for one in foreign if gpus(one.running) and ask.account in books.accounts_of(one.running)]
         self._without_gpus = [one for one in foreign if books.has_only_cpus(one.workload)]

@@ -41,7 +41,7 @@ INVARIANTS = {
     "rest": "once the faults stop, the cluster comes to rest",
     **{
         name: invariants.INVARIANTS[name]
-        for name in (*PATIENCE, "failure", "launch", "outage", "pause", "maintenance", "turn")
+        for name in (*PATIENCE, "failure", "launch", "outage", "pause", "maintenance", "turn", "promise")
     },
     "crash": "nothing raises an exception",
 }

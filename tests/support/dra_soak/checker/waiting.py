@@ -1,4 +1,4 @@
-"""The histories' invariants about waiting, turns and last retries, for the times without faults."""
+"""The histories' invariants about waiting, turns, last retries and the promise, for the times without faults."""
 
 from collections import Counter
 from collections.abc import Container, Iterator
@@ -11,6 +11,7 @@ from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.room import CanMount
 from dra_histories.checker.user_turns import UserTurns
 from dra_histories.checker.waits import Waits
+from dra_soak.checker.guarantee import Guarantee
 from dra_soak.checker.trouble import Trouble
 from dra_soak.cluster_objects import MACHINE
 
@@ -30,8 +31,10 @@ class Waiting:
     ) -> None:
         self._history, self._trouble, self._read = history, trouble, 0
         self._books, self.outages = Books(), Trouble()
-        self._books.pool = ev.PoolSet(machines, MACHINE) if machines else None
-        self._books.refused, self._books.can_mount = refused, can_mount
+        self._guarantee = Guarantee(history, self._end_of_faults)
+        for books in (self._books, self._guarantee.promise.books):
+            books.pool = ev.PoolSet(machines, MACHINE) if machines else None
+            books.refused, books.can_mount = refused, can_mount
         self._pauses = Pauses(self._books, FIRST_LOOK_SECONDS)
         self._turns = UserTurns(self._books)
         self.waited = Counter()
@@ -41,8 +44,10 @@ class Waiting:
     def is_undecided(self) -> bool:
         """Whether a job waits, and only more time can show if it does so rightly."""
         books = self._books
-        return self._waits.has_suspects or (
-            books.now <= books.down_until + FIRST_LOOK_SECONDS and bool(books.waiting_gangs)
+        return (
+            self._waits.has_suspects
+            or self._guarantee.promise.has_suspects
+            or (books.now <= books.down_until + FIRST_LOOK_SECONDS and bool(books.waiting_gangs))
         )
 
     def faults(self, now: float) -> Iterator[tuple[str, str]]:
@@ -52,7 +57,7 @@ class Waiting:
         for time, event in unread:
             # In whole seconds, the evictions of one decision are of one moment, as in a history.
             yield from self._waits.until(floor(time))
-            books.down_until = max(self._trouble.end_of(time), self.outages.end_of(time))
+            books.down_until = self._end_of_faults(time)
             yield from self._pauses.see(event)
             yield from self._turns.see([event])
             if time > books.down_until:
@@ -60,3 +65,7 @@ class Waiting:
             self._waits.see(event)
             books.add(event)
         yield from self._waits.until(floor(now))
+        yield from self._guarantee.faults(now)
+
+    def _end_of_faults(self, time: float) -> float:
+        return max(self._trouble.end_of(time), self.outages.end_of(time))

@@ -71,7 +71,7 @@ class Borrowed:
 
     def _ways_to_shrink(self, gang: Gang) -> Iterator[Pods]:
         """Yield each kind of surplus that leaves the gang its minimum, and then all of it."""
-        pods, seen, minimum = gang.running, set(), self._grants.minimum(gang)
+        pods, seen, minimum = gang.running, set(), gang.floor
         pieces = [one for one in pieces_of(pods) if not any(pod.made.parent == one[0].made.pod for pod in pods)]
         for chosen in (one for size in range(len(pieces)) for one in combinations(pieces, size + 1)):
             gone = tuple(pod for piece in chosen for pod in piece)
@@ -127,7 +127,7 @@ class Borrowed:
 
     def _last_to_go(self, gang: Gang, gone: list[Member]) -> float:
         """Return the GPUs of the largest indivisible part of these pods."""
-        core = core_of(gone, self._grants.minimum(gang)) if len(gone) == len(gang.running) else []
+        core = core_of(gone, gang.floor) if len(gone) == len(gang.running) else []
         return gpus(core) if core else max(map(gpus, pieces_of(gone)))
 
 

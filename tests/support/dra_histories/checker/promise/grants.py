@@ -51,28 +51,18 @@ def asks_to_be_safe(job: ev.Submitted) -> bool:
 
 
 class Grants:
-    """Remembers what was within its quota at some time, and with which minimum each gang began."""
+    """Remembers what was within its quota at some time."""
 
     def __init__(self, books: Books) -> None:
         self._books = books
         self._granted: set[Claim] = set()
-        self._began_with: dict[Gang, dict[str, int]] = {}
 
     def update(self, quotas: Quotas) -> None:
         gangs = running_gangs(self._books)
-        self._began_with = {
-            gang: {part: min(count, self._began_with.get(gang, {}).get(part, count)) for part, count in minimum.items()}
-            for gang in gangs
-            if gang.workload.is_semi and gang.reached is not None and (minimum := gang.floor)
-        }
         for pool, claims in self._claims(quotas).items():
-            if self._taken(quotas, pool) + sum(one.gpus for one in claims) <= quotas.most[pool]:
+            if self._taken(quotas, pool) + quotas.held(pool) + sum(one.gpus for one in claims) <= quotas.most[pool]:
                 self._granted.update(claims)
         self._granted = {one for one in self._granted if one.gang in gangs}
-
-    def minimum(self, gang: Gang) -> dict[str, int]:
-        """Return the members without which the gang goes as a whole. An edit adds none to a semi-preemptible one."""
-        return self._began_with.get(gang, gang.floor)
 
     def is_fixed(self, job: ev.Submitted) -> bool:
         """Whether none of its pods ever borrows: it is not ours to evict, or is non-preemptible in its user's words."""
@@ -88,9 +78,10 @@ class Grants:
             choices = self._choices(claims, quotas.most[pool] - self._taken(quotas, pool))
             granted = frozenset(one for one in claims if one in self._granted)
             per_pool.append(choices if any(granted <= one for one in choices) else [*choices, granted])
-        raised = (_minimum_of(one, one.floor) for one in self._began_with if not one.workload.serves)
+        gangs = (one for one in running_gangs(self._books) if one.workload.is_semi and not one.workload.serves)
+        raised = (_minimum_of(one, dict(one.needs.minimum)) for one in gangs if one.floor != one.needs.minimum)
         # A raised minimum that the quota has covered may have been granted anew.
-        also = [one for one in raised if dict(one.members) != self.minimum(one.gang) and self._covers(quotas, one)]
+        also = [one for one in raised if self._covers(quotas, one)]
         return (frozenset(also).union(*parts) for parts in product(*per_pool))
 
     def grudging(self, quotas: Quotas, pool: str) -> list[Choice]:
@@ -126,12 +117,9 @@ class Grants:
         for gang in running_gangs(self._books):
             job = gang.workload
             if _may_claim(job) and not self.is_fixed(job):
-                claims = _replicas(gang) if job.serves else self._of_training(gang)
+                claims = [_minimum_of(gang, gang.floor)] if job.is_semi and not job.serves else _replicas(gang)
                 found.setdefault(quotas.pools(job)[0], []).extend(one for one in claims if one.gpus)
         return found
-
-    def _of_training(self, gang: Gang) -> list[Claim]:
-        return [_minimum_of(gang, self.minimum(gang))] if gang.workload.is_semi else _replicas(gang)
 
 
 def running_gangs(books: Books) -> list[Gang]:

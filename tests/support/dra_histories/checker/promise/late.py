@@ -1,12 +1,11 @@
 """Finds the jobs within their quota that borrowed work could make room for, and that do not start."""
 
-from collections import Counter
 from collections.abc import Collection, Iterator
-from math import inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, ask_of
 from dra_histories.checker.books import Books, Gang, Member, gpus
+from dra_histories.checker.exemptions import troubled_nodes
 from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, overrun_at
 from dra_histories.checker.promise.grants import Grants
 from dra_histories.checker.promise.quotas import Quotas
@@ -33,7 +32,10 @@ def may_evict(books: Books, job: ev.Submitted) -> bool:
 def room_behind_earlier_jobs(
     books: Books, quotas: Quotas, ask: Ask, own: Collection[Member] = (), leaving: Collection[Member] = ()
 ) -> Room | None:
-    """Return the job's room, less what earlier jobs within quota have reserved; None if they need its quota."""
+    """Return the job's room, less what earlier jobs within quota have reserved; None if they need its quota.
+
+    A node that is broken is no room either.
+    """
     is_idle = Room(books, ask, own).fits(())
     reserved = {
         node: gang
@@ -46,7 +48,7 @@ def room_behind_earlier_jobs(
     first = [amount for gang, amount in earlier.items() if gang.workload.queue == ask.job.queue]
     if not is_within_quota(books, quotas, ask._replace(sizes=[*ask.sizes, *first]), own):
         return None
-    closed = (node for node, gang in reserved.items() if gang in earlier)
+    closed = [*(node for node, gang in reserved.items() if gang in earlier), *troubled_nodes(books)]
     return Room(books, ask, own, closed, leaving, [one for gang in earlier for one in waiting[gang]])
 
 
@@ -64,7 +66,7 @@ class Lateness:
     def __init__(self, books: Books, grants: Grants) -> None:
         self._books, self._grants = books, grants
         self._clocks: dict[Gang, float] = {}
-        self.owed = Counter[Gang]()
+        self.owed: set[Gang] = set()
 
     @property
     def has_suspects(self) -> bool:
@@ -74,16 +76,12 @@ class Lateness:
         self._clocks.pop(gang, None)
 
     def until(self, end: float) -> Iterator[tuple[str, str]]:
-        """Let time pass without an event. The books' clock is left as it was."""
-        books, began = self._books, self._books.now
-        try:
-            while books.now < end:
-                then = min((one for one in self._turning_points() if one > books.now), default=inf)
-                then = min(then, end)
-                yield from self._wait(then - books.now)
-                books.now = then
-        finally:
-            books.now = began
+        """Let time pass without an event."""
+        books = self._books
+        while books.now < end:
+            then = min(one for one in (end, *self._turning_points()) if one > books.now)
+            yield from self._wait(then - books.now)
+            books.now = then
 
     def _turning_points(self) -> Iterator[float]:
         """Yield when the scheduler returns, an owner's back-off or a minimum runtime ends, or a pod overruns."""
@@ -105,7 +103,7 @@ class Lateness:
                 self._clocks |= {gang: before[gang]} if gang in before else {}
             elif (victims := self.victims_for(gang, quotas)) is not None:
                 self._clocks[gang] = before.get(gang, 0) + seconds
-                self.owed[gang] += bool(victims)
+                self.owed |= {gang} if victims else set()
                 if self._clocks[gang] > ALLOWANCE_SECONDS:
                     way = f"{' '.join(one.made.pod for one in victims)} could leave" if victims else "it has room"
                     yield "late", f"{gang.name} waits within its quota, though {way}"

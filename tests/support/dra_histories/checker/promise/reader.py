@@ -1,6 +1,7 @@
 """Judges a history by the promise on the page on queues, and by no other rule of the scheduler."""
 
 from collections.abc import Iterator
+from itertools import groupby
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang
@@ -19,49 +20,63 @@ FINDINGS = {
     "part": "no gang is left in part",
     "moved": "a moved pod runs again",
 }
+PROMISE = "promise"
+"""The invariant of the histories and the soak that has all of these."""
 Faults = Iterator[tuple[str, str]]
 
 
-class Promise:
-    """Is shown time and evictions before the books are, and every event after them."""
+def as_invariant(finding: tuple[str, str]) -> tuple[str, str]:
+    return PROMISE, ": ".join(finding)
 
-    def __init__(self, books: Books) -> None:
-        self._books, self._grants, self._moves = books, Grants(books), Moves(books)
+
+class Promise:
+    """Reads a history into books of its own."""
+
+    def __init__(self) -> None:
+        self.books = books = Books()
+        self._grants, self._moves = Grants(books), Moves(books)
         self._lateness = Lateness(books, self._grants)
         self._has_changed = False
 
     @property
     def owed(self) -> set[Gang]:
         """The jobs within their quota that had or were owed victims."""
-        return {*+self._lateness.owed}
+        return self._lateness.owed
 
     @property
     def has_suspects(self) -> bool:
+        """Whether a job is owed a start, and only more time can show if it is late."""
         return self._lateness.has_suspects
+
+    def findings(self, history: ev.History) -> Iterator[ev.Violation]:
+        for (time, _), run in groupby(history, key=lambda entry: (entry[0], type(entry[1]))):
+            for name, text in (*self.until(time), *self.read([event for _, event in run])):
+                yield ev.Violation(name, time, text)
 
     def until(self, end: float) -> Faults:
         """Let time pass without an event."""
-        if end > self._books.now and self._applies():
+        if end > self.books.now and self._applies():
             yield from self._lateness.until(end)
             yield from self._moves.until(end)
+        self.books.now = max(self.books.now, end)
 
-    def evicting(self, evicted: list[ev.Evicted]) -> Faults:
-        """Judge the evictions of one moment."""
-        if self._applies():
-            wrongs = Wrongs(self._books, self._grants, evicted)
+    def read(self, events: list[ev.Event]) -> Faults:
+        """Take in events of this moment. The evictions of one decision have to come together."""
+        if (evicted := [one for one in events if isinstance(one, ev.Evicted)]) and self._applies():
+            wrongs = Wrongs(self.books, self._grants, evicted)
             yield from wrongs.faults()
-            self._lateness.owed.update(one.gang for one in wrongs.decisions if one.is_within_quota)
+            self.owed.update(one.gang for one in wrongs.decisions if one.is_within_quota)
             self._moves.evicting(evicted)
-
-    def see(self, event: ev.Event) -> None:
-        self._has_changed |= isinstance(event, ev.Bound | ev.Gone | ev.Needs | ev.QueueSet | ev.Rolled)
-        self._moves.see(event)
-        if isinstance(event, ev.Bound):
-            self._lateness.started(self._books.pods[event.pod].gang)
+        for event in events:
+            self.books.add(event)
+            self._has_changed |= isinstance(event, ev.Bound | ev.Gone | ev.Needs | ev.QueueSet | ev.Rolled | ev.Held)
+            self._moves.see(event)
+            if isinstance(event, ev.Bound):
+                self._lateness.started(self.books.pods[event.pod].gang)
 
     def _applies(self) -> bool:
         """Bring the grants up to date, and return whether there are Queues that count only in GPUs of any model."""
-        books = self._books
+        books = self.books
         if not books.queues or any(one.models for one in books.queues.values()):
             return False
         if self._has_changed:

@@ -1,12 +1,12 @@
 """Finds the evictions of one moment that break the promise, in the cluster as it was before them."""
 
-from collections import Counter
 from collections.abc import Callable, Iterator
 from functools import cached_property
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
+from dra_histories.checker.exemptions import troubled_nodes
 from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods
 from dra_histories.checker.promise.grants import Grants, asks_to_be_safe, core_of, pieces_of
 from dra_histories.checker.promise.late import is_within_quota, room_behind_earlier_jobs
@@ -60,7 +60,7 @@ class Wrongs:
     def _parts(self) -> Faults:
         for gang in dict.fromkeys(one.gang for one in self.taken_by):
             left = [one for one in gang.running if one not in self._all]
-            if left and gang.is_whole and (halves(left) or not has(left, self.grants.minimum(gang))):
+            if left and gang.is_whole and (halves(left) or not has(left, gang.floor)):
                 yield "part", f"the evictions leave a part of {gang.name} running"
 
     def _protected(self) -> Faults:
@@ -145,7 +145,8 @@ class Decision:
 
     def faults(self) -> Faults:
         wrongs, name = self._wrongs, self.gang.name
-        if not self._own:
+        # The place of a member that was lost at this moment is told only after the evictions.
+        if not self._own or any(one.lost_at == self._books.now for one in self._books.gangs.values()):
             return
         if needless := next(filter(self._is_needless, self._units()), None):
             yield "needless", f"{name} would also have room if {names(needless)} stayed"
@@ -177,7 +178,7 @@ class Decision:
     def _units(self) -> Iterator[list[Member]]:
         """Yield the victims that could have stayed without the others: a gang's all, its minimum, or a surplus."""
         for gang in dict.fromkeys(one.gang for one in self._victims):
-            gone, minimum = [one for one in self._victims if one.gang is gang], self._wrongs.grants.minimum(gang)
+            gone, minimum = [one for one in self._victims if one.gang is gang], gang.floor
             left = [one for one in gang.running if one not in self._wrongs.taken_by]
             candidates = [*map(list, pieces_of(gone)), core_of(gone, minimum), gone]
             for unit in filter(None, candidates):
@@ -196,8 +197,9 @@ class Decision:
             *(one.made.gpus for one in moved),
             *[self._ask.job.child_gpus] * (not self.gang.running),
         ]
-        promised = Counter(one.nomination[1] for one in self._own)
-        closed = (node for node, gang in books.reserving.items() if gang is not self.gang and node not in promised)
+        promised = {one.nomination[1] for one in self._own}
+        reserved = (node for node, gang in books.reserving.items() if gang is not self.gang)
+        closed = {*reserved, *troubled_nodes(books)} - promised
         return Room(books, self._ask._replace(sizes=sizes), self._own, closed, self._others).fits(gone)
 
     def _frees_quota(self, unit: list[Member], gone: list[Member]) -> bool:
