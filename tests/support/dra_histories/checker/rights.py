@@ -108,10 +108,7 @@ class Evictions:
         elif eviction.reason == ev.OVERRUN:
             yield from overrun_faults(books, pod, preemptor)
         elif victim.is_guest or job.is_guest:
-            # The promise says how much of the guests' room a job within its quota may reclaim.
-            may_reclaim = job.queue in books.queues and books.is_preemptible(victim)
-            if eviction.reason == ev.MOVED or not (books.outranks(job, victim) or may_reclaim):
-                yield "right", f"for {eviction.preemptor}, though guests only preempt, and are never moved"
+            yield from self._with_guest(eviction, job, victim)
         elif not is_exempt and is_safe(books, pod.gang, preemptor.gang) and not self._is_marked_surplus(pod):
             yield "right", "though it is not preemptible"
         elif eviction.reason == ev.MOVED:
@@ -124,6 +121,12 @@ class Evictions:
             yield from self._reclaimed(pod, preemptor)
         if not job.is_system and self._is_too_young(pod.gang, job):
             yield "right", "within the min-runtime of its queue"
+
+    def _with_guest(self, eviction: ev.Evicted, job: ev.Submitted, victim: ev.Submitted) -> Iterator[tuple[str, str]]:
+        """The promise says which jobs may reclaim from guests, and how much."""
+        may_reclaim = job.queue in self._books.queues and self._books.is_preemptible(victim)
+        if eviction.reason == ev.MOVED or not (self._books.outranks(job, victim) or may_reclaim):
+            yield "right", f"for {eviction.preemptor}, though guests only preempt, and are never moved"
 
     def _is_marked_surplus(self, pod: Member) -> bool:
         gang = pod.gang

@@ -4,11 +4,12 @@ from collections import Counter
 from collections.abc import Callable, Collection, Container, Iterator, Sequence
 from math import ceil
 
+from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
 from dra_histories.checker.events import IN_QUEUES, NODE_CPUS
 from dra_histories.checker.packing import model_room, usable_room
-from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas
+from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.rivals import collision_fault, collisions
 from dra_histories.checker.services import safe_pods
 
