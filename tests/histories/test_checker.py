@@ -140,7 +140,7 @@ def awaiting(seconds=1000, queue="a", priority=0, node="n"):
 
 def beside_stream(*events):
     """A starving job has reserved n. In the middle of its wait, these things happen, also on the small node m."""
-    queues = A._replace(quota=4), B, ev.QueueSet("c", 1)
+    queues = A._replace(quota=1), B, ev.QueueSet("c", 1)
     found = stream(3000, *queues, SMALL_NODE, queue="a")
     at = found.index(1500) + 1
     return [*found[:at], reserved("w0"), *events, *found[at:]]
@@ -504,7 +504,8 @@ CASES = SERVICE_CASES | {
     "they have a higher priority": ("", stream(3000, priority=1)),
     "they are of another queue, and it has no quota": ("", stream(3000, A, B, queue="b")),
     "it has the quota": ("starve", stream(3000, A._replace(quota=4), B._replace(quota=1), queue="b")),
-    "they use up the limit of its own queue": ("starve", stream(3000, OTHER_RACK, A._replace(limit=4), queue="a")),
+    "they use up the limit of its own queue": ("starve", stream(3000, OTHER_RACK, A._replace(quota=1, limit=4), queue="a")),
+    "they are within its queue's quota, and it is not": ("", stream(3000, A, queue="a")),
     "room is kept from a job that might delay the large one": ("", kept_out()),
     "the large one awaits a service": ("waste", kept_out({"is_service": True})),
     "it awaits a pod that is a month old": ("waste", [*running("v"), 30 * 86_400, *kept_out()[4:-2], 2_592_400, LATER]),
