@@ -1,5 +1,6 @@
 """Faults that are patched into the operator, one at a time, to show that the soak finds such things."""
 
+import inspect
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from math import inf
@@ -17,6 +18,7 @@ from dra_kube.errors import UnclearError
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.jobs.members.remainder_terms import RemainderTerms
 from dra_scheduling.jobs.sources.kueue_workloads import _why_stopped
 from dra_scheduling.volumes.node_volumes import NodeVolumes
 from dra_soak.plans import FIRST_AUTOSCALED, FIRST_FULL, FIRST_MIXED, FIRST_WITH_GUESTS
@@ -27,6 +29,8 @@ _TAKE_TURNS = PodStatusWriter.take_turns
 _MARKS = "dra_operator.roles.scheduler.writers.node_marks"
 _IS_WARNED = "dra_operator.roles.scheduler.samplers.gang_jobs.has_uncounted_fraction"
 _PROTECTION = "dra_scheduling.charges.protected_pods.ProtectedPods"
+_REMAINDER = "dra_scheduling.jobs.members.remainder_terms"
+_IS_GUEST = RemainderTerms.is_guest
 _KUEUE = "dra_scheduling.jobs.sources.kueue_workloads"
 
 
@@ -43,6 +47,15 @@ class Plant(NamedTuple):
             for name, faulty in self.patches.items():
                 stack.enter_context(patch(name, faulty))
             yield
+
+
+def _no_guest_for(module: str) -> dict[str, object]:
+    """Return the patch by which only this module takes guests for other pods."""
+
+    def is_guest(terms, pod) -> bool:
+        return not inspect.currentframe().f_back.f_globals["__name__"].endswith(module) and _IS_GUEST(terms, pod)
+
+    return {f"{_REMAINDER}.RemainderTerms.is_guest": is_guest}
 
 
 def _nothing(*_, **__) -> None:
@@ -254,17 +267,17 @@ PLANTED = {
     ),
     "no-guests": Plant(
         "a guest is a pod like any other",
-        {"dra_scheduling.model.metadata.guest_pods.GUEST_ANNOTATION": ""},
+        {"dra_scheduling.model.metadata.guest_pods.GUEST_ANNOTATION": "", f"{_REMAINDER}.GUEST_ANNOTATION": ""},
         FIRST_WITH_GUESTS,
     ),
     "faulty-guest": Plant(
         "a guest is evicted from a faulty GPU",
-        {"dra_scheduling.cycle.evictions.faulty_devices.is_guest": _nothing},
+        _no_guest_for("faulty_devices"),
         FIRST_WITH_GUESTS,
     ),
     "drained-guest": Plant(
         "a guest's machine is disrupted",
-        {"dra_scheduling.disruption.do_not_disrupt.is_guest": _nothing},
+        _no_guest_for("do_not_disrupt"),
         FIRST_WITH_GUESTS,
     ),
     "silent-fraction": Plant("no fraction under Kueue gets a warning", {_IS_WARNED: _nothing}, FIRST_WITH_GUESTS),
