@@ -165,8 +165,8 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     reclaim_delay_seconds: Annotated[
         float,
         duration(
-            "Let a new preemptible job wait this long for free room, if a reclaim would lose far more work than the "
-            "job gains. off or 0: reclaim at once.",
+            "Let a new job above its quota wait this long for free room, if a reclaim would lose far more work than "
+            "the job gains. off or 0: reclaim at once.",
             0,
             86_400,
             off=0,

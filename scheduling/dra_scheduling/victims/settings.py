@@ -43,8 +43,8 @@ class EvictionSettings(Value, frozen=True, kw_only=True):
     """The keys of device taints for which a pod is evicted, so that its controller replaces it."""
     fault_limit_percent: float = 10.0
     """Nobody is evicted for taints that more than this share of a driver's devices got at about the same time."""
-    reclaim_delay_seconds: float = 1_800.0
-    """For so long after its creation, a preemptible job reclaims no costly victims."""
+    reclaim_delay_seconds: float = 0.0
+    """For so long after its creation, a job above its quota reclaims no costly victims."""
 
 
 DEFAULT_EVICTION = EvictionSettings()

@@ -18,8 +18,10 @@ from dra_scheduling.cycle.status.queue_positions import find_positions
 from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.victims.search.victim_search import VictimSearch
+from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import read
 
+HALF_AN_HOUR = EvictionSettings(reclaim_delay_seconds=1800)
 END = time_of(NOW + 1800)
 DELAYED = f"reclaim: delayed until {END}, because its victims would lose far more work than it gains"
 
@@ -41,7 +43,7 @@ def world_of(hours=10, **pods):
     running = {"long": long, "longer": {**long, "runs": "b", "started": long["started"] + 60}}
     nodes = {"a": {"gpus": 4}, "b": {"gpus": 4}}
     said = {"nodes": nodes, "quotas": {"own": 0, "other": 0}, "pods": {**running, "job": job(), **pods}}
-    return VictimWorld(objects_of(said), SchedulerSettings(reservation_seconds=-1))
+    return VictimWorld(objects_of(said), SchedulerSettings(reservation_seconds=-1, eviction=HALF_AN_HOUR))
 
 
 @pytest.mark.parametrize(("hours", "victims"), [(2, ["long"]), (2.9, ["long"]), (3, [])])
@@ -62,7 +64,7 @@ def test_the_condition_names_the_end_of_the_delay_which_becomes_the_expected_sta
 
 def test_explain_names_the_work_at_stake_and_the_start():
     world, now = world_of(), time_of(NOW)
-    found = explain_with_supply(world.cluster, world.find(Pod, "job"), now)
+    found = explain_with_supply(world.cluster, world.find(Pod, "job"), now, HALF_AN_HOUR)
     assert found.job.preemption.startswith(f"{DELAYED}: 40.3 device hours")
     assert found.line.expected_start == END
     assert f"by reclaim at {END}" in wait_summary(ExplainCache(world.cluster), found, now).start
