@@ -7,6 +7,8 @@ from dra_bench import failure_costs, generated_traces, quality, reference_polici
 from dra_bench.page_tables import TABLES
 from dra_bench.reference_policies import POLICIES
 from dra_cli.simulation.job_tables.rows import JobRow
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 HOUR = 3_600
 # On one node: half of it is busy for 10 s, the whole is wanted, and two small jobs follow, of which one ends in time.
@@ -35,6 +37,17 @@ def test_only_fifo_keeps_a_job_from_a_node_that_the_oldest_does_not_need():
     waits = {name: reference_policies.schedule(rows, 2, policy).waits[-1] for name, policy in POLICIES.items()}
 
     assert [name for name, wait in waits.items() if wait] == ["FIFO"]
+
+
+@pytest.mark.parametrize(("gpus", "mode", "seconds"), [(4, "on", 0), (4, "off", 900), (5, "off", 0)])
+def test_a_wait_counts_while_a_job_is_within_its_quota_and_has_no_promise(gpus, mode, seconds):
+    rows = (
+        JobRow(name="borrower", submit=0, duration=1_000, gpus=8, queue="a"),
+        JobRow(name="owner", submit=100, duration=10, gpus=gpus, queue="b"),
+    )
+    settings = SchedulerSettings(eviction=EvictionSettings(mode=EvictionMode(mode)))
+
+    assert weeks.played(weeks.Week(rows, 1, has_equal_quotas=True), settings).quota_wait == seconds
 
 
 def test_a_week_has_cut_run_times_rounded_limits_and_nodes_for_its_load():
@@ -93,7 +106,7 @@ def test_each_experiment_on_the_generated_traces_ends_in_a_table():
     assert [row[1] for row in tables["quality-queues"].rows] == [weeks.OURS, "eviction off", "equal quotas"]
     assert [row[1] for row in tables["quality-starts"].rows] == ["exact", "limits"]
     assert [row[1] for row in tables["quality-failures"].rows] == list(failure_costs.SETTINGS)
-    assert [row[1] for row in tables["quality-reclaim"].rows] == ["generated", "mean"]
+    assert [row[0] for row in tables["quality-reclaim"].rows] == ["generated", "mean"]
     for mark in ("quality-starts", "quality-failures"):
         assert {one.source for one in TABLES[mark]} <= set(tables[mark].columns)
     assert {one.source for one in TABLES["quality-queues"]} <= {"week", *weeks.COLUMNS}

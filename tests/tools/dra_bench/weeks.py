@@ -10,6 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_bench import reference_policies
+from dra_bench.quota_waits import QuotaWaits
 from dra_bench.reference_policies import NODE_GPUS, POLICIES
 from dra_bench.report import Table
 from dra_bench.world import Json
@@ -20,6 +21,7 @@ from dra_cli.simulation.job_replay.player import play
 from dra_cli.simulation.job_replay.result import ReplayResult
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobRow
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.wire import KubernetesObject
 
 TRACE = "itp-teams.csv"
@@ -56,6 +58,13 @@ class Figures(msgspec.Struct, frozen=True, kw_only=True):
     """What the scheduler took a job."""
     mean_wait: float = 0.0
     """In hours."""
+    quota_wait: float = math.nan
+    """The longest wait of a job within its quota, in seconds."""
+
+    @property
+    def large_wait(self) -> float:
+        """The longest wait of a job with 32 GPUs or more, in hours."""
+        return self.waits.get("32 and more", (0.0,))[-1]
 
 
 def rows_of(path: Path) -> tuple[JobRow, ...]:
@@ -81,20 +90,24 @@ def week_of(
     return Week(rows, nodes or max(round(busy / NODE_GPUS / LOAD), largest))
 
 
+def quotas_of(week: Week) -> dict[str, int]:
+    """Return the quota of each team: its part of the GPU hours, or an equal one."""
+    work: Counter[str] = Counter()
+    for row in week.rows:
+        work[row.queue] += row.gpus * row.duration
+    work = Counter(work.keys()) if week.has_equal_quotas else work
+    return {team: int(week.nodes * NODE_GPUS * work[team] / work.total()) for team in sorted(filter(None, work))}
+
+
 def cluster_of(week: Week) -> Iterator[Json]:
-    """Yield the nodes, and a Queue for each team whose quota is its part of the GPU hours."""
+    """Yield the nodes, and a Queue for each team."""
     yield manifests.device_class(CLASS, f'device.driver == "{CLASS}"')
     for number in range(week.nodes):
         name = f"node-{number:03d}"
         yield manifests.node(name, resources={"cpu": "128", "memory": "1Ti"})
         devices = [{"name": f"gpu-{index}"} for index in range(NODE_GPUS)]
         yield manifests.resource_slice(name, driver=CLASS, pool=manifests.pool(name), devices=devices, nodeName=name)
-    work: Counter[str] = Counter()
-    for row in week.rows:
-        work[row.queue] += row.gpus * row.duration
-    work = Counter(work.keys()) if week.has_equal_quotas else work
-    for team in sorted(filter(None, work)):
-        quota = int(week.nodes * NODE_GPUS * work[team] / work.total())
+    for team, quota in quotas_of(week).items():
         spec = {"resources": {"gpu": {"quota": quota, "limit": -1, "overQuotaWeight": 1}}}
         yield {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": team}, "spec": spec}
 
@@ -138,6 +151,13 @@ def figures_of(result: ReplayResult, policy: str = OURS) -> Figures:
     )
 
 
+def played(week: Week, settings: SchedulerSettings = DEFAULT_SETTINGS) -> Figures:
+    """Return the figures of the scheduler, with the longest wait within quota if the week has queues."""
+    waits = QuotaWaits(quotas) if (quotas := quotas_of(week)) else None
+    figures = figures_of(play(week.rows, objects_of(week), settings, watch=waits))
+    return figures if waits is None else replace(figures, quota_wait=waits.longest)
+
+
 def table(results: Sequence[Figures]) -> Table:
     """Return one row a policy."""
     return Table(COLUMNS, tuple(map(cells, results)))
@@ -166,8 +186,10 @@ def main() -> None:
     week = week_of(trace, given.row, given.jobs, queues=given.queues, limits=not given.no_limits, nodes=given.nodes)
     week = replace(week, has_equal_quotas=given.equal_quotas)
     print(f"{len(week.rows)} jobs on {week.nodes} nodes; waits in hours as p50/p99/max\n")
-    ours = figures_of(play(week.rows, objects_of(week)))
+    ours = played(week)
     print(table([*(reference(week, policy) for policy in POLICIES), ours]).markdown())
+    if given.queues:
+        print(f"longest wait of a job within quota: {ours.quota_wait:.0f} s")
 
 
 if __name__ == "__main__":
