@@ -17,8 +17,9 @@ def plan(*wishes: Wish, steps: tuple[Step, ...] = ()) -> SoakPlan:
 
 
 LOW = Wish("low", "Pod", "a", "low", gpus=4, source=GUEST)
-# Only the second guest may evict the first.
-GUESTS = plan(LOW, Wish("queued", "Pod", "a", gpus=4), LOW._replace(name="high", priority="high"))
+# The second guest preempts the first, and is reclaimed for the queue's quota.
+GUESTS = plan(LOW, LOW._replace(name="high", priority="high"), Wish("queued", "Pod", "a", gpus=4))
+GUESTS = GUESTS._replace(steps=tuple(one._replace(time=one.time * 4) for one in GUESTS.steps))
 FAULTY = plan(LOW._replace(kind="Deployment"), steps=(Step(20, "taint", "low"),))
 DRIFTED = plan(LOW._replace(kind="Deployment", size=2), steps=(Step(90, "drift"),))._replace(machines=2)
 SHARE = Wish("uncounted", "Gang", "a", gpus=0.5, size=2, has_claims=True, source=KUEUE, share_by=ANNOTATION)
@@ -26,9 +27,9 @@ WARNED = plan(SHARE, SHARE._replace(name="claimed", share_by=OWN_CLAIM), SHARE._
 REFUSED = WARNED._replace(settings=(*WARNED.settings, REFUSING))
 
 CASES = {
-    "no-guests": (GUESTS, "right", "guests only preempt"),
-    "faulty-guest": (FAULTY, "right", "low-0"),
-    "drained-guest": (DRIFTED, "right", "a guest"),
+    "kept-guest": (GUESTS, "promise", "late: queued waits"),
+    "no-guests on a faulty GPU": (FAULTY, "right", "low-0"),
+    "no-guests on a drifted machine": (DRIFTED, "right", "a guest"),
     "silent-fraction": (WARNED, "fraction", "without the warning"),
     "any-fraction": (WARNED, "fraction", "though a quota counts it"),
     "unrefused-fraction": (REFUSED, "fraction", "is refused"),
@@ -39,7 +40,7 @@ CASES = {
 @pytest.mark.parametrize(
     ("case", "counted"),
     [
-        (GUESTS, {"guests: binds": 2, "evictions": 1}),
+        (GUESTS, {"guests: binds": 2, "evictions": 2}),
         (FAULTY, {"guests: binds": 1, "evictions": 0}),
         (DRIFTED, {"guests: binds": 2, "evictions": 0}),
         (WARNED, {"kueue: warned fractions": 2, "binds": 6 + 4}),
@@ -57,7 +58,7 @@ def test_the_invariants_hold(case: SoakPlan, counted: dict[str, int]) -> None:
 @pytest.mark.parametrize("plant", CASES)
 def test_a_planted_fault_breaks_an_invariant(plant: str) -> None:
     case, invariant, text = CASES[plant]
-    with PLANTED[plant].patched():
+    with PLANTED[plant.split(maxsplit=1)[0]].patched():
         violation = play(case).violation
 
     assert violation is not None

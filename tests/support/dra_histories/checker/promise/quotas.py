@@ -32,7 +32,7 @@ class Quotas:
         rivals = gpus(one for one in outside if one.runs and one.gang.workload.is_rivals)
         self.most[REMAINDER] = max(sum(one.gpus for one in books.all_nodes()) - rivals - promised, 0)
         self.least[REMAINDER] = max(usable - gpus(outside) - promised, 0)
-        self.fit = self.add_up and promised <= usable
+        self.fit = self.add_up and promised <= usable and not has_models(books)
         """Whether the quotas fit the cluster."""
 
     def pools(self, job: ev.Submitted) -> tuple[str, ...]:
@@ -56,6 +56,11 @@ class Quotas:
     def held(self, pool: str) -> float:
         """Return the GPUs of the places that are held for the pool's jobs."""
         return sum(one.gpus for one in self._books.held.places if pool in self.pools(ev.Submitted("", one.queue)))
+
+
+def has_models(books: Books) -> bool:
+    """Whether a queue has terms for a GPU model. The pools here count GPUs of any model."""
+    return any(one.models for one in books.queues.values())
 
 
 def is_placeholder(job: ev.Submitted) -> bool:

@@ -8,7 +8,7 @@ from dra_histories.checker.books import Books, Gang
 from dra_histories.checker.promise.grants import Grants
 from dra_histories.checker.promise.late import Lateness
 from dra_histories.checker.promise.moves import Moves
-from dra_histories.checker.promise.quotas import Quotas
+from dra_histories.checker.promise.quotas import Quotas, has_models
 from dra_histories.checker.promise.wrongful import Wrongs
 
 FINDINGS = {
@@ -77,7 +77,7 @@ class Promise:
     def _applies(self) -> bool:
         """Bring the grants up to date, and return whether there are Queues that count only in GPUs of any model."""
         books = self.books
-        if not books.queues or any(one.models for one in books.queues.values()):
+        if not books.queues or has_models(books):
             return False
         if self._has_changed:
             self._has_changed = False
