@@ -28,8 +28,8 @@ REFUSED = WARNED._replace(settings=(*WARNED.settings, REFUSING))
 
 CASES = {
     "kept-guest": (GUESTS, "promise", "late: queued waits"),
-    "no-guests on a faulty GPU": (FAULTY, "right", "low-0"),
-    "no-guests on a drifted machine": (DRIFTED, "right", "a guest"),
+    "faulty-guest": (FAULTY, "right", "low-0"),
+    "drained-guest": (DRIFTED, "right", "a guest"),
     "silent-fraction": (WARNED, "fraction", "without the warning"),
     "any-fraction": (WARNED, "fraction", "though a quota counts it"),
     "unrefused-fraction": (REFUSED, "fraction", "is refused"),
@@ -58,7 +58,7 @@ def test_the_invariants_hold(case: SoakPlan, counted: dict[str, int]) -> None:
 @pytest.mark.parametrize("plant", CASES)
 def test_a_planted_fault_breaks_an_invariant(plant: str) -> None:
     case, invariant, text = CASES[plant]
-    with PLANTED[plant.split(maxsplit=1)[0]].patched():
+    with PLANTED[plant].patched():
         violation = play(case).violation
 
     assert violation is not None

@@ -49,9 +49,7 @@ if HAS_PORTIONS:
 # The brake would hide loops of evictions. Older commits have none.
 NO_BRAKE = EvictionSettings(brake=False) if "brake" in EvictionSettings.__struct_fields__ else EvictionSettings()
 FAULTS = {"fault_taints": frozenset({FAULT})} if hasattr(NO_BRAKE, "fault_taints") else {}
-# The checker expects the reclaim delay, which is off by default.
-DELAY = {"reclaim_delay_seconds": 1800.0} if hasattr(NO_BRAKE, "reclaim_delay_seconds") else {}
-SETTINGS = SchedulerSettings(grouping=Grouping.WATCHED, eviction=replace(NO_BRAKE, **FAULTS, **DELAY))
+SETTINGS = SchedulerSettings(grouping=Grouping.WATCHED, eviction=replace(NO_BRAKE, **FAULTS))
 LAUNCH_SECONDS = 30.0
 RESERVATIONS = frozenset({"reservation", "quota"})
 
@@ -69,7 +67,7 @@ def settings_of(plan) -> dict:
         # Older commits have no such enum to import.
         settings["autoscaler"] = type(SETTINGS.autoscaler)(plan.autoscaler)
     if plan.has_brake:
-        settings["eviction"] = EvictionSettings(**FAULTS, **DELAY)
+        settings["eviction"] = EvictionSettings(**FAULTS)
     if any(one.has_mig for one in plan.nodes):
         # A partition is then charged like a share.
         settings["gpu"] = gpu_named(f"{DRIVER},{MIG},{GPU},counter=memory")

@@ -374,8 +374,6 @@ def _settings(dice: Random, lease: int) -> tuple[tuple[str, str], ...]:
         ("DRA_RESERVATION_SECONDS", dice.choice(["30", "900"])),
         # The brake would hide loops of evictions.
         ("DRA_EVICTION_BRAKE", dice.choice(["false", "false", "true"])),
-        # The checker expects the delay.
-        ("DRA_RECLAIM_DELAY_SECONDS", "1800"),
         ("DRA_PREFER", dice.choice(["provision", "provision", "evict"])),
         ("DRA_BIND_REQUESTS", dice.choice(["devices", "devices", "devices", "all"])),
         ("DRA_KWOK_LAUNCH_SECONDS", dice.choice(["0", "5", "30"])),

@@ -28,7 +28,6 @@ _COUNT_VOLUMES = NodeVolumes._count  # noqa: SLF001  it is replaced
 _TAKE_TURNS = PodStatusWriter.take_turns
 _MARKS = "dra_operator.roles.scheduler.writers.node_marks"
 _IS_WARNED = "dra_operator.roles.scheduler.samplers.gang_jobs.has_uncounted_fraction"
-_REMAINDER = "dra_scheduling.jobs.members.remainder_terms.RemainderTerms"
 _PROTECTION = "dra_scheduling.charges.protected_pods.ProtectedPods"
 _REMAINDER = "dra_scheduling.jobs.members.remainder_terms"
 _IS_GUEST = RemainderTerms.is_guest
@@ -266,9 +265,20 @@ PLANTED = {
     "no-readmission": Plant(
         "a Workload that was evicted once stays so", {f"{_KUEUE}._why_stopped": _evicted_for_good}, FIRST_FULL
     ),
-    "no-guests": Plant("a guest is a pod like any other", {f"{_REMAINDER}.is_guest": _nothing}, FIRST_WITH_GUESTS),
     "kept-guest": Plant(
-        "no guest is reclaimed", {f"{_REMAINDER}.is_never_reclaimed": lambda *_: True}, FIRST_WITH_GUESTS
+        "no guest is reclaimed",
+        {f"{_REMAINDER}.RemainderTerms.is_never_reclaimed": lambda *_: True},
+        FIRST_WITH_GUESTS,
+    ),
+    "faulty-guest": Plant(
+        "a guest is evicted from a faulty GPU",
+        _no_guest_for("faulty_devices"),
+        FIRST_WITH_GUESTS,
+    ),
+    "drained-guest": Plant(
+        "a guest's machine is disrupted",
+        _no_guest_for("do_not_disrupt"),
+        FIRST_WITH_GUESTS,
     ),
     "silent-fraction": Plant("no fraction under Kueue gets a warning", {_IS_WARNED: _nothing}, FIRST_WITH_GUESTS),
     "any-fraction": Plant("every pod gets the warning for fractions", {_IS_WARNED: lambda *_: True}, FIRST_WITH_GUESTS),
