@@ -27,7 +27,6 @@ WARNED = plan(SHARE, SHARE._replace(name="claimed", share_by=OWN_CLAIM), SHARE._
 REFUSED = WARNED._replace(settings=(*WARNED.settings, REFUSING))
 
 CASES = {
-    "kept-guest": (GUESTS, "promise", "late: queued waits"),
     "faulty-guest": (FAULTY, "right", "low-0"),
     "drained-guest": (DRIFTED, "right", "a guest"),
     "silent-fraction": (WARNED, "fraction", "without the warning"),
@@ -63,6 +62,13 @@ def test_a_planted_fault_breaks_an_invariant(plant: str) -> None:
 
     assert violation is not None
     assert (violation.invariant, text in violation.text) == (invariant, True), violation
+
+
+def test_a_guest_that_is_never_reclaimed_breaks_the_promise() -> None:
+    violation = play(GUESTS._replace(settings=(*GUESTS.settings, ("DRA_QUOTA_REMAINDER", "false")))).violation
+
+    assert violation is not None
+    assert (violation.invariant, violation.text.startswith("late: queued waits")) == ("promise", True), violation
 
 
 def test_some_seeds_have_both_beside_a_second_scheduler_and_an_autoscaler() -> None:

@@ -265,11 +265,6 @@ PLANTED = {
     "no-readmission": Plant(
         "a Workload that was evicted once stays so", {f"{_KUEUE}._why_stopped": _evicted_for_good}, FIRST_FULL
     ),
-    "kept-guest": Plant(
-        "no guest is reclaimed",
-        {f"{_REMAINDER}.RemainderTerms.is_never_reclaimed": lambda *_: True},
-        FIRST_WITH_GUESTS,
-    ),
     "faulty-guest": Plant(
         "a guest is evicted from a faulty GPU",
         _no_guest_for("faulty_devices"),
