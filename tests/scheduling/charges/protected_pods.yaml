@@ -121,7 +121,7 @@ the surplus of a semi-preemptible gang can be a subgroup, also without queues:
     the surplus: {pods: {high: {priority: 76}}, evicts: 2 x-*, binds: high@n1}
 
 a replica within the quota passes the reservation of equal training:
-  world: &half {nodes: {n1: {gpus: 4}}, quotas: {a: 4}, pods: {a-old: {runs: n1, priority: 1}}}
+  world: &half {nodes: {n1: {gpus: 4}}, quotas: {a: 5}, pods: {a-old: {runs: n1, priority: 1}}}
   steps:
     reserves: {pods: {a-big: {gpus: 4}}, seconds: 2000, waits: {a-big: is reserved for it}}
     training: {pods: {a-plain: {}}, waits: {a-plain: reserved}}

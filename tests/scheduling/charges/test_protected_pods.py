@@ -22,7 +22,7 @@ from dra_scheduling.charges import protected_pods
 from dra_scheduling.cluster.pod_placement import NO_HINTS, decide_pod
 from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.jobs.owners.job_labels import SERVES_LABEL
-from dra_scheduling.model.metadata.grant import Grant, grant_of, with_grant
+from dra_scheduling.model.metadata.grant import GRANT, Grant, grant_of, with_grant
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import key_of, read, write, write_value
 
@@ -280,6 +280,40 @@ def test_after_any_changes_the_same_pods_are_protected_as_after_a_restart(seed):
         assert answers(cluster) == answers(cluster_with(known.values()))
         seen.add(frozenset(cluster.charges.protection.in_quota))
     assert len(seen) > 2, "the changes must move the protection"
+
+
+def random_edit(dice):
+    kinds = ["semi-preemptible"] * 3 + ["preemptible", "non-preemptible", ""]
+    if (luck := dice.random()) < 0.1:
+        return {"quotas": {"a": dice.randint(0, 9)}}
+    if luck < 0.3:
+        group = {"min": dice.randint(1, 3), "queue": "a", "spec": {"preemptibility": dice.choice(kinds)}}
+        return {"groups": {dice.choice("gh"): group}}
+    number = dice.randrange(10)
+    grant = Grant(dice.choice(kinds), serves=number > 7, above=dice.randint(0, 2))
+    pod = {"runs": dice.choice(["n", "n", "n", ""]), "group": "gh"[number % 2], "by": "plugin"}
+    pod |= {"gpus": dice.randint(1, 2), "deleting": dice.random() < 0.1, "started": dice.randint(1, 9)}
+    return {"pods": {f"p{number}": pod | {"metadata": {"annotations": {GRANT: str(grant)}}}}}
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_after_any_edits_the_same_is_granted_as_after_a_restart(seed):
+    dice = Random(seed)
+    known = {(type(one), key_of(one)): one for one in objects_of({"nodes": {"n": {"gpus": 1}}, "quotas": {"a": 5}})}
+    cluster, seen = cluster_with(known.values()), set()
+
+    def answers(one):
+        why = {key: one.charges.why_protected(pod) for key, pod in one.placements.pods.items()}
+        minimums = {job.key: one.charges.protection.as_granted(job).root for job in one.jobs}
+        return why, minimums, one.charges.protection.exchangeable, gpus(one.charges.non_preemptible("a"))
+
+    for _ in range(80):
+        for value in objects(random_edit(dice)):
+            known[type(value), key_of(value)] = value
+            cluster.apply(value)
+        assert answers(cluster) == answers(cluster_with(known.values()))
+        seen.add(frozenset(cluster.charges.protection.in_quota))
+    assert len(seen) > 1, "the edits must move the protection"
 
 
 @pytest.mark.parametrize("backwards", [False, True])
