@@ -179,6 +179,7 @@ def test_pods_keep_the_former_queue_of_their_owner_across_a_restart(world: World
     wait_pending(world, 1, "queue kept would exceed its cpu limit")
     pods = [one for one in world.mirror.items(PODS, world.namespace) if one["spec"].get("nodeName")]
     assert [one["metadata"]["annotations"]["dra-scheduler.dev/queue"] for one in pods] == ["kept", "kept"]
+    assert all("dra-scheduler.dev/granted" in one["metadata"]["annotations"] for one in pods)
 
 
 def test_a_gang_passes_by_its_labels_and_its_victim_is_told_when_its_pods_return(world, operator):

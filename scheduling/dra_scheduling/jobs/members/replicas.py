@@ -19,7 +19,10 @@ def lifetime_of(pod: Pod, lineage: Lineage, description: Description) -> Lifetim
     if (grant := grant_of(pod)) and grant.serves:
         return Lifetime.SERVICE
     found = _present_lifetime(pod, lineage, description)
-    return Lifetime.JOB if found is Lifetime.SERVICE and pod.spec.node_name and run_limit(pod) else found
+    if found is not Lifetime.SERVICE or not (pod.spec.node_name and run_limit(pod)):
+        return found
+    # No service is bound with a run limit. Without a grant, only a label is taken for an edit.
+    return Lifetime.JOB if grant or lifetime_by_kind(pod.metadata, lineage.top) is not Lifetime.SERVICE else found
 
 
 def _present_lifetime(pod: Pod, lineage: Lineage, description: Description) -> Lifetime | None:
