@@ -4,6 +4,9 @@ import asyncio
 
 import pytest
 
+from dra_builders.gpu_worlds import queue
+from dra_histories.checker.events import NodeSet
+from dra_histories.manifests import node_objects
 from dra_soak.small_site import SmallSite
 
 
@@ -79,3 +82,27 @@ def test_a_new_leader_that_never_saw_a_forced_deletion_keeps_the_device_in_cool_
         assert site.bound() == {"q"}
 
     SmallSite(gpus=1, DRA_ROLES="scheduler,binder", DRA_COOLDOWN_SECONDS="60").run(story)
+
+
+def test_a_new_leader_spares_only_the_pods_that_ran_before_the_first_one() -> None:
+    async def story(site: SmallSite) -> None:
+        await running_pod(site)
+        site.replicas[0].kill()
+        await asyncio.sleep(60)
+        for name in ("new-0", "new-1"):
+            site.put_pod(name, 1, 0, {"labels": {"kai.scheduler/queue": "team"}}, {})
+        await asyncio.sleep(20)
+        pods = site.server.objects("pods").items()
+        assert [name for (_, name), one in pods if "deletionTimestamp" in one["metadata"]] == ["p"]
+
+    class Upgraded(SmallSite):
+        async def start(self) -> None:
+            self.put_pod("old", 1, 0, {}, {"nodeName": "plugin"})
+            self.start_pod("old")
+            await asyncio.sleep(5)
+            await super().start()
+
+    site = Upgraded(gpus=1, DRA_ROLES="scheduler,binder")
+    site.server.put(*node_objects(NodeSet("plugin", 1, has_dra=False, rack=0)))
+    site.server.put(queue("team", {"quota": 2}))
+    site.run(story)

@@ -92,7 +92,7 @@ class DeviceUsageWriter(Writer):
             if self._is_served:
                 # Not from the cache, which may lack the last write of the previous leader.
                 self.changed(stored := await self._get())
-                if not self._since and is_leading():
+                if not stored.metadata.annotations.get(REMAINDER_SINCE) and is_leading():
                     self.changed(now)
                     await self._put(DeviceUsage(self._with_since(stored), stored.status))
         except ApiError as error:
