@@ -12,6 +12,7 @@ from dra_builders.shorthand import merged
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_with, gpus, objects, objects_of
 from dra_cases.model_worlds import WAYS, model_world, settled
+from dra_cases.victim_worlds import VictimWorld
 from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scenarios.offline import LibraryRun
@@ -152,6 +153,19 @@ def test_a_service_keeps_its_quota_when_its_pod_is_replaced_but_not_while_it_sle
     play(
         {"world": world, "steps": steps}, restarts=False, more=[stateful_set("old", 900, of), stateful_set("late", 500)]
     )
+
+
+def test_a_resumed_loop_knows_since_when_a_service_without_pods_has_been_running():
+    web = {"queue": "a", "gpus": 1, "replicaOf": "web"}
+    said = {"nodes": {"n": {"gpus": 1}}, "quotas": {"a": 1}, "pods": {"old": web | {"runs": "n", "started": 900}}}
+    world = VictimWorld(objects_of(said))
+    world.run()
+    world.ends("old")
+    world.resume()
+    world.put(*objects({"pods": {"new": web}}))
+
+    grants = [one.grant for decisions in world.run(30) for one in decisions.assignments]
+    assert grants == [f"semi-preemptible serves since={time_of(NOW - 900)}"]
 
 
 def test_an_old_notebook_that_is_resumed_takes_no_quota_from_a_service():
