@@ -258,7 +258,7 @@ def test_a_new_application_runs_on_an_idle_node_and_does_not_delay_a_reserving_j
     assert (starts["late-exec-0"] < 510, starts["big"] < 880) == (True, True)
 
 
-def test_a_quota_is_rightly_kept_beside_a_service_that_the_job_outranks():
+def test_a_job_above_its_quota_keeps_none_from_a_later_one_within_it():
     wishes = {
         0: Wish("filler", "Pod", "c", gpus=2, run_time=200),
         10: Wish("first", "Pod", "a", "high", run_time=850),
@@ -269,7 +269,7 @@ def test_a_quota_is_rightly_kept_beside_a_service_that_the_job_outranks():
     }
     queues = (ev.QueueSet("a", 4), ev.QueueSet("b", 1), ev.QueueSet("c", 0, reclaim_after=600))
     starts = starts_of(wishes, queues=queues)
-    assert (starts["big"] < 960, starts["late"] > 900) == (True, True)
+    assert starts["late"] < 310
 
 
 @pytest.mark.parametrize("restarts", [(), (Step(450, "restart"),)], ids=["one leader", "restart"])
@@ -279,5 +279,5 @@ def test_a_job_that_a_sibling_queue_keeps_passing_gives_up_its_room_in_their_par
         10: Wish("big", "Pod", "a", gpus=4, run_time=100),
         100: Wish("late", "Pod", "a", run_time=900),
     }
-    queues = (ev.QueueSet("ab", 4, 4), ev.QueueSet("a", 2, parent="ab"), ev.QueueSet("b", 2, parent="ab"))
+    queues = (ev.QueueSet("ab", 4, 4), ev.QueueSet("a", 0, parent="ab"), ev.QueueSet("b", 2, parent="ab"))
     assert 1200 <= starts_of(wishes, restarts, queues=queues)["late"] < 1300
