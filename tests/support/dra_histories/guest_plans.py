@@ -9,7 +9,8 @@ AS_GUESTS = {"Pod", "Notebook", "Stream", "Deployment", "Job"}
 
 
 def with_guests(plan: Plan, seed: int) -> Plan:
-    """Return the plan with most workloads that are no gangs as guests. They keep their labels for queues."""
+    """Return the plan with most workloads that are no gangs as guests. They lose their labels for queues and quotas."""
     dice = Random(f"guests {seed}")
     chosen = {one for one in plan.wishes if one.kind in AS_GUESTS and not one.source and dice.random() < 0.7}
-    return plan._replace(wishes=tuple(one._replace(source=GUEST) if one in chosen else one for one in plan.wishes))
+    wishes = (one._replace(source=GUEST, is_semi=False) if one in chosen else one for one in plan.wishes)
+    return plan._replace(wishes=tuple(wishes))
