@@ -23,7 +23,7 @@ class DailyHoursJudge:
             [one["status"] for one in stored.of("DailyUsage").values()],
             stored.get("DeviceUsage", "", "default"),
         )
-        if not days or total is None:
+        if not days or total is None or "status" not in total:
             return
         last, whole = max(days, key=lambda one: (one["until"], one["since"])), total["status"]
         self._most = max(self._most, *(_sums([one], "devices").total() for one in (last, whole)))

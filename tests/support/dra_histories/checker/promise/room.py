@@ -34,7 +34,9 @@ class Room:
             coming[place.node] += place.gpus or inf
         for pod in (one for one in self._bound if one.is_leaving or one in leaving):
             coming[pod.node] -= pod.made.gpus
-        self._kept = {**+coming, **dict.fromkeys(closed, inf)}
+        # No event shows for whom a machine is being launched.
+        machines = (one.name for one in books.all_nodes() if one.name not in books.nodes)
+        self._kept = {**+coming, **dict.fromkeys((*closed, *machines), inf)}
         self._cpus = [Member(one.made._replace(gpus=0), one.gang, one.nomination[1]) for one in promised]
         self._unbound = [*promised, *ahead]
         self._answers: dict[tuple, bool] = {}
