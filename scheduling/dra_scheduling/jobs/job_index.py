@@ -459,6 +459,8 @@ class JobIndex:
         if lineage.unseen is not None and pod.spec.node_name:
             # An update deletes a controller before its pods have ended, and they are members until then.
             lineage = self._owners.former_lineage(pod)
+        elif lineage.is_top_unseen and self._has_queues and self.remainder.may_name_queue_later(pod):
+            lineage = replace(lineage, unseen=lineage.top)
         self.remainder.set_pod(key, pod)
         found = membership_of(pod, lineage, self._grouping, is_guest=self.remainder.is_guest(pod))
         membership = self._without_leftover(pod, lineage, found)

@@ -48,6 +48,10 @@ class RemainderTerms:
         """Whether it is a guest and a job by itself."""
         return self.is_guest(pod) and not pod.spec.scheduling_group.pod_group_name
 
+    def may_name_queue_later(self, pod: Pod) -> bool:
+        """Whether the pod is to wait for an unseen owner. Once bound, it would stay in the default queue."""
+        return self.is_on and not (pod.spec.node_name or self._terms_of(pod).queue_name)
+
     def ran_before(self, pod: Pod) -> bool:
         """Whether the pod was bound before the remainder came into force."""
         if not (self.since and pod.spec.node_name):

@@ -32,6 +32,7 @@ LONGEST_LINEAGE = 8
 """Owner references can form a cycle."""
 AWAITED = frozenset({("batch", "Job"), ("apps", "StatefulSet"), ("apps", "ReplicaSet")})
 """The kinds that create pods, and whose metadata can make a gang of them."""
+_ABOVE_AWAITED = frozenset({("apps", "Deployment"), ("batch", "CronJob")})
 
 
 class OwnerKey(NamedTuple):
@@ -58,6 +59,8 @@ class Lineage(msgspec.Struct, frozen=True, kw_only=True):
     unseen: OwnerReference | None = None
     top: OwnerReference | None = None
     created: str = ""
+    is_top_unseen: bool = False
+    """Whether `top` is a Deployment or CronJob that is not known, and might name a queue."""
 
 
 NO_LINEAGE = Lineage()
@@ -234,13 +237,14 @@ class OwnerIndex:
     def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, tuple[OwnerKey, ...], TimeTerms]:
         chain: dict[OwnerKey, OwnerReference] = {}
         terms, times, unseen, reference, created = NO_TERMS, NO_TIMES, None, controller, ""
+        is_top_unseen = False
         for _ in range(LONGEST_LINEAGE):
             key = OwnerKey(*group_and_kind(reference), namespace, reference.name)
             chain[key] = reference
             relays = self._relays.get(key, {})
             owner = self._owners.get(key) or relays.get(reference.uid or min(relays, default=""))
             if owner is None or (reference.uid and owner.uid and reference.uid != owner.uid):
-                unseen = reference if key[:2] in AWAITED else None
+                unseen, is_top_unseen = reference if key[:2] in AWAITED else None, key[:2] in _ABOVE_AWAITED
                 break
             terms, times = terms.below(owner.terms), times.over(owner.times)
             created = owner.created or created
@@ -257,6 +261,7 @@ class OwnerIndex:
             unseen=unseen,
             top=owners[-1],
             created=created,
+            is_top_unseen=is_top_unseen,
         )
         return lineage, tuple(chain), times
 
