@@ -125,7 +125,9 @@ def test_both_namespaces_get_freed_gpus_in_turn(admin, seen, way, queue, request
 @pytest.mark.parametrize("holder", ["borrower", "guests", "default-queue", "missing-default-queue"])
 def test_a_team_gets_its_quota_back(admin, seen, holder, request):
     def create(world, name, queue="", scheduler=KUBE):
-        body = manifests.pod(name, schedulerName=scheduler, limits={"nvidia.com/gpu": 1})
+        body = manifests.pod(
+            name, schedulerName=scheduler, limits={"nvidia.com/gpu": 1}, terminationGracePeriodSeconds=30
+        )
         world.create(merged(body, {"metadata": {"labels": {"kai.scheduler/queue": queue} if queue else {}}}))
 
     def leaving():
@@ -151,7 +153,7 @@ def test_a_team_gets_its_quota_back(admin, seen, holder, request):
         create(team, name, "team")
     wait_until(lambda: len(leaving()) == 2, "two evictions")
     for victim in leaving():
-        assert any("Reclaim" in one.get("message", "") for one in victim["status"]["conditions"])
+        other.told(victim["metadata"]["name"], "Preempted", "reason: Reclaim")
         other.purge(PODS, victim["metadata"]["name"])
 
     assert [team.bound(name) for name in ("new-0", "new-1")] == [node, node]
