@@ -7,7 +7,7 @@ from math import inf
 
 from dra_histories.checker.asks import min_runtime
 from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus, has
-from dra_histories.checker.promise.grants import Choice, Grants, asks_to_be_safe, core_of, pieces_of, running_gangs
+from dra_histories.checker.promise.grants import Choice, Grants, core_of, pieces_of, running_gangs
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas, is_placeholder
 from dra_histories.checker.promise.room import Room, likeness
 
@@ -97,11 +97,7 @@ class Borrowed:
             return False
         left = [one for one in self._running if one not in gone]
         for job in {one.gang.workload for one in gone}:
-            its = [one for one in left if one.gang.workload is job]
-            is_kept_up = asks_to_be_safe(job) and self._books.has_only_cpus(job)
-            if sum(one.is_ready for one in its) < job.budget or (
-                is_kept_up and not any(one.gang.is_whole for one in its)
-            ):
+            if sum(one.is_ready for one in left if one.gang.workload is job) < job.budget:
                 return False
         pools = {pool for one in wanted if one.made.gpus for pool in self._quotas.pools(one.gang.workload)}
         return all(self._can_spare(one, wanted, left) for one in pools.difference(self._own_pools))

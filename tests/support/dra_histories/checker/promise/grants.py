@@ -62,6 +62,9 @@ class Grants:
         for pool, claims in self._claims(quotas).items():
             if self._taken(quotas, pool) + quotas.held(pool) + sum(one.gpus for one in claims) <= quotas.most[pool]:
                 self._granted.update(claims)
+        # A rollout starts from what its service had.
+        fixed = (one for one in gangs if one.workload.serves and self.is_fixed(one.workload))
+        self._granted.update(claim for one in fixed for claim in _replicas(one))
         self._granted = {one for one in self._granted if one.gang in gangs}
 
     def is_fixed(self, job: ev.Submitted) -> bool:
@@ -78,6 +81,12 @@ class Grants:
             choices = self._choices(claims, quotas.most[pool] - self._taken(quotas, pool))
             granted = frozenset(one for one in claims if one in self._granted)
             per_pool.append(choices if any(granted <= one for one in choices) else [*choices, granted])
+        without_gpus: dict[ev.Submitted, list[Choice]] = {}
+        for gang in running_gangs(self._books):
+            if asks_to_be_safe(gang.workload) and self._books.has_only_cpus(gang.workload):
+                without_gpus.setdefault(gang.workload, []).append(frozenset(_replicas(gang)[:1]))
+        # A service without GPUs keeps one replica, which may be any.
+        per_pool += without_gpus.values()
         gangs = (one for one in running_gangs(self._books) if one.workload.is_semi and not one.workload.serves)
         raised = (_minimum_of(one, dict(one.needs.minimum)) for one in gangs if one.floor != one.needs.minimum)
         # A raised minimum that the quota has covered may have been granted anew.

@@ -101,11 +101,22 @@ class Wrongs:
                 yield "quota", f"{names(lost)} go, though {pool} is within its quota before the last of them"
 
     def _may_be_within(self, pod: Member) -> bool:
-        job = pod.gang.workload
-        staying = (one for one in self.books.pods.values() if one.runs and one not in self._all)
-        pool = next(iter(self.quotas.pools(job)), REMAINDER)
-        most = self.quotas.most[job.queue if job.queue in self.quotas.most else pool]
-        return pool != REMAINDER and self.quotas.used(pool, staying) + pod.made.gpus <= most
+        """Whether the pod fits a written quota: that of its queue, or of a queue above it."""
+        quotas = self.quotas
+        staying = [one for one in self.books.pods.values() if one.runs and one not in self._all]
+        pools = {*quotas.pools(pod.gang.workload)} - {REMAINDER}
+        return any(quotas.used(one, staying) + pod.made.gpus <= quotas.most[one] for one in pools)
+
+    @cached_property
+    def untold(self) -> dict[Gang, float]:
+        """The GPUs of the places that are held from this moment on. The history tells them after the evictions."""
+        books, found = self.books, {}
+        for gang in books.gangs.values():
+            if gang.lost_at == books.now:
+                found[gang] = gang.lost_gpus
+            elif gang.reached is None and any(one.bound_at == books.now for one in gang.running):
+                found[gang] = sum(each * gang.floor[part] for part, each in gang.needs.later.items())
+        return found
 
     def _indivisible(self, gang: Gang, lost: list[Member]) -> float:
         is_one_job = sum(gang.floor.values()) > 1 or any(one.made.parent for one in lost)
@@ -123,6 +134,8 @@ class Wrongs:
         charged = [one for one in books.pods.values() if one.runs or one.is_nominated or one.nomination[0] == books.now]
         charged = [one for one in charged if not one.is_leaving]
         after = {pool: quotas.used(pool, charged) + quotas.held(pool) - gpus(pods) for pool, pods in lost.items()}
+        for gang, amount in self.untold.items():
+            after |= {pool: after[pool] + amount for pool in quotas.pools(gang.workload) if pool in after}
         return {pool: (after[pool], pods) for pool, pods in lost.items() if after[pool] < quotas.least[pool]}
 
 
@@ -145,8 +158,7 @@ class Decision:
 
     def faults(self) -> Faults:
         wrongs, name = self._wrongs, self.gang.name
-        # The place of a member that was lost at this moment is told only after the evictions.
-        if not self._own or any(one.lost_at == self._books.now for one in self._books.gangs.values()):
+        if not self._own or wrongs.untold:
             return
         if needless := next(filter(self._is_needless, self._units()), None):
             yield "needless", f"{name} would also have room if {names(needless)} stayed"
