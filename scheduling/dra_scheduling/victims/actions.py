@@ -34,6 +34,7 @@ from dra_scheduling.victims.rights import (
 from dra_scheduling.victims.search.better_victims import (
     SLOW_SECONDS,
     disrupts_more,
+    is_slow,
     may_replace_for_quota,
     may_replace_for_share,
     may_replace_for_time,
@@ -334,9 +335,8 @@ class _Searches(msgspec.Struct):
     def sooner(self, first: Victims) -> Victims:
         """Return victims that leave sooner, if these are slow and the job is within its quota."""
         job, found = self.preemptor, first
-        while (seconds := seconds_to_leave(found, self.now)) > SLOW_SECONDS and job.is_within_quota(
-            self.occupants.cluster
-        ):
+        while is_slow(found, self.now) and job.is_within_quota(self.occupants.cluster):
+            seconds = seconds_to_leave(found, self.now)
             impatient = msgspec.structs.replace(job, gone_by=self.now + max(seconds / 2, SLOW_SECONDS))
             searches = msgspec.structs.replace(
                 self, preemptor=impatient, attempt=SearchAttempt(check=self.attempt.check)

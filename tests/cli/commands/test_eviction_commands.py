@@ -18,7 +18,7 @@ WORLD: Json = {
     "budgets": {"b": 0},
     "pods": {
         "victim": {**RUNS, "started": 100, "moves": True, "grace": 86_000},
-        "older": {**RUNS, "moves": True},
+        "older": {**RUNS, "moves": True, "grace": 86_000},
         "guarded": {**RUNS, "started": 50, "budget": "b"},
         "middle": {**RUNS, "priority": 5},
         "equal": {**RUNS, "priority": 9},

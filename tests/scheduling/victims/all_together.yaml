@@ -83,10 +83,10 @@
   quotas: *lent
   pods: {x: {<<: *whole, started: 9000}, y: {<<: *whole, runs: b, grace: 90}, h: *plain}
   victims: [y]
-- name: within its quota a job does not wait an hour for a lower priority
+- name: within its quota a job does not wait an hour to save a day's work
   nodes: *two
   quotas: *lent
-  pods: &slow {x: {<<: *whole, started: 90000, priority: 50}, y: &hour {<<: *whole, runs: b, grace: 3600}, h: *plain}
+  pods: &slow {x: {<<: *whole, started: 90000}, y: &hour {<<: *whole, runs: b, grace: 3600}, h: *plain}
   victims: [x]
 - name: above its quota it does
   nodes: *two
@@ -97,8 +97,18 @@
 - name: of two slow victims the far quicker goes
   nodes: *two
   quotas: *lent
-  pods: {x: {<<: *whole, priority: 50, grace: 900}, y: *hour, h: *plain}
+  pods: {x: {<<: *whole, started: 90000, grace: 900}, y: *hour, h: *plain}
   victims: [x]
+- name: a quick victim stays if its replacement would preempt the slow one
+  nodes: *two
+  quotas: *lent
+  pods: {x: {<<: *whole, priority: 50}, y: *hour, h: *plain}
+  victims: [y]
+- name: no service stops to save a wait
+  nodes: *two
+  quotas: *lent
+  pods: {x: {<<: *whole, replicaOf: web, is: preemptible}, y: {<<: *hour, moves: true}, h: *plain}
+  victims: [y]
 - name: its own queue's work does not go in place of a slow borrower
   nodes: *two
   quotas: {p: 8, r: 0}

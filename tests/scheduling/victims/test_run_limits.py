@@ -337,7 +337,7 @@ def test_a_borrowers_budget_is_best_effort_beside_an_overrun():
     assert reasons(world) == {"long": "Overrun", "near": "Reclaim"}
 
 
-@pytest.mark.parametrize(("seconds", "victims"), [(60, []), (3_600, ["near"])])
+@pytest.mark.parametrize(("seconds", "victims"), [(600, []), (3_600, ["near"])])
 def test_a_job_within_its_quota_awaits_a_terminating_pod_only_if_that_ends_soon(seconds, victims):
     ending = {"gpus": 2, "queue": "other", "runs": "b", "metadata": {"deletionTimestamp": time_of(NOW + seconds)}}
     world = mixed_world(

@@ -5,7 +5,7 @@ service, leaves a queue below its quota, or is slow to leave.
 """
 
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.victims.lost_work import end_of
+from dra_scheduling.victims.lost_work import RESTART_SECONDS, end_of
 from dra_scheduling.victims.search.victim_search import Victims
 
 SLOW_SECONDS = 300.0
@@ -45,13 +45,13 @@ def may_replace_for_quota(keeping: Victims, first: Victims) -> bool:
 
 
 def may_replace_for_time(sooner: Victims, first: Victims, queue: str) -> bool:
-    """Whether no more budgets are violated, and the job's own queue loses no more pods."""
+    """Whether budgets and services are kept, no victim would preempt a spared one, and the queue loses no more."""
 
     def own(found: Victims) -> int:
         lost = (one for one in found.pods if not (one.is_leaving or one.uid in found.moves))
         return sum(one.job.queue == queue and one.uid not in found.overruns for one in lost)
 
-    return len(sooner.violating) <= len(first.violating) and own(sooner) <= own(first)
+    return not (disrupts_more(sooner, first) or _passes_eviction_on(sooner, first)) and own(sooner) <= own(first)
 
 
 def seconds_to_leave(found: Victims, now: float) -> float:
@@ -59,7 +59,12 @@ def seconds_to_leave(found: Victims, now: float) -> float:
     return max((end_of(one.pod, now) - now for one in found.pods if one.pod.spec.node_name), default=0.0)
 
 
+def is_slow(found: Victims, now: float) -> bool:
+    """Whether quicker victims are worth a search. If nobody has to go, the wait must outweigh a victim's restart."""
+    return seconds_to_leave(found, now) > (SLOW_SECONDS if found.cost.pods else RESTART_SECONDS)
+
+
 def _passes_eviction_on(other: Victims, first: Victims) -> bool:
-    spared = {one.attributes for one in set(first.pods).difference(other.pods)}
+    spared = {one.attributes for one in set(first.pods).difference(other.pods) if not one.is_leaving}
     taken = {one.attributes for one in set(other.pods).difference(first.pods) if not one.is_leaving}
     return any(one.queue == rest.queue and one.priority > rest.priority for one in taken for rest in spared)
