@@ -700,7 +700,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.19.0
+          image: dra-scheduler:0.20.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -800,7 +800,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.19.0
+          image: dra-scheduler:0.20.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -900,7 +900,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.19.0
+          image: dra-scheduler:0.20.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -1000,7 +1000,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.19.0
+          image: dra-scheduler:0.20.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
