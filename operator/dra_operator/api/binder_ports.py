@@ -243,8 +243,8 @@ def binding_of(pod: Pod, node: str, version: str = "") -> Json:
     """Return the Binding of the pod to the node, with the queue, run limit and grant that the pod is to keep."""
     meta = pod.metadata
     metadata: Json = {"name": meta.name, "namespace": meta.namespace, "uid": meta.uid, "resourceVersion": version}
-    if queue := kept_queue(pod):
-        kept = {KEPT_QUEUE: queue, RUN_LIMIT: run_limit(pod), GRANT: grant_text(pod)}
+    if kept_queue(pod) or grant_text(pod):
+        kept = {KEPT_QUEUE: kept_queue(pod), RUN_LIMIT: run_limit(pod), GRANT: grant_text(pod)}
         metadata["annotations"] = {key: text for key, text in kept.items() if text}
     return {
         "apiVersion": "v1",

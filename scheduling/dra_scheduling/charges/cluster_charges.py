@@ -26,6 +26,7 @@ from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey, PoolKey
+from dra_scheduling.model.metadata.grant import Grant
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
@@ -178,6 +179,8 @@ class ClusterCharges:
     def grant_for(self, pod: Pod) -> str:
         """Return the annotation with the terms that a pod, which has its place, keeps once it is bound."""
         job = self.sources.jobs.job_of(pod)
+        if job.is_guest and self.sources.tree.has_remainder:
+            return str(Grant(self.sources.jobs.remainder.of_guest(pod)))
         if job.preemptibility == SEMI_PREEMPTIBLE and not self.sources.jobs.serves(pod):
             self.settle_protection()
         return "" if job.manager else str(self.protection.grant(pod, job))

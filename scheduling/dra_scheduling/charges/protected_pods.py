@@ -30,7 +30,7 @@ from dra_scheduling.jobs.members.readiness import is_up
 from dra_scheduling.jobs.members.rollouts import RolloutRole
 from dra_scheduling.jobs.members.tenures import NOT_YET, bound_time
 from dra_scheduling.jobs.services import WHOLE, ServiceKey
-from dra_scheduling.model.crds.podgroups import SEMI_PREEMPTIBLE
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import Grant
 from dra_scheduling.model.pods import Pod
@@ -134,7 +134,11 @@ class ProtectedPods:
         if not self.is_preemptible(pod.key, job) and class_protects(job, has_queues=bool(self._tree)):
             is_replica = pod.key in self.in_quota and pod.key not in self._surplus
             return Protection.QUOTA if is_replica else Protection.CLASS
-        return Protection.INFRASTRUCTURE if is_infrastructure(pod) else Protection.NONE
+        if is_infrastructure(pod):
+            return Protection.INFRASTRUCTURE
+        terms = self._jobs.remainder
+        is_kept = terms.is_never_reclaimed(pod, job) and terms.is_on and self._tree
+        return Protection.FROM_RECLAIM if is_kept else Protection.NONE
 
     def as_granted(self, job: Job) -> Job:
         """Return a running job as victims and staleness see it: its minimum is no more than its protected members."""
@@ -272,10 +276,23 @@ class ProtectedPods:
             for top in self._quotas.keys() & (tops | above):
                 self._quotas[top].settle(above, partial(self._left, book))
             book.touched_pods |= released
+            if self._has_old(self._flipped - released):
+                # They have taken of the remainder without asking for it.
+                self._publish(book)
+                if quota := self._quotas.get((path := self._tree.path(DEFAULT_QUEUE))[-1]):
+                    quota.settle(set(path), partial(self._left, book))
         while self._stale_minimums:
             self._follow_minimum(book, self._stale_minimums.pop())
         self._publish(book)
         self._touched, self._mark = set(), book.touched_queues.mark if book else 0
+
+    def _has_old(self, keys: Iterable[ObjectKey]) -> bool:
+        """Whether one of the pods has the quota that the default queue states, in place of the remainder."""
+        jobs, terms = self._jobs, self._jobs.remainder
+        if not (terms.since and terms.bounds_default and self._tree.stated_guarantee(DEFAULT_QUEUE)):
+            return False
+        pods = filter(None, map(self._sources.placements.pods.get, keys))
+        return any(terms.ran_before(pod) and jobs.job_of(pod).queue == DEFAULT_QUEUE for pod in pods)
 
     def _publish(self, book: ChargeBook | None) -> None:
         flipped, self._flipped = self._flipped, set()
@@ -460,8 +477,9 @@ class ProtectedPods:
             rank = ReplicaRank(RolloutRole.SUCCESSOR, False, False, (), bound, job.key, number)  # noqa: FBT003 - a sort key
             charges = _charges(book, job, keys)
             unpaid = (key for key in charges if key and not self._is_paid(book, key, surplus))
-            shared = {key: self._needs(job, charges[key]) for key in unpaid}
-            yield PlacedReplica(rank, top, keys, self._needs(job, charges[None]), shared, after, serves=False)
+            needs = partial(self._needs, job, is_old=self._has_old(keys))
+            shared = {key: needs(charges[key]) for key in unpaid}
+            yield PlacedReplica(rank, top, keys, needs(charges[None]), shared, after, serves=False)
             after = keys[0]
 
     def _follow_minimum(self, book: ChargeBook | None, subject: Subject) -> None:
@@ -521,7 +539,8 @@ class ProtectedPods:
             is_firm = first.is_firm if first else is_surge and not any(map(self.is_surge, pods))
             keys = (*sorted(pod.key for pod in pods), *(() if first or is_firm else held))
             charges = _charges(book, job, keys)
-            if first is None and not self.fits_quota(job, sum_of(charges.values())):
+            needs = partial(self._needs, job, is_old=self._has_old(keys))
+            if first is None and not self._fits(job, needs(sum_of(charges.values()))):
                 return
             is_unready = len(keys) > len(pods) or not self._are_ready(pods)
             created = min(pod.metadata.creation_timestamp for pod in pods)
@@ -537,10 +556,8 @@ class ProtectedPods:
                 job=subject,
                 part=number,
             )
-            shared = {
-                key: self._needs(job, one) for key, one in charges.items() if key and not self._is_paid(book, key)
-            }
-            own, after = self._needs(job, charges[None]), first.pods[0] if first else None
+            shared = {key: needs(one) for key, one in charges.items() if key and not self._is_paid(book, key)}
+            own, after = needs(charges[None]), first.pods[0] if first else None
             # A shared claim would stay non-preemptible through its other users.
             may_cede = len(charges) == 1 and self._may_cede(pods[0], job)
             started = min(pod.status.start_time or NOT_YET for pod in pods) if may_cede else ""
@@ -568,21 +585,25 @@ class ProtectedPods:
 
     def fits_quota(self, job: Job, amounts: Amounts) -> bool:
         """Whether the quota could cover the amounts, if only because it is unlimited."""
+        return self._fits(job, self._needs(job, amounts))
+
+    def _fits(self, job: Job, needs: Needs) -> bool:
         tree = self._tree
         return job.queue in tree.attached and all(
-            one <= tree.terms(key[0]).allowance(key[1]).quota for key, one in self._needs(job, amounts).items()
+            one <= tree.terms(queue).allowance(name).quota for (queue, name), one in needs.items()
         )
 
     def _is_written(self, job: Job, amounts: Amounts) -> bool:
         written = self._tree.terms(job.queue).paths
         return has_devices(amounts) or not job.may_borrow_whole or any(name in written for name in amounts)
 
-    def _needs(self, job: Job, amounts: Amounts) -> Needs:
+    def _needs(self, job: Job, amounts: Amounts, *, is_old: bool = False) -> Needs:
+        terms = self._tree.stated_terms if is_old else self._tree.terms
         return {
             (queue, name): amount
             for queue in self._tree.path(job.queue)
             for name, amount in amounts.items()
-            if amount and self._tree.terms(queue).allowance(name).quota < INFINITE
+            if amount and terms(queue).allowance(name).quota < INFINITE
         }
 
     def _left(self, book: ChargeBook, queue: str, name: str) -> int:
@@ -590,7 +611,11 @@ class ProtectedPods:
 
 
 def _is_alike(own: Job, group: Job | None) -> bool:
-    return group is not None and own.preemptibility == group.preemptibility
+    return (
+        group is not None
+        and own.preemptibility == group.preemptibility
+        and own.may_borrow_whole == group.may_borrow_whole
+    )
 
 
 def _charges(book: ChargeBook, job: Job, keys: Sequence[ObjectKey]) -> dict[ObjectKey | None, Amounts]:

@@ -1,4 +1,4 @@
-"""Why a pod is no victim, whichever job asks. `ClusterCharges.why_protected` gives the answer for any pod."""
+"""Why a pod is no victim. `ClusterCharges.why_protected` gives the answer for any pod."""
 
 from enum import IntEnum
 
@@ -20,6 +20,13 @@ class Protection(IntEnum):
     CLASS = 3
     """It is non-preemptible by its priority or its preemptibility."""
     INFRASTRUCTURE = 4
+    FROM_RECLAIM = 5
+    """No other queue takes it, though no quota may cover it. A higher priority beside it still preempts it."""
+
+    @property
+    def stops_preemption(self) -> bool:
+        """Whether it holds against the pod's own queue, too."""
+        return self not in {Protection.NONE, Protection.FROM_RECLAIM}
 
 
 def class_protects(job: Job, *, has_queues: bool) -> bool:

@@ -526,7 +526,8 @@ class Cluster:
             self.holds.wake(self._queues_set(self.queues.keep(hold.id, now.queue if now else None)))
 
     def _queues_set(self, change: ClusterEvent) -> ClusterEvent:
-        self.jobs.set_queues(self.queues.objects, bounds_default=self.queues.bounds_default)
+        tree = self.queues
+        self.jobs.set_queues(tree.objects, bounds_default=tree.bounds_default, spares_default=tree.spares_default)
         if change & ClusterEvent.QUEUES and self.maintenance.restricting():
             # A default run time may have changed.
             self.charges.touch_pending()

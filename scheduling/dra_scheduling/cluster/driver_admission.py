@@ -107,7 +107,7 @@ class DriverAdmission:
     def _holds_back_first(self, driver: Pod, job: Job) -> bool:
         """Whether an idle driver counts for the first one of a queue or priority, whose executors may preempt."""
         other, now = self._jobs.job_of(driver), self._reserved.now
-        gives_way = other.queue == job.queue and not self._charges.why_protected(driver, other)
+        gives_way = other.queue == job.queue and not self._charges.why_protected(driver, other).stops_preemption
         return not gives_way and now <= start_of(driver, now) + PATIENCE_SECONDS
 
     def _beyond_reclaim(self, pod: Pod, job: Job, idle: Sequence[Pod]) -> Iterator[Pod]:

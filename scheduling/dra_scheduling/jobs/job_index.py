@@ -141,7 +141,7 @@ class JobIndex:
         self.kueue = KueueWorkloads(placements.is_committed, is_unread=KUEUE_WORKLOAD in unread_kinds)
         self.topologies: dict[str, Topology] = {}
         self.priority_classes, self._queue_count = dict[str, PriorityClass](), 0
-        self.remainder = RemainderTerms(self._owners.lineage, self.priority_classes)
+        self.remainder = RemainderTerms(self._owners.lineage)
         self.run_time_rules: Callable[[], Mapping[str, QueueRunTimes]] = dict
         self.watchers: list[JobWatcher] = []
         """Each is called with the pods whose job has changed although they have not."""
@@ -224,7 +224,9 @@ class JobIndex:
     def job_of(self, pod: Pod) -> Job:
         """Return the job of any pod."""
         job = self.group_of(pod) or self._lone_job(pod)
-        return as_bound(job, pod) if pod.spec.node_name and self._has_queues else job
+        if not (pod.spec.node_name and self._has_queues):
+            return job
+        return as_bound(self.remainder.applied_to(job, pod) if job.borrows_by_default else job, pod)
 
     def name_of(self, key: JobKey) -> WorkloadName:
         """Return the name that people know a job by: that of its workload, if its group was made for one."""
@@ -475,7 +477,8 @@ class JobIndex:
             self._leave(key)
         if membership is not None:
             self._join(pod, membership)
-        self._settle_each(self._grants.set_pod(key, pod, membership.job if membership and self._has_queues else None))
+        is_queued = self._has_queues and not self.remainder.is_guest(pod)
+        self._follow_terms(key, pod, membership.job if membership and is_queued else None)
         self._follow_counts(self._lifecycles.set_pod(key, pod, membership))
         self._follow_admissions(admitted)
         self._set_replica(pod, lineage)
@@ -496,12 +499,15 @@ class JobIndex:
         if key in self._memberships:
             admitted = self.kueue.remove_pod(key)
             self._leave(key)
-            self._settle_each(self._grants.set_pod(key, None, None))
+            self._follow_terms(key, None, None)
             self._follow_counts(self._lifecycles.set_pod(key, None, None))
             self._follow_admissions(admitted)
             self._siblings.follow(key, None)
             self._regroup_siblings(self._siblings.set_naming(key, None, None), key)
         self.services.remove_pod(key)
+
+    def _follow_terms(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> None:
+        self._settle_each([*self._grants.set_pod(key, pod, group), *self.remainder.set_member(key, pod, group)])
 
     def set_owner(
         self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None, replicas: int | None = None
@@ -509,12 +515,13 @@ class JobIndex:
         """Take over the metadata of an owner of pods, or with None forget it."""
         self._regroup(self._pods(self._owners.set_owner(kind, key, meta, replicas)))
 
-    def set_queues(self, names: Collection[str], *, bounds_default: bool = False) -> None:
+    def set_queues(self, names: Collection[str], *, bounds_default: bool = False, spares_default: bool = False) -> None:
         """Note which Queues exist. Without any, a lone pod has its own priority, whatever its labels and owners say."""
         terms, count = self.remainder, self._queue_count
         terms.queues, self._queue_count = names, len(names)
-        if (bool(names), bounds_default) != (self._has_queues, terms.bounds_default):
-            self._has_queues, terms.bounds_default = bool(names), bounds_default
+        now = bool(names), bounds_default, spares_default
+        if now != (self._has_queues, terms.bounds_default, terms.spares_default):
+            self._has_queues, terms.bounds_default, terms.spares_default = now
             self._read_all_again()
         elif count != len(names):
             self._regroup(self._pods(terms.naming))

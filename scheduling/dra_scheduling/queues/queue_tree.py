@@ -25,6 +25,7 @@ from dra_scheduling.model.metadata.guest_pods import GUEST_QUEUE
 from dra_scheduling.model.shards import OWN_USAGE
 from dra_scheduling.queues.amounts import (
     BUILT_IN_RESOURCES,
+    GPU,
     INFINITE,
     NO_AMOUNTS,
     OWN_PODS,
@@ -203,6 +204,23 @@ class QueueTree:
         """Whether the default queue `takes_remainder`, and another one has a quota. This does not build the tree."""
         default = self._terms.get(DEFAULT_QUEUE) or self._kept.get(DEFAULT_QUEUE, MISSING_DEFAULT)
         return self.has_remainder and bool(self._with_quota) and is_unwritten(default)
+
+    @property
+    def spares_default(self) -> bool:
+        """Whether the default queue exists, and states no bound on GPUs, nor does any above it. This builds no tree."""
+        name = DEFAULT_QUEUE
+        for _ in range(DEEPEST):
+            terms = self._terms.get(name) or self._kept.get(name)
+            if terms is None or guaranteed(terms.allowance(GPU)) < INFINITE:
+                return False
+            if (name := terms.parent) == ROOT:
+                return True
+        return False
+
+    def stated_guarantee(self, queue: str) -> int:
+        """Return how many GPUs a queue would keep from others if there were no remainder. A missing one keeps none."""
+        name = queue.removesuffix(OWN_PODS)
+        return guaranteed(self.stated_terms(name).allowance(GPU)) if name in self._terms or name in self._kept else 0
 
     @cached_property
     def repaired(self) -> RepairedTree:

@@ -52,7 +52,9 @@ class Protections:
         """Note why the `protected` units stay, and return the others."""
         stay = ((one, why) for unit, why in protected.items() for one in unit.occupants)
         # The surplus of a semi-preemptible gang may still go by itself.
-        self._reasons |= {one: why for one, why in stay if why != NOT_PREEMPTIBLE or one.attributes.protection}
+        self._reasons |= {
+            one: why for one, why in stay if why != NOT_PREEMPTIBLE or one.attributes.protection.stops_preemption
+        }
         return [unit for unit in units if unit not in protected]
 
     def spared(self, victims: Sequence[Occupant], highest: Tier) -> Counter[str]:

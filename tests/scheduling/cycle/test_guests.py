@@ -35,7 +35,7 @@ def aged(pod, seconds):
         {},
         {"queue": "missing"},
         {"priority": 99},
-        {"priority": 1000, "is": "preemptible"},
+        {"priority": 1000},
         {"group": "g"},
         {"group": "missing"},
         {"labels": {"kueue.x-k8s.io/podset": "main"}},

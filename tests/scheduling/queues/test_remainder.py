@@ -11,17 +11,22 @@ from dra_builders.worlds import copies
 from dra_cases.gpu_clusters import cluster_of, gpus, objects, objects_of
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_cases.victim_worlds import ReplacingWorld, VictimWorld
+from dra_operator.api.binder_ports import binding_of
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.charges.protection import Protection
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage
+from dra_scheduling.model.metadata.grant import GRANT, with_grant
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, GUEST_QUEUE
 from dra_scheduling.wire import read
 
 GUEST = {"metadata": {"annotations": {GUEST_ANNOTATION: "true"}}}
+FIRM = {"is": "non-preemptible"}
+FIRM_GUEST = merged(GUEST, {"metadata": {"annotations": {GRANT: "non-preemptible"}}})
 UNLIMITED = {"default-queue": -1}
 KINDS = pytest.mark.parametrize(
     ("kind", "default"),
@@ -53,10 +58,14 @@ def answer(quotas, pods, size=8, **more):
     return found
 
 
+def began(seconds_ago):
+    return DeviceUsage(ObjectMeta(name="default", annotations={REMAINDER_SINCE: time_of(NOW - seconds_ago)}))
+
+
 def stepped(quotas, pods, settings=SETTINGS, restart="never", since=None, **more):
     world = RestartedWorld(world_of(quotas, pods, **more), settings, restart)
     if since is not None:
-        world.put(DeviceUsage(ObjectMeta(name="default", annotations={REMAINDER_SINCE: time_of(NOW - since)})))
+        world.put(began(since))
     world.step(5)
     return world
 
@@ -147,10 +156,10 @@ def test_each_model_with_quotas_has_a_remainder(kind, default):
     assert answer({"a": {"spec": {"deviceResources": [model]}}, **default}, pods, nodes=nodes) == "old*3 > new*3"
 
 
-@KINDS
-@pytest.mark.parametrize("words", [{"is": "non-preemptible"}, {"priority": 100}], ids=str)
-def test_what_asks_not_to_be_preemptible_starts_only_within_the_remainder(kind, default, words):
-    world = stepped({"a": 6, **default}, {"p": waiting(3, kind, **words)})
+@pytest.mark.parametrize("default", [{}, UNLIMITED], ids=str)
+@pytest.mark.parametrize("kind", [GUEST | FIRM, FIRM, {"priority": 100}], ids=["guest", "label", "priority"])
+def test_what_asks_not_to_be_preemptible_starts_only_within_the_remainder(kind, default):
+    world = stepped({"a": 6, **default}, {"p": waiting(3, kind)})
     assert len(world.placed) == 2
     assert "only what the quotas of other queues leave" in world.says["p-02"]
 
@@ -159,11 +168,38 @@ def test_what_asks_not_to_be_preemptible_starts_only_within_the_remainder(kind, 
     assert len(world.placed) == 3
 
 
-@pytest.mark.parametrize(("old", "new"), [(GUEST, {}), ({}, GUEST)], ids=["after guests", "guests after it"])
+@pytest.mark.parametrize(("old", "new"), [(FIRM_GUEST, {}), ({}, GUEST)], ids=["after guests", "guests after it"])
 def test_non_preemptible_pods_of_both_kinds_share_the_remainder(old, new):
-    world = stepped({"a": 5, **UNLIMITED}, {"old": running(2, old, priority=100), "new": waiting(2, new, priority=100)})
+    world = stepped({"a": 5, **UNLIMITED}, {"old": running(2, old | FIRM), "new": waiting(2, new | FIRM)})
 
     assert len(world.placed) == 1
+
+
+def test_a_guest_of_any_priority_borrows():
+    assert len(stepped({"a": 8}, {"p": waiting(8, GUEST, priority=1000)}).placed) == 8
+    assert answer({"a": 8}, {"p": running(8, GUEST, priority=1000), "new": waiting(1, {"queue": "a"})}) == "p > new"
+
+
+@pytest.mark.parametrize(("kind", "grant"), [(GUEST, "preemptible"), (GUEST | FIRM, "non-preemptible")])
+def test_a_guest_is_bound_with_a_grant(kind, grant):
+    cluster = cluster_of(world_of({"a": 4}, {"p": waiting(1, kind)}))
+    (pod,) = cluster.pending()
+
+    assert binding_of(with_grant(pod, cluster.charges.grant_for(pod)), "n")["metadata"]["annotations"] == {GRANT: grant}
+
+
+@pytest.mark.parametrize(
+    ("grant", "label", "expected"),
+    [
+        ("preemptible", "non-preemptible", "old > new"),
+        ("", "non-preemptible", "old > new"),
+        ("non-preemptible", "preemptible", "- > -"),
+    ],
+)
+def test_a_running_guest_has_its_grant_whatever_its_label_says(grant, label, expected):
+    kind = merged(GUEST, {"is": label, "metadata": {"annotations": {GRANT: grant}}})
+
+    assert answer({"a": 8}, {"old": running(8, kind), "new": waiting(1, {"queue": "a"})}) == expected
 
 
 @pytest.mark.parametrize("quotas", [{"a": 0}, {"a": -1}], ids=str)
@@ -201,7 +237,7 @@ def test_a_deployment_that_names_nothing_borrows_beyond_the_remainder(default):
     assert len(world.victims) == 6
 
 
-@KINDS
+@pytest.mark.parametrize(("kind", "default"), [(GUEST, {}), (GUEST, UNLIMITED), ({}, UNLIMITED)], ids=str)
 @pytest.mark.parametrize("restart", RESTARTS)
 def test_pods_from_before_the_stored_time_stay(kind, default, restart):
     pods = {
@@ -222,6 +258,87 @@ def test_an_old_replica_is_not_preempted_in_the_default_queue():
     assert [len(stepped(**{**said, "since": since}).victims) for since in (None, 500)] == [1, 0]
 
 
+def owned_by(kind, name="web", version="apps/v1"):
+    owner = {"apiVersion": version, "kind": kind, "name": name, "uid": f"uid-{name}", "controller": True}
+    return {"metadata": {"ownerReferences": [owner]}}
+
+
+BELOW_A_PARENT = {"top": 8, "a": {"quota": 8, "parent": "top"}, "default-queue": {"quota": -1, "parent": "top"}}
+
+
+@pytest.mark.parametrize("quotas", [{"a": 8, **UNLIMITED}, BELOW_A_PARENT], ids=["top", "below a parent"])
+@pytest.mark.parametrize("kind", ["StatefulSet", "Deployment"])
+@pytest.mark.parametrize("restart", RESTARTS)
+def test_an_old_replica_keeps_the_unlimited_quota(quotas, kind, restart):
+    pods = {"web": running(8, owned_by(kind), started=1000), "urgent": waiting(1, {"priority": 75})}
+
+    assert [len(stepped(quotas, pods, restart=restart, since=since).victims) for since in (5000, 500)] == [1, 0]
+
+
+def test_old_replicas_use_up_the_remainder():
+    pods = {
+        "old": running(3, owned_by("StatefulSet", "old"), started=1000),
+        "new": running(3, owned_by("StatefulSet", "new"), started=100),
+    }
+    cluster = cluster_of(world_of({"a": 4, **UNLIMITED}, pods))
+    cluster.apply(began(500))
+
+    assert gpus(cluster.charges.non_preemptible("default-queue")) == 4
+
+
+@pytest.mark.parametrize("least", [1, 8])
+def test_an_old_group_keeps_its_default_class(least):
+    pods = {
+        "old": running(8, {"group": "g", **owned_by("Notebook", version="kubeflow.org/v1")}, started=1000),
+        "urgent": waiting(1, {"priority": 500, "is": "preemptible"}),
+    }
+    more = {"groups": {"g": {"min": least}}, "priorities": {"build": 100}}
+
+    found = [bool(stepped({"a": 8, **UNLIMITED}, pods, since=since, **more).victims) for since in (5000, 500)]
+
+    assert found == [True, False]
+
+
+@pytest.mark.parametrize(
+    ("quotas", "victims"),
+    [
+        ({"a": 8, "top": 4, "default-queue": {"quota": -1, "parent": "top"}}, 4),
+        ({"a": 8, "default-queue": {"quota": -1, "limit": 5}}, 3),
+        ({"a": 6}, 6),
+        (BELOW_A_PARENT, 0),
+    ],
+    ids=["parent", "limit", "missing", "sibling"],
+)
+def test_old_pods_are_reclaimed_as_far_as_they_could_be_before(quotas, victims):
+    pods = {"old": running(8, {}, started=1000), "new": waiting(8, {"queue": "a"})}
+
+    assert len(stepped(quotas, pods, since=500).victims) == victims
+
+
+@pytest.mark.parametrize(
+    ("kind", "started", "expected"),
+    [
+        ({}, 1000, Protection.FROM_RECLAIM),
+        (GUEST, 1000, Protection.FROM_RECLAIM),
+        (FIRM_GUEST, 100, Protection.FROM_RECLAIM),
+        ({}, 100, Protection.NONE),
+        (GUEST, 100, Protection.NONE),
+    ],
+    ids=str,
+)
+def test_why_a_pod_without_a_quota_is_protected(kind, started, expected):
+    cluster = cluster_of(world_of({"a": 8, **UNLIMITED}, {"p": running(1, kind, started=started)}))
+    cluster.apply(began(500))
+
+    assert [cluster.charges.why_protected(pod) for pod in cluster.placements.pods.values()] == [expected]
+
+
+def test_an_old_pod_is_still_preempted_in_its_queue():
+    pods = {"old": running(8, {}, started=1000), "urgent": waiting(1, {"priority": 75})}
+
+    assert len(stepped({"a": 8, **UNLIMITED}, pods, since=500).victims) == 1
+
+
 @KINDS
 @pytest.mark.parametrize(("most", "nodes"), [(8, 0), (16, 1)])
 def test_what_a_nodepool_can_launch_counts_for_non_preemptible_pods(kind, default, most, nodes):
@@ -230,7 +347,7 @@ def test_what_a_nodepool_can_launch_counts_for_non_preemptible_pods(kind, defaul
         "pools": {"default": {"limits": {"cpu": most}}},
         "types": {"t": {"cpu": 8, "devices": [{"driver": "a", "count": 4}]}},
     }
-    pods = {"own": running(8, {"queue": "a"}), "p": waiting(1, kind, priority=125)}
+    pods = {"own": running(8, {"queue": "a"}), "p": waiting(1, kind | FIRM)}
     world = VictimWorld(
         objects_of(world_of({"a": 12, **default}, pods, **supply)), replace(SETTINGS, plan=PlanSettings())
     )

@@ -446,8 +446,8 @@ class _Trial:
                 return False
             if one.attributes.protection in {Protection.MANAGER, Protection.INFRASTRUCTURE}:
                 return True
-            stays = one.attributes.protection or jobs.remainder.is_never_reclaimed(one.pod, one.job)
-            return bool(stays or (one.job.is_guest and jobs.is_needed_guest(one.pod))) and is_above(one.job.queue)
+            stays = one.attributes.protection or (one.job.is_guest and jobs.is_needed_guest(one.pod))
+            return bool(stays) and is_above(one.job.queue)
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
             detail = f"{_named(one.pod for one in pods)} may not be evicted, although no quota covers all such pods"

@@ -54,9 +54,11 @@
   cause: FormerTerms
   mended: {}
 - name: a non-preemptible guest above the remainder
-  world: {pods: {x: {gpus: 8, runs: n, metadata: *guest, is: non-preemptible}}}
+  world:
+    pods:
+      x: {gpus: 8, runs: n, metadata: {annotations: {dra-scheduler.dev/guest: "true", dra-scheduler.dev/granted: non-preemptible}}}
   cause: ProtectedAboveQuota
-  mended: {pods: {x: {is: preemptible}}}
+  mended: {pods: {x: {metadata: {annotations: {dra-scheduler.dev/granted: preemptible}}}}}
 - name: a budget for guests
   world: {budgets: {all: 0}, pods: {x: {gpus: 8, runs: n, metadata: *guest, budget: all}}}
   cause: DisruptionBudget

@@ -447,7 +447,7 @@ class Books:
         if workload.is_semi:
             return workload.serves and bool(self.queues)
         is_outside = workload.is_system or workload.is_kueues or workload.is_rivals
-        return not is_outside and (not self.queues or workload.priority < NON_PREEMPTIBLE)
+        return not is_outside and (not self.queues or workload.is_guest or workload.priority < NON_PREEMPTIBLE)
 
     def outranks(self, one: ev.Submitted, other: ev.Submitted) -> bool:
         """Whether the one may preempt the other, whatever their queues hold."""
