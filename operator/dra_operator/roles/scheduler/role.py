@@ -211,7 +211,7 @@ class SchedulerRole:
         self._default_queue = DefaultQueueWriter(api, default_queue, may_write=term.is_leading)
         has_usage = DEVICE_USAGES in served
         self._usage = DeviceUsageWriter(api, is_served=has_usage, may_write=term.has_taken_over, record=record)
-        self._usage.on_since, self._has_remainder = self._remainder_began, settings.quota_remainder
+        self._usage.on_since, self._usage.has_remainder = self._remainder_began, settings.quota_remainder
         self._days = DailyUsageWriter(api, days=settings.usage_days, may_write=term.has_taken_over, record=record)
         self._templates = FractionTemplateWriter(settings, api, cache, report, may_write=term.is_leading)
         self._resizes = DeferredResizes(settings.scheduler_name, report, may_write=term.is_leading)
@@ -329,8 +329,7 @@ class SchedulerRole:
             if self._leadership.is_leading:
                 await self._scale_ups.until_listed()
                 await self._default_queue.take_over()
-                if self._has_remainder:
-                    await self._usage.take_over(self._term.is_leading)
+                await self._usage.take_over(self._term.is_leading)
                 await self._takeover.run(self._requests.revoke)
             if self._term.end_takeover(number):
                 for writer in self._writers:

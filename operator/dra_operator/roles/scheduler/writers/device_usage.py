@@ -73,20 +73,34 @@ class DeviceUsageWriter(Writer):
         self._due = self._last_use = 0.0
         self._term = 0
         self._since = ""
+        self.has_remainder = True
+        """Without it no time is kept, so that turning it on later spares what has started meanwhile."""
         self.on_since: Callable[[DeviceUsage], object] = lambda _record: None
         """Is called with the record without its status, whenever its `REMAINDER_SINCE` is new."""
 
     def changed(self, value: DeviceUsage) -> None:
         """Take over the time of the own record. Each of its writes would be a copy in the recording."""
         since, name = value.metadata.annotations.get(REMAINDER_SINCE, ""), value.metadata.name
-        if name == self._empty.metadata.name and since not in {"", self._since}:
+        if self.has_remainder and name == self._empty.metadata.name and since not in {"", self._since}:
             self._since = since
             self.on_since(DeviceUsage(ObjectMeta(name=name, annotations={REMAINDER_SINCE: since})))
 
     async def take_over(self, is_leading: Callable[[], bool]) -> None:
-        """Store the present time unless one is stored, before the first decision. A failure holds up no decision."""
-        if self._since:
-            return
+        """Store the present time unless one is stored, or remove it. A failure holds up no decision."""
+        if not self.has_remainder:
+            await self._remove_since(is_leading)
+        elif not self._since:
+            await self._store_since(is_leading)
+
+    async def _remove_since(self, is_leading: Callable[[], bool]) -> None:
+        try:
+            stored = await self._get() if self._is_served else self._empty
+            if REMAINDER_SINCE in stored.metadata.annotations and is_leading():
+                await self._put(DeviceUsage(self._with_since(stored), stored.status))
+        except ApiError as error:
+            _log.warning("could not remove since when guests can be reclaimed yet", error=str(error))
+
+    async def _store_since(self, is_leading: Callable[[], bool]) -> None:
         now = DeviceUsage(replace(self._empty.metadata, annotations={REMAINDER_SINCE: time_of(int(wall_time()))}))
         try:
             if self._is_served:
@@ -155,7 +169,11 @@ class DeviceUsageWriter(Writer):
 
     def _with_since(self, stored: DeviceUsage) -> ObjectMeta:
         notes = {**stored.metadata.annotations, REMAINDER_SINCE: self._since}
-        return replace(stored.metadata, annotations=notes) if self._since else stored.metadata
+        if not self.has_remainder:
+            del notes[REMAINDER_SINCE]
+        elif not self._since:
+            return stored.metadata
+        return replace(stored.metadata, annotations=notes)
 
     def _meter_for(self, stored: DeviceUsage, sample: tuple[DevicesInUse, float]) -> DeviceTimeMeter:
         known = self._written.metadata.uid

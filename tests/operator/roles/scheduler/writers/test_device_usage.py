@@ -103,6 +103,20 @@ async def test_the_time_of_the_first_takeover_is_stored_once(replicas, monkeypat
     assert not is_upgrade or stored(api) == 10
 
 
+@pytest.mark.parametrize("fails", [False, True])
+async def test_a_leader_without_the_remainder_removes_the_time(replicas, monkeypatch, fails):
+    api, first, second = replicas
+    await take_over(first, monkeypatch, 1000)
+    second.writer.has_remainder = False
+    api.faults += [Fault(verb="get", path="", error=UnclearError("get", 500))] * fails
+
+    assert await take_over(second, monkeypatch, 2000) == []
+    if fails:
+        await second.sample(2010, 1)
+
+    assert await take_over(Replica(api), monkeypatch, 3000) == [3000]
+
+
 @pytest.mark.parametrize("mishap", ["get", "create", "deleted"])
 async def test_the_next_write_stores_a_time_that_is_missing(replicas, monkeypatch, mishap):
     api, first, second = replicas
