@@ -454,6 +454,7 @@ class ClusterCharges:
             found = {name: usable.get(name, 0) for name in names}
         kept = sums.get(GUEST_QUEUE, Figure.NON_PREEMPTIBLE)
         before, self._measured = self._measured, (tree.remainder, found, kept)
+        terms = tree.terms(DEFAULT_QUEUE)
         if before == self._measured or not (changed := tree.set_capacity(found, kept)):
             return False
         self._revision += 1
@@ -462,7 +463,10 @@ class ClusterCharges:
         if set(changed).issubset(NODE_RESOURCES) or not sums.get(DEFAULT_QUEUE, Figure.REQUESTED):
             return False
         tree.revision += 1
-        return True
+        if self.protection.depends_on_change(terms):
+            return True
+        self._tree_revision = tree.revision
+        return False
 
     def _figure(self, queue: str, figure: Figure) -> Amounts:
         book = self.book()

@@ -35,6 +35,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import Grant
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import INFINITE, Amounts, has_devices
+from dra_scheduling.queues.queue_spec import QueueTerms
 
 Subject = JobKey | ObjectKey
 """What is read at once: a job, or a replica that is a pod by itself."""
@@ -108,6 +109,8 @@ class ProtectedPods:
         self._flipped: set[ObjectKey] = set()
         """The pods whose answer differs from what the watchers know."""
         self._paid: dict[ObjectKey, bool] = {}
+        self._sizes: set[tuple[str, int]] = set()
+        """The amounts that were compared with the quota of the default queue."""
         self._mark = 0
         """How far the book's touched queues were read; -1 if all count as touched."""
         self.on_rollout_charges: Callable[[Iterable[ObjectKey]], object] = lambda _keys: None
@@ -244,9 +247,18 @@ class ProtectedPods:
     def touch_all(self) -> None:
         """Note that the queues have changed."""
         services, self._mark = self._jobs.services, -1
+        self._sizes.clear()
         self._stale.update(self.readings)
         self._rolled.update(self._roles, self._jobs.rollouts.mixed)
         self.touch(key for one in services for key in services.pods(one))
+
+    def depends_on_change(self, before: QueueTerms) -> bool:
+        """Whether a replica may fit only one of these terms of the default queue and its present ones."""
+        now = self._tree.terms(DEFAULT_QUEUE)
+        sizes = (*self._sizes, *((name, INFINITE) for name in now.allowances))
+        return any(
+            (size <= before.allowance(name).quota) != (size <= now.allowance(name).quota) for name, size in sizes
+        )
 
     def reconsider(self, keys: Iterable[ObjectKey]) -> None:
         """Have the answers for these pods read again, by all who keep them."""
@@ -589,6 +601,7 @@ class ProtectedPods:
 
     def _fits(self, job: Job, needs: Needs) -> bool:
         tree = self._tree
+        self._sizes.update((name, one) for (queue, name), one in needs.items() if queue == DEFAULT_QUEUE)
         return job.queue in tree.attached and all(
             one <= tree.terms(queue).allowance(name).quota for (queue, name), one in needs.items()
         )

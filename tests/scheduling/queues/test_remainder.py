@@ -406,6 +406,23 @@ def test_the_quota_of_the_default_queue(quotas, more, expected):
     assert gpus(cluster.shares.current().deserved(cluster.queues.leaf("default-queue"))) == expected
 
 
+def test_replicas_follow_the_remainder_and_are_read_again_only_if_their_size_matters(monkeypatch):
+    pods = {"web": running(4, owned_by("StatefulSet"), gpus=2), "late": waiting(8, {})}
+    cluster, read_all = cluster_of(world_of({"a": 8}, pods)), []
+    protection = cluster.charges.protection
+    touch_all, found = protection.touch_all, []
+    cluster.shares.current()
+    monkeypatch.setattr(protection, "touch_all", lambda: (read_all.append(size), touch_all()))
+
+    for size in (1, 2, 5, 8, 4, 1):
+        for value in objects({"nodes": {"more": {"gpus": size}}}):
+            cluster.apply(value)
+        found.append(gpus(cluster.charges.non_preemptible("default-queue")))
+        assert gpus(cluster.shares.current().deserved("default-queue")) == size
+
+    assert (found, read_all) == ([0, 2, 4, 8, 4, 0], [2, 1])
+
+
 @KINDS
 def test_no_fair_share_takes_the_quota_of_a_team(kind, default):
     cluster = cluster_of(world_of({"a": 6, **default}, {"old": running(8, kind), "new": waiting(8, {"queue": "a"})}))
