@@ -72,7 +72,7 @@ class Grants:
         if job.is_system or job.is_kueues or job.is_rivals:
             return True
         may_surge = job.serves and job.workload in self._books.rollouts
-        return job.priority >= NON_PREEMPTIBLE and job.names_priority and not (job.is_semi or may_surge)
+        return _has_firm_priority(job) and job.names_priority and not (job.is_semi or may_surge)
 
     def generous(self, quotas: Quotas) -> Iterator[Choice]:
         """Yield the ways to protect as much as a user could expect."""
@@ -136,7 +136,12 @@ def running_gangs(books: Books) -> list[Gang]:
 
 
 def _may_claim(job: ev.Submitted) -> bool:
-    return not is_placeholder(job) and (job.is_semi or asks_to_be_safe(job) or job.priority >= NON_PREEMPTIBLE)
+    return not is_placeholder(job) and (job.is_semi or asks_to_be_safe(job) or _has_firm_priority(job))
+
+
+def _has_firm_priority(job: ev.Submitted) -> bool:
+    """A guest borrows at any priority."""
+    return job.priority >= NON_PREEMPTIBLE and not job.is_guest
 
 
 def _minimum_of(gang: Gang, minimum: dict[str, int]) -> Claim:
