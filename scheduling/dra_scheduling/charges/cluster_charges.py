@@ -17,7 +17,7 @@ from dra_scheduling.charges.paused_queues import PausedQueues
 from dra_scheduling.charges.protected_pods import ProtectedPods
 from dra_scheduling.charges.protection import Protection
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
-from dra_scheduling.charges.restricted_nodes import DOWN, barrier_of, is_down
+from dra_scheduling.charges.restricted_nodes import DOWN, NodeBarrier, barrier_of, is_down
 from dra_scheduling.charges.usable_requests import UsableRequests
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
@@ -56,6 +56,8 @@ class ClusterCharges:
         self._tree_revision = self._class_revision = self._revision = 0
         self._usable: tuple[int, Amounts] = (-1, NO_AMOUNTS)
         self._measured_at, self._measured = -1, tuple[object, ...]()
+        self.set_apart: dict[str, dict[NodeBarrier, int]] = {}
+        """By resource, the idle devices behind taints that the remainder leaves out."""
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
         self.pauses = PausedQueues(sources, journal)
@@ -452,6 +454,10 @@ class ClusterCharges:
         if closed or DOWN in barriers.held:
             usable = barriers.usable(plus(total, foreign, -1), closed)
             found = {name: usable.get(name, 0) for name in names}
+        devices = (name for name in names if name not in NODE_RESOURCES) if capacity.behind else ()
+        self.set_apart = {name: barriers.set_apart(name, total.get(name, 0), capacity.behind) for name in devices}
+        for name, idle in self.set_apart.items():
+            found[name] = max(found[name] - sum(idle.values()), barriers.held_in_all.get(name, 0))
         kept = sums.get(GUEST_QUEUE, Figure.NON_PREEMPTIBLE)
         before, self._measured = self._measured, (tree.remainder, found, kept)
         terms = tree.terms(DEFAULT_QUEUE)

@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.demand import ChargeRange, sum_of
@@ -32,6 +33,7 @@ from dra_scheduling.charges.queue_sums import (
     QueueSums,
     Stage,
 )
+from dra_scheduling.charges.restricted_nodes import passes
 from dra_scheduling.charges.rollout_quota import RolloutQuota
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.jobs.job import GUEST_QUEUE
@@ -359,15 +361,20 @@ class QueueLimits:
         )
 
     def _with_new_nodes(self, pod: Pod, ceiling: Ceiling, amounts: Amounts) -> Ceiling:
-        """Return the remainder with what NodePools can add for these amounts. Otherwise no node would be launched."""
+        """Return the remainder with the tainted nodes that the pod may use, and with what NodePools can add for it."""
         name, remainder = ceiling.resource, self._sources.tree.remainder
         wanted = ceiling.used + amounts.get(name, 0)
-        if self.can_be_launched is None or wanted <= ceiling.bound or not self._is_remainder(ceiling):
+        if wanted <= ceiling.bound or not self._is_remainder(ceiling):
             return ceiling
         if ceiling.queue != GUEST_QUEUE and name not in remainder.shared:
             return ceiling
         charges = self._charges
-        lacking = wanted - ceiling.bound + max(remainder.written[name] - charges.total().get(name, 0), 0)
+        apart, tolerations = charges.set_apart.get(name, {}), effective_tolerations(pod, self._sources.pools.features)
+        counted = charges.total().get(name, 0) - sum(apart.values())
+        lacking = wanted - ceiling.bound + max(remainder.written[name] - counted, 0)
+        lacking -= sum(idle for barrier, idle in apart.items() if passes(tolerations, barrier))
+        if lacking <= 0 or self.can_be_launched is None:
+            return ceiling if lacking > 0 else ceiling._replace(bound=wanted)
         own = charges.demand((pod,)) or charges.held_by((pod,))
         has_room = self.can_be_launched(pod, {name: own.get(name, 0)}, {name: lacking}, charges.measure())
         return ceiling._replace(bound=wanted) if has_room else ceiling
@@ -440,7 +447,7 @@ class QueueLimits:
         names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
         undecided = [] if payer.stage is Stage.PENDING else list(self._of_other_models(book, payer, asking))
         ceilings = [self._seen_by(asking, one) for one in self._ceilings(book, payer, names)]
-        if self.can_be_launched is not None and self._sources.tree.takes_remainder(payer.queue):
+        if self._sources.tree.takes_remainder(payer.queue):
             asked = self._charges.demand((asking,))
             ceilings = [self._with_new_nodes(asking, one, asked) for one in ceilings]
         if payer.queue == self._not_borrowing:

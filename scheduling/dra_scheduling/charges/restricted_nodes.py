@@ -100,6 +100,14 @@ class BarrierSums:
             usable[name] = max(usable.get(name, 0), amount)
         return {name: amount for name, amount in usable.items() if amount > 0}
 
+    def set_apart(self, name: str, total: int, behind: Mapping[NodeBarrier, Amounts]) -> dict[NodeBarrier, int]:
+        """Return the idle room behind taints, if there are open nodes too, and queues hold the resource only there."""
+        tainted = {one: some[name] for one, some in behind.items() if name in some and not one.is_closed}
+        is_used = any(name in self.held.get(one, ()) for one in tainted)
+        if is_used or total <= sum(some.get(name, 0) for some in behind.values()):
+            return {}
+        return {one: max(amount - self.foreign.get(one, NO_AMOUNTS).get(name, 0), 0) for one, amount in tainted.items()}
+
 
 def add_under(sums: dict[Key, dict[str, int]], key: Key, amounts: Amounts, sign: int) -> None:
     """Add amounts to the sum under a key; an empty sum is not stored."""

@@ -423,6 +423,41 @@ def test_replicas_follow_the_remainder_and_are_read_again_only_if_their_size_mat
     assert (found, read_all) == ([0, 2, 4, 8, 4, 0], [2, 1])
 
 
+TAINTED = {"gpus": 8, "spec": {"taints": [{"key": "set-apart", "effect": "NoSchedule"}]}}
+TOLERANT = {"spec": {"tolerations": [{"key": "set-apart", "operator": "Exists"}]}}
+
+
+@KINDS
+def test_idle_gpus_behind_a_taint_that_nobody_passes_are_no_remainder(kind, default):
+    pods = {"old": running(8, kind), "new": waiting(2, {"queue": "a"})}
+
+    assert answer({"a": 8, **default}, pods, nodes={"n": {"gpus": 8}, "t": TAINTED}) == "old*2 > new*2"
+
+
+@pytest.mark.parametrize(
+    ("nodes", "pods", "expected"),
+    [
+        ({"n": TAINTED, "t": TAINTED}, {}, 10),
+        ({"n": TAINTED, "t": {"gpus": 8}}, {"p": running(1, {})}, 10),
+        ({"n": TAINTED, "t": {"gpus": 8}}, {}, 2),
+        ({"n": TAINTED, "t": {"gpus": 8}}, {"p": waiting(8, TOLERANT)}, 2),
+    ],
+    ids=["all tainted", "in use", "idle", "asked for"],
+)
+def test_the_remainder_beside_tainted_nodes(nodes, pods, expected):
+    cluster = cluster_of(world_of({"a": 6}, pods, nodes=nodes))
+
+    assert gpus(cluster.shares.current().deserved("default-queue")) == expected
+
+
+@KINDS
+@pytest.mark.parametrize(("said", "started"), [({}, 0), (TOLERANT, 1)], ids=["other", "tolerant"])
+def test_a_non_preemptible_pod_counts_the_tainted_nodes_that_it_may_use(kind, default, said, started):
+    pods = {"p": waiting(1, kind | FIRM | said)}
+
+    assert len(stepped({"a": 9, **default}, pods, nodes={"n": {"gpus": 8}, "t": TAINTED}).placed) == started
+
+
 @KINDS
 def test_no_fair_share_takes_the_quota_of_a_team(kind, default):
     cluster = cluster_of(world_of({"a": 6, **default}, {"old": running(8, kind), "new": waiting(8, {"queue": "a"})}))
