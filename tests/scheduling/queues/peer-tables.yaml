@@ -281,7 +281,7 @@ otherwise:
   PG11: ["a1 > a2*2", "what the victim frees beyond the need is promised at once"]
   C9: ["- > a3", "there is room and quota in the world as this line has it"]
   C13: ["- > a3", "the two halves share one GPU here"]
-  C20: ["a1 > b1", "one victim frees node 0, and nobody has to move"]
+  C20: ["a2 a3 > b1", "the move of a2 counts as an eviction, and leaves a its quota"]
   A1: ["- > a1", "a share is a claim, so there is no MIG mode that forbids it"]
   A14: ["- > a1", "there is room and quota in the world as this line has it"]
   A20: ["- > a1 a2 a4 b1 b2 b3 b4", "jobs within quota go first"]
