@@ -9,6 +9,7 @@ from typing import NamedTuple
 from dra_cli.reports import queue_states
 from dra_cli.reports.device_report import device_report
 from dra_cli.reports.device_usage import DeviceHours, recorded_usage, summed_hours
+from dra_cli.reports.explain.quota_waits import bounded_quota_waits
 from dra_cli.reports.job_list.workload_rows import (
     DEGRADED,
     WorkloadRow,
@@ -29,7 +30,6 @@ from dra_cli.reports.jobs_of_model import jobs_of_model
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import bounded_positions
 from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, QueueAmounts, QueueSummary
-from dra_cli.reports.quota_waits import bounded_quota_waits
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.plots.daily_plot import daily_plot

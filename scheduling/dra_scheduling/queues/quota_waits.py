@@ -23,7 +23,7 @@ _WAITS, _ON_POD = " waits within quota: ", "; waits within quota: "
 _CAUSE_ON_POD = re.compile(rf"{_ON_POD}(\w+)$")
 
 
-class WaitCause(StrEnum):
+class QuotaWaitCause(StrEnum):
     """What keeps a job from its queue's quota, as the reason of the condition."""
 
     QUOTAS_EXCEED_CLUSTER = "QuotasExceedCluster"
@@ -56,37 +56,37 @@ class WaitCause(StrEnum):
 
 
 _REMEDIES = {
-    WaitCause.QUOTAS_EXCEED_CLUSTER: "lower the quotas, or add nodes",
-    WaitCause.QUOTAS_EXCEED_PARENT: "raise the parent's quota, or lower those of its children",
-    WaitCause.OTHER_SCHEDULER: "give those pods to this scheduler, or leave their room out of the quotas",
-    WaitCause.PROTECTED_ABOVE_QUOTA: "end some of those pods, or make them preemptible",
-    WaitCause.FORMER_TERMS: "restart those pods, with DRA_QUOTA_REMAINDER on",
-    WaitCause.FRAGMENTATION: "restart a pod in the way, or set quotas by model or in whole nodes",
-    WaitCause.NO_SUITABLE_NODE: "change what the job asks for, or add such a node",
-    WaitCause.NODES_UNAVAILABLE: "uncordon or repair the nodes",
-    WaitCause.MAINTENANCE: "declare a run time that ends before it, or wait for its end",
-    WaitCause.DISRUPTION_BUDGET: "let the budget allow a disruption",
-    WaitCause.MIN_RUNTIME: "wait, or shorten the minimum runtime",
-    WaitCause.GRACE_PERIOD: "wait, and see what keeps a pod that is overdue",
-    WaitCause.EVICTION_BACKOFF: "wait, or delete the EvictionRecord of that job",
-    WaitCause.EVICTION_REFUSED: "find the webhook or policy that refuses the eviction",
-    WaitCause.EVICTION_OFF: "set DRA_EVICTION to on",
-    WaitCause.MAY_NOT_EVICT: "let the job evict, or wait for free room",
-    WaitCause.QUEUE_PAUSED: "remove the stopPolicy",
-    WaitCause.QUEUE_LIMIT: "raise the limit",
-    WaitCause.EARLIER_JOB: "wait, or see why that job waits",
-    WaitCause.HELD_ROOM: "wait for the end of the hold",
-    WaitCause.NEW_NODE: "wait, or see how far the NodeClaim is",
-    WaitCause.UNKNOWN: "read the pod's message, and report a bug if it names no cause",
+    QuotaWaitCause.QUOTAS_EXCEED_CLUSTER: "lower the quotas, or add nodes",
+    QuotaWaitCause.QUOTAS_EXCEED_PARENT: "raise the parent's quota, or lower those of its children",
+    QuotaWaitCause.OTHER_SCHEDULER: "give those pods to this scheduler, or leave their room out of the quotas",
+    QuotaWaitCause.PROTECTED_ABOVE_QUOTA: "end some of those pods, or make them preemptible",
+    QuotaWaitCause.FORMER_TERMS: "restart those pods, with DRA_QUOTA_REMAINDER on",
+    QuotaWaitCause.FRAGMENTATION: "restart a pod in the way, or set quotas by model or in whole nodes",
+    QuotaWaitCause.NO_SUITABLE_NODE: "change what the job asks for, or add such a node",
+    QuotaWaitCause.NODES_UNAVAILABLE: "uncordon or repair the nodes",
+    QuotaWaitCause.MAINTENANCE: "declare a run time that ends before it, or wait for its end",
+    QuotaWaitCause.DISRUPTION_BUDGET: "let the budget allow a disruption",
+    QuotaWaitCause.MIN_RUNTIME: "wait, or shorten the minimum runtime",
+    QuotaWaitCause.GRACE_PERIOD: "wait, and see what keeps a pod that is overdue",
+    QuotaWaitCause.EVICTION_BACKOFF: "wait, or delete the EvictionRecord of that job",
+    QuotaWaitCause.EVICTION_REFUSED: "find the webhook or policy that refuses the eviction",
+    QuotaWaitCause.EVICTION_OFF: "set DRA_EVICTION to on",
+    QuotaWaitCause.MAY_NOT_EVICT: "let the job evict, or wait for free room",
+    QuotaWaitCause.QUEUE_PAUSED: "remove the stopPolicy",
+    QuotaWaitCause.QUEUE_LIMIT: "raise the limit",
+    QuotaWaitCause.EARLIER_JOB: "wait, or see why that job waits",
+    QuotaWaitCause.HELD_ROOM: "wait for the end of the hold",
+    QuotaWaitCause.NEW_NODE: "wait, or see how far the NodeClaim is",
+    QuotaWaitCause.UNKNOWN: "read the pod's message, and report a bug if it names no cause",
 }
-_BY_REASON = {one.value: one for one in WaitCause}
+_BY_REASON = {one.value: one for one in QuotaWaitCause}
 
 
 class QuotaWait(Value, frozen=True, kw_only=True, omit_defaults=False):
     """A job that waits within quota, by the name that its user knows. `detail` says who or what is in its way."""
 
     job: str
-    cause: WaitCause
+    cause: QuotaWaitCause
     detail: str
 
     def __str__(self) -> str:
@@ -107,10 +107,10 @@ def stored_wait(status: QueueStatus) -> QuotaWait | None:
     if found is None or not found.is_true:
         return None
     job, _, detail = found.message.partition(_WAITS)
-    return QuotaWait(job=job, cause=_BY_REASON.get(found.reason, WaitCause.UNKNOWN), detail=detail)
+    return QuotaWait(job=job, cause=_BY_REASON.get(found.reason, QuotaWaitCause.UNKNOWN), detail=detail)
 
 
-def with_cause(message: str, cause: WaitCause | None, room: int) -> str:
+def with_cause(message: str, cause: QuotaWaitCause | None, room: int) -> str:
     """Return a pod's message with the cause at its end. For that, clauses give way from the end, but for a time."""
     if cause is None:
         return message
@@ -122,6 +122,6 @@ def with_cause(message: str, cause: WaitCause | None, room: int) -> str:
     return shortened("; ".join((first, *clauses)), room - len(end)) + end
 
 
-def stored_cause(message: str) -> WaitCause | None:
+def stored_cause(message: str) -> QuotaWaitCause | None:
     """Return the cause that `with_cause` has added to a message, if any."""
     return _BY_REASON.get(found[1]) if (found := _CAUSE_ON_POD.search(message)) else None

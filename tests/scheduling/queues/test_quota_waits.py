@@ -5,16 +5,23 @@ from msgspec.structs import replace
 
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.queues import QueueStatus
-from dra_scheduling.queues.quota_waits import QuotaWait, WaitCause, stored_cause, stored_wait, with_cause, with_wait
+from dra_scheduling.queues.quota_waits import (
+    QuotaWait,
+    QuotaWaitCause,
+    stored_cause,
+    stored_wait,
+    with_cause,
+    with_wait,
+)
 
-WAIT = QuotaWait(job="Job b/train", cause=WaitCause.MIN_RUNTIME, detail="pod a/x: it is young")
+WAIT = QuotaWait(job="Job b/train", cause=QuotaWaitCause.MIN_RUNTIME, detail="pod a/x: it is young")
 END = "; waits within quota: MinRuntime"
 START = "expected to start by 2026-05-04T15:00:00Z"
 
 
 def test_a_status_gives_its_wait_back_and_keeps_its_time_while_any_job_waits():
     valid = QueueStatus(conditions=(Condition("Valid", "True"),))
-    other = replace(WAIT, cause=WaitCause.GRACE_PERIOD)
+    other = replace(WAIT, cause=QuotaWaitCause.GRACE_PERIOD)
 
     status = with_wait(with_wait(valid, WAIT, "first"), other, "later")
 
@@ -25,7 +32,7 @@ def test_a_status_gives_its_wait_back_and_keeps_its_time_while_any_job_waits():
 def test_the_cause_of_a_later_release_is_unknown():
     status = QueueStatus(conditions=(Condition("WaitingWithinQuota", "True", "Sunspots", str(WAIT)),))
 
-    assert stored_wait(status) == replace(WAIT, cause=WaitCause.UNKNOWN)
+    assert stored_wait(status) == replace(WAIT, cause=QuotaWaitCause.UNKNOWN)
 
 
 @pytest.mark.parametrize(
@@ -38,7 +45,7 @@ def test_the_cause_of_a_later_release_is_unknown():
     ],
 )
 def test_a_message_gives_way_from_its_end_but_keeps_its_cause_and_start(message, kept):
-    found = with_cause(message, WaitCause.MIN_RUNTIME, 90)
+    found = with_cause(message, QuotaWaitCause.MIN_RUNTIME, 90)
 
     assert found == kept + END
-    assert (stored_cause(found), stored_cause(message)) == (WaitCause.MIN_RUNTIME, None)
+    assert (stored_cause(found), stored_cause(message)) == (QuotaWaitCause.MIN_RUNTIME, None)

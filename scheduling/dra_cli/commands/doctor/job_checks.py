@@ -32,7 +32,7 @@ from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob, OwnerObject
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.queue_warnings import parent_warning, queue_warnings
-from dra_scheduling.queues.quota_waits import WaitCause, stored_wait
+from dra_scheduling.queues.quota_waits import QuotaWaitCause, stored_wait
 from dra_scheduling.wire import KubernetesObject
 
 JOB_KINDS = (Pod, *get_args(JobObject | OwnerObject))
@@ -104,7 +104,7 @@ def quota_findings(objects: Iterable[KubernetesObject]) -> list[Diagnosis]:
     waits = {one.name: wait for one in objects if isinstance(one, Queue) and (wait := stored_wait(one.status))}
     return [
         Diagnosis(
-            Health.NOTE if one.cause is WaitCause.QUEUE_PAUSED else Health.WARNING,
+            Health.NOTE if one.cause is QuotaWaitCause.QUEUE_PAUSED else Health.WARNING,
             f"queue {name}: {one} ({one.cause.value})",
             one.cause.remedy,
         )

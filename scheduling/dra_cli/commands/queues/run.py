@@ -9,10 +9,10 @@ from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.queues.device_hours import run_usage
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.reports import queue_tables
+from dra_cli.reports.explain.quota_waits import quota_waits
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
 from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states
-from dra_cli.reports.quota_waits import quota_waits
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.output import Block, Table

@@ -38,10 +38,10 @@ from dra_cli.reports.explain.plain_causes import (
     unserved_resources,
 )
 from dra_cli.reports.explain.position_rows import PositionRow
+from dra_cli.reports.explain.quota_waits import quota_wait_of
 from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
 from dra_cli.reports.explain.workload_pods import ignored_keys
 from dra_cli.reports.instance_type_tables import reasons_text
-from dra_cli.reports.quota_waits import quota_wait_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.allocation.claims.validation import CLASS_MISSING

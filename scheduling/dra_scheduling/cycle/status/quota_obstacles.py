@@ -35,7 +35,7 @@ from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import CORDON_TAINT, Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.queues.amounts import INFINITE, NODE_RESOURCES, OWN_PODS, Amounts, figure
-from dra_scheduling.queues.quota_waits import LONGEST_DETAIL, QuotaWait, WaitCause
+from dra_scheduling.queues.quota_waits import LONGEST_DETAIL, QuotaWait, QuotaWaitCause
 from dra_scheduling.queues.remainder import is_unwritten
 from dra_scheduling.queues.tree_repair import ROOT
 from dra_scheduling.state.assignments import OutOfBudget, Refused
@@ -53,7 +53,7 @@ UNAVAILABLE = (CORDON_TAINT, "node.kubernetes.io/not-ready", "node.kubernetes.io
 
 
 class _Obstacle(NamedTuple):
-    cause: WaitCause
+    cause: QuotaWaitCause
     detail: str
 
 
@@ -113,9 +113,9 @@ def _decided(cluster: Cluster, waiting: JobWithinQuota) -> _Obstacle | None:
     """Return the obstacle of a job that is paused, or has its place already."""
     placements = cluster.placements
     if paused := cluster.pauses.refusal(waiting.pods[0]):
-        return _Obstacle(WaitCause.QUEUE_PAUSED, paused.message)
+        return _Obstacle(QuotaWaitCause.QUEUE_PAUSED, paused.message)
     if claims := sorted({claim.name for pod in waiting.pods if (claim := nominated_nodeclaim(cluster, pod))}):
-        return _Obstacle(WaitCause.NEW_NODE, f"NodeClaim {in_short(claims, SHOWN)} is on its way")
+        return _Obstacle(QuotaWaitCause.NEW_NODE, f"NodeClaim {in_short(claims, SHOWN)} is on its way")
     if not (promises := [one for pod in waiting.pods if (one := placements.promise_of(pod.metadata.uid))]):
         return None
     victims = list(filter(None, map(placements.pod_with, {uid for one in promises for uid in one.victims})))
@@ -131,21 +131,29 @@ def _named(pods: Iterable[Pod]) -> str:
 
 def _terminating(pods: Sequence[Pod]) -> _Obstacle:
     if not pods:
-        return _Obstacle(WaitCause.GRACE_PERIOD, "pods that have ended still have to release their claims or volumes")
+        return _Obstacle(
+            QuotaWaitCause.GRACE_PERIOD, "pods that have ended still have to release their claims or volumes"
+        )
     end = max(pod.metadata.deletion_timestamp for pod in pods)
-    return _Obstacle(WaitCause.GRACE_PERIOD, f"{_named(pods)} must terminate first{end and f', which is due by {end}'}")
+    return _Obstacle(
+        QuotaWaitCause.GRACE_PERIOD, f"{_named(pods)} must terminate first{end and f', which is due by {end}'}"
+    )
 
 
 def _refused_eviction(refusals: RefusedEvictions, pods: Iterable[Pod]) -> _Obstacle | None:
     for pod in sorted(pods, key=lambda one: one.key):
         if (last := refusals.of(pod.metadata.uid)).count:
-            return _Obstacle(WaitCause.EVICTION_REFUSED, f"the eviction of pod {pod.key} was refused: {last.answer}")
+            return _Obstacle(
+                QuotaWaitCause.EVICTION_REFUSED, f"the eviction of pod {pod.key} was refused: {last.answer}"
+            )
     return None
 
 
 def _budget(budgets: PodBudgets, pods: Sequence[Pod]) -> _Obstacle | None:
     refusals = budgets.refusals(sorted(pods, key=lambda one: one.key))
-    return next((_Obstacle(WaitCause.DISRUPTION_BUDGET, f"pod {key} is {why}") for key, why in refusals.items()), None)
+    return next(
+        (_Obstacle(QuotaWaitCause.DISRUPTION_BUDGET, f"pod {key} is {why}") for key, why in refusals.items()), None
+    )
 
 
 @contextmanager
@@ -188,12 +196,12 @@ class _Trial:
             return found
         if (refusal := self._when_empty().refusal) is not None and not self._exceeds_cluster():
             if not isinstance(refusal, OutOfBudget):
-                return _Obstacle(WaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
+                return _Obstacle(QuotaWaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
             self._is_cut = True
         if excess or self._is_cut:
-            return excess or _Obstacle(WaitCause.UNKNOWN, "the search for room reached its limit")
+            return excess or _Obstacle(QuotaWaitCause.UNKNOWN, "the search for room reached its limit")
         detail = "wherever it could run, pods that are within their quotas are in the way, and cannot be moved"
-        return _Obstacle(WaitCause.FRAGMENTATION, detail)
+        return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail)
 
     @property
     def _passing(self) -> tuple[Callable[[], _Blame | None], ...]:
@@ -238,10 +246,10 @@ class _Trial:
 
     def _prohibition(self) -> _Obstacle | None:
         if (mode := self._finder.settings.mode) is not EvictionMode.ON:
-            return _Obstacle(WaitCause.EVICTION_OFF, f"it needs an eviction, and DRA_EVICTION is {mode.value}")
+            return _Obstacle(QuotaWaitCause.EVICTION_OFF, f"it needs an eviction, and DRA_EVICTION is {mode.value}")
         job = waiting_preemptor(self._cluster, self._pods)
         refusal = job and ineligible(job, self._now)
-        return _Obstacle(WaitCause.MAY_NOT_EVICT, f"it needs an eviction; {refusal.message}") if refusal else None
+        return _Obstacle(QuotaWaitCause.MAY_NOT_EVICT, f"it needs an eviction; {refusal.message}") if refusal else None
 
     def _as_it_is(self, room: _Room) -> _Obstacle:
         if room.victims and not room.running:
@@ -249,8 +257,8 @@ class _Trial:
         # Only the loop knows since when another scheduler's pods are on their way.
         for one in (one for pod in self._pods for one in pod.status.conditions):
             if one.reason == YIELDING or written_loss(one.message):
-                return _Obstacle(WaitCause.OTHER_SCHEDULER, "another scheduler's pods come first on its nodes")
-        return _Obstacle(WaitCause.UNKNOWN, "there is room for it, free or by evictions, but it has not taken it")
+                return _Obstacle(QuotaWaitCause.OTHER_SCHEDULER, "another scheduler's pods come first on its nodes")
+        return _Obstacle(QuotaWaitCause.UNKNOWN, "there is room for it, free or by evictions, but it has not taken it")
 
     def _remove(self, is_in_the_way: Callable[[Occupant], bool]) -> Callable[[_Room], list[Occupant]] | None:
         """Let such pods be gone; return a function for those of them that were in a room, or None without any."""
@@ -288,7 +296,7 @@ class _Trial:
         if not (others := [one for one in holds if JobKey(*one.beneficiary) != self._job.key]):
             return None
         self._lifted.enter_context(self._cluster.reservations.waived())
-        return lambda room: _Obstacle(WaitCause.EARLIER_JOB, f"room is reserved {_nearest(others, room).reason}")
+        return lambda room: _Obstacle(QuotaWaitCause.EARLIER_JOB, f"room is reserved {_nearest(others, room).reason}")
 
     def _without_holds(self) -> _Blame | None:
         every = self._cluster.holds
@@ -298,7 +306,7 @@ class _Trial:
 
         def blame(room: _Room) -> _Obstacle:
             hold = _nearest(holds, room)
-            return _Obstacle(WaitCause.HELD_ROOM, f"room on node {hold.node} is held {hold.reason}")
+            return _Obstacle(QuotaWaitCause.HELD_ROOM, f"room on node {hold.node} is held {hold.reason}")
 
         return blame
 
@@ -310,7 +318,7 @@ class _Trial:
 
         def blame(room: _Room) -> _Obstacle:
             until, pod = max((backoff.spared_until((one.pod,)), one.pod.key) for one in room.victims)
-            return _Obstacle(WaitCause.EVICTION_BACKOFF, f"pod {pod} was {spared_message(until)}")
+            return _Obstacle(QuotaWaitCause.EVICTION_BACKOFF, f"pod {pod} was {spared_message(until)}")
 
         return self._of_victims(blame)
 
@@ -336,7 +344,7 @@ class _Trial:
         def blame(room: _Room) -> _Obstacle:
             last = max(room.running, key=end_of)
             detail = f"pod {last.pod.key} is within the minimum runtime of queue {last.job.queue}"
-            return _Obstacle(WaitCause.MIN_RUNTIME, f"{detail} until {time_of(end_of(last))}")
+            return _Obstacle(QuotaWaitCause.MIN_RUNTIME, f"{detail} until {time_of(end_of(last))}")
 
         return self._of_victims(blame)
 
@@ -357,7 +365,7 @@ class _Trial:
         if found is None:
             return None
         limit = f"{figure(found.resource, found.bound)} {found.resource}"
-        return _Obstacle(WaitCause.QUEUE_LIMIT, f"queue {found.queue} would exceed its limit of {limit}")
+        return _Obstacle(QuotaWaitCause.QUEUE_LIMIT, f"queue {found.queue} would exceed its limit of {limit}")
 
     def _without_maintenance(self) -> _Blame | None:
         planned = self._cluster.maintenance
@@ -368,7 +376,7 @@ class _Trial:
 
         def blame(room: _Room) -> _Obstacle:
             node = min(room.nodes.intersection(planned.by_node) or planned.by_node)
-            return _Obstacle(WaitCause.MAINTENANCE, f"node {node} has a maintenance {planned.by_node[node]}")
+            return _Obstacle(QuotaWaitCause.MAINTENANCE, f"node {node} has a maintenance {planned.by_node[node]}")
 
         return blame
 
@@ -384,7 +392,7 @@ class _Trial:
         more = tuple(Toleration(key=key, operator="Exists") for key in UNAVAILABLE)
         self._pods = [replace(x, spec=replace(x.spec, tolerations=x.spec.tolerations + more)) for x in self._pods]
         return lambda room: _Obstacle(
-            WaitCause.NODES_UNAVAILABLE,
+            QuotaWaitCause.NODES_UNAVAILABLE,
             f"node {in_short(sorted(nodes & room.nodes or nodes), SHOWN)} is cordoned or not ready",
         )
 
@@ -429,7 +437,7 @@ class _Trial:
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
             detail = f"its room is held without a quota by {_named(one.pod for one in pods)}, {why}"
-            return _Obstacle(WaitCause.FORMER_TERMS, detail)
+            return _Obstacle(QuotaWaitCause.FORMER_TERMS, detail)
 
         return gone and (lambda room: blame(gone(room)))
 
@@ -451,7 +459,7 @@ class _Trial:
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
             detail = f"{_named(one.pod for one in pods)} may not be evicted, although no quota covers all such pods"
-            return _Obstacle(WaitCause.PROTECTED_ABOVE_QUOTA, detail)
+            return _Obstacle(QuotaWaitCause.PROTECTED_ABOVE_QUOTA, detail)
 
         gone = self._remove(is_in_the_way)
         return gone and (lambda room: blame(gone(room)))
@@ -460,7 +468,7 @@ class _Trial:
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
             others = in_short(sorted({one.job.admitted_by or one.pod.spec.scheduler_name for one in pods}), SHOWN)
             return _Obstacle(
-                WaitCause.OTHER_SCHEDULER, f"its room is held by {_named(x.pod for x in pods)} of {others}"
+                QuotaWaitCause.OTHER_SCHEDULER, f"its room is held by {_named(x.pod for x in pods)} of {others}"
             )
 
         gone = self._remove(_is_of_others)
@@ -493,5 +501,9 @@ def _too_much(parent: str, resource: str, quotas: int, bound: int) -> _Obstacle:
     total = f"add up to {figure(resource, quotas)}" if quotas < INFINITE else "include an unlimited one"
     has = figure(resource, bound)
     if parent == ROOT:
-        return _Obstacle(WaitCause.QUOTAS_EXCEED_CLUSTER, f"the {resource} quotas {total}, but the cluster has {has}")
-    return _Obstacle(WaitCause.QUOTAS_EXCEED_PARENT, f"the {resource} quotas below {parent} {total}, but it has {has}")
+        return _Obstacle(
+            QuotaWaitCause.QUOTAS_EXCEED_CLUSTER, f"the {resource} quotas {total}, but the cluster has {has}"
+        )
+    return _Obstacle(
+        QuotaWaitCause.QUOTAS_EXCEED_PARENT, f"the {resource} quotas below {parent} {total}, but it has {has}"
+    )

@@ -19,7 +19,7 @@ from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionRecordSpec
 from dra_scheduling.model.crds.holds import COOLDOWN, Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.quota_waits import WaitCause
+from dra_scheduling.queues.quota_waits import QuotaWaitCause
 from dra_scheduling.victims.eviction_backoff import job_reference, record_key
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
@@ -100,7 +100,7 @@ def test_looking_for_the_cause_changes_no_decision(case):
 
 
 def test_a_job_that_is_about_to_evict_has_no_obstacle():
-    assert waits(loop_of(BORROWED))["b"].cause is WaitCause.UNKNOWN
+    assert waits(loop_of(BORROWED))["b"].cause is QuotaWaitCause.UNKNOWN
 
 
 def test_a_refused_eviction_is_named_with_the_answer():
@@ -110,7 +110,7 @@ def test_a_refused_eviction_is_named_with_the_answer():
     found = waits(loop)["b"]
 
     assert (found.cause, found.detail) == (
-        WaitCause.EVICTION_REFUSED,
+        QuotaWaitCause.EVICTION_REFUSED,
         "the eviction of pod default/x was refused: denied by a webhook",
     )
     assert not gets_room(loop, 5)
@@ -132,7 +132,7 @@ def test_a_borrower_that_is_spared_is_named_until_its_pause_ends():
 
     assert not gets_room(loop)
     assert waits(loop)["b"].detail == f"pod default/x was evicted too often, and spared until {time_of(NOW + 600)}"
-    assert waits(loop)["b"].cause is WaitCause.EVICTION_BACKOFF
+    assert waits(loop)["b"].cause is QuotaWaitCause.EVICTION_BACKOFF
     assert gets_room(loop, 700)
 
 
@@ -148,7 +148,7 @@ def test_room_that_an_earlier_job_within_quota_has_reserved_is_named():
 
     assert not gets_room(loop)
     found = waits(loop)
-    assert (found["a"].cause, found["b"].cause) == (WaitCause.DISRUPTION_BUDGET, WaitCause.EARLIER_JOB)
+    assert (found["a"].cause, found["b"].cause) == (QuotaWaitCause.DISRUPTION_BUDGET, QuotaWaitCause.EARLIER_JOB)
     assert "default/big" in found["b"].detail
 
 
@@ -161,7 +161,7 @@ def test_devices_in_cool_down_are_named():
 
     assert not gets_room(loop)
     found = waits(loop)["b"]
-    assert (found.cause, found.detail) == (WaitCause.HELD_ROOM, "room on node n is held after a forced deletion")
+    assert (found.cause, found.detail) == (QuotaWaitCause.HELD_ROOM, "room on node n is held after a forced deletion")
 
 
 @pytest.mark.parametrize(
@@ -206,9 +206,9 @@ def test_every_cause_has_a_case_and_a_row_in_the_manual():
     page = (Path(__file__).parents[4] / "docs/operate/troubleshooting.md").read_text()
     by_tests = {"EarlierJob", "HeldRoom", "EvictionBackoff", "EvictionRefused", "Unknown"}
 
-    assert {case["cause"] for case in CASES} | by_tests == set(WaitCause)
+    assert {case["cause"] for case in CASES} | by_tests == set(QuotaWaitCause)
     assert [
         one
-        for one in WaitCause
+        for one in QuotaWaitCause
         if f"| `{one}` |" not in page or f"| {one.remedy.lower()}. |" not in page.replace("`", "").lower()
     ] == []

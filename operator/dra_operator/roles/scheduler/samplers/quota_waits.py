@@ -15,7 +15,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.jobs_within_quota import JobWithinQuota, jobs_within_quota
 from dra_scheduling.cycle.status.quota_obstacles import quota_obstacles
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.queues.quota_waits import PATIENCE_SECONDS, QuotaWait, WaitCause, stored_wait
+from dra_scheduling.queues.quota_waits import PATIENCE_SECONDS, QuotaWait, QuotaWaitCause, stored_wait
 from dra_scheduling.victims.settings import EvictionSettings
 
 SCAN_SECONDS, RENEW_SECONDS = 15.0, 120.0
@@ -42,13 +42,13 @@ class QuotaWaitSampler:
     cluster: Cluster
     settings: EvictionSettings
     is_leading: Callable[[], bool]
-    mark_pods: Callable[[Mapping[str, WaitCause]], None]
+    mark_pods: Callable[[Mapping[str, QuotaWaitCause]], None]
     background: CopyBackground | None = None
     cpu_seconds: Callable[[], float] = cpu_seconds
 
     def __post_init__(self) -> None:
         self._waits: dict[str, QuotaWait] | None = None
-        self._marked: dict[str, WaitCause] | None = None
+        self._marked: dict[str, QuotaWaitCause] | None = None
         self._shown: dict[str, _Shown] = {}
         self._since: dict[JobKey, float] = {}
         self._ended: _Round | None = None
@@ -143,7 +143,7 @@ class QuotaWaitSampler:
         self._ended = ended
 
     def _publish(self, overdue: Mapping[str, JobWithinQuota]) -> None:
-        marked: dict[str, WaitCause] = {}
+        marked: dict[str, QuotaWaitCause] = {}
         for name, (wait, waiting, time) in self._shown.items():
             if name in overdue and overdue[name].key == waiting.key:
                 # A controller may have replaced the members of a gang.

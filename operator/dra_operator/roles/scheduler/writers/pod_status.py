@@ -33,7 +33,7 @@ from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, PodCondition
 from dra_scheduling.model.shards import NO_LEADER
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, WAITING_FOR_NODE
-from dra_scheduling.queues.quota_waits import WaitCause, stored_cause, with_cause
+from dra_scheduling.queues.quota_waits import QuotaWaitCause, stored_cause, with_cause
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Waiting
 
 NOT_MARKED = NOT_SCHEDULED
@@ -107,7 +107,7 @@ class PodStatusWriter(Writer):
         self._wake = asyncio.Event()
         self._bucket = TokenBucket(rate=WRITES_PER_SECOND, burst=WRITES_AT_ONCE, clock=clock)
         self._throttled_until = -math.inf
-        self._causes: Mapping[str, WaitCause] | None = None
+        self._causes: Mapping[str, QuotaWaitCause] | None = None
         """By UID, why pods wait within quota. Until a new leader knows that, each pod keeps what it says."""
 
     def on_leadership(self, *, has_taken_over: bool) -> None:
@@ -115,7 +115,7 @@ class PodStatusWriter(Writer):
         if not has_taken_over:
             self._causes = None
 
-    def wait_within_quota(self, causes: Mapping[str, WaitCause]) -> None:
+    def wait_within_quota(self, causes: Mapping[str, QuotaWaitCause]) -> None:
         """Let exactly these pods, by UID, name a cause at the end of their message."""
         before, self._causes = self._causes, causes
         for uid in self._reports if before is None else {**before, **causes}:

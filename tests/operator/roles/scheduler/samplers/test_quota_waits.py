@@ -5,7 +5,7 @@ from dra_cases.gpu_clusters import cluster_of, objects
 from dra_operator.roles.scheduler.samplers.queue_positions import FEW_PODS
 from dra_operator.roles.scheduler.samplers.quota_waits import RENEW_SECONDS, SCAN_SECONDS, QuotaWaitSampler
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.quota_waits import PATIENCE_SECONDS, WaitCause
+from dra_scheduling.queues.quota_waits import PATIENCE_SECONDS, QuotaWaitCause
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
 
 WORLD = {
@@ -49,7 +49,7 @@ class Rig:
             self.cluster.apply(one)
 
 
-FIRST = {"b": ("Pod default/first", WaitCause.DISRUPTION_BUDGET)}
+FIRST = {"b": ("Pod default/first", QuotaWaitCause.DISRUPTION_BUDGET)}
 
 
 def test_a_cause_is_renewed_only_now_and_then():
@@ -59,7 +59,7 @@ def test_a_cause_is_renewed_only_now_and_then():
     rig.add(quotas={"a": 8})
 
     assert rig.after(RENEW_SECONDS - SCAN_SECONDS) == FIRST
-    assert rig.after(SCAN_SECONDS)["b"][1] is WaitCause.QUOTAS_EXCEED_CLUSTER
+    assert rig.after(SCAN_SECONDS)["b"][1] is QuotaWaitCause.QUOTAS_EXCEED_CLUSTER
     assert [list(one) for one in rig.marks] == [[], ["first"], ["first"]]
 
 
@@ -71,7 +71,7 @@ def test_the_job_that_has_been_within_quota_longest_is_named_and_the_next_follow
 
     rig.cluster.remove(Pod, rig.cluster.named("first").key)
 
-    assert rig.after(1) == {"b": ("Pod default/urgent", WaitCause.DISRUPTION_BUDGET)}
+    assert rig.after(1) == {"b": ("Pod default/urgent", QuotaWaitCause.DISRUPTION_BUDGET)}
 
 
 def test_a_replica_that_does_not_lead_leaves_the_queues_as_they_are():

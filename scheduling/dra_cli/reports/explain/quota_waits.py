@@ -13,7 +13,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.status.jobs_within_quota import JobWithinQuota, jobs_within_quota, within_quota, workload_name
 from dra_scheduling.cycle.status.quota_obstacles import QuotaObstacles, quota_obstacles
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.quota_waits import QuotaWait, WaitCause, stored_wait
+from dra_scheduling.queues.quota_waits import QuotaWait, QuotaWaitCause, stored_wait
 
 COMMAND_STEPS, PAGE_STEPS = 200_000, 10_000
 MOST_PAGE_OBJECTS = 3_000
@@ -70,5 +70,5 @@ def _found(finder: QuotaObstacles, jobs: Sequence[JobWithinQuota], steps: int) -
         with as_the_loop_has_it(cluster, pod, finder.now):
             # With its stand-ins, a leader asks for more.
             wait = (whole := within_quota(cluster, pod)) and finder.of(whole)
-        if wait and wait.cause is not WaitCause.UNKNOWN:
+        if wait and wait.cause is not QuotaWaitCause.UNKNOWN:
             yield wait
