@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from dra_bench import reclaim_delays
+from dra_bench import reclaim_weeks
 from dra_bench.quality import WEEKS
 from dra_bench.report import Table
 from dra_bench.weeks import SIZES
@@ -144,7 +144,7 @@ TABLES: Mapping[str, Sequence[Column]] = {
     ),
     "quality-waits": WAITS,
     "quality-queues": (*WAITS, *_rounded("evictions (in vain)", "interrupted, %")),
-    "quality-reclaim": tuple(map(Column, reclaim_delays.COLUMNS)),
+    "quality-reclaim": tuple(map(Column, reclaim_weeks.COLUMNS)),
     "quality-starts": (
         Column("week from row", _week, "week"),
         Column("run times"),

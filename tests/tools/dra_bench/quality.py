@@ -10,11 +10,11 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_bench import failure_costs, generated_traces, packing, packing_policies, reclaim_delays, start_estimates, weeks
+from dra_bench import failure_costs, generated_traces, packing, packing_policies, reclaim_weeks, start_estimates, weeks
 from dra_bench.failure_costs import Outages
 from dra_bench.packing import Packed
 from dra_bench.packing_trace import VARIANTS, arrivals_of
-from dra_bench.reclaim_delays import Compared
+from dra_bench.reclaim_weeks import Reclaims
 from dra_bench.reference_policies import POLICIES
 from dra_bench.report import Say, Table
 from dra_bench.start_estimates import Estimates
@@ -50,7 +50,7 @@ class Played(msgspec.Struct, frozen=True):
     figures: tuple[Figures, ...]
 
 
-Result = Packed | Played | Estimates | Outages | Compared
+Result = Packed | Played | Estimates | Outages | Reclaims
 
 
 class Experiment(NamedTuple):
@@ -102,7 +102,7 @@ def tables(results: Sequence[Result]) -> dict[str, Table]:
         "quality-waits": _weeks([one for one in played if not one.has_queues]),
         "quality-trickle": _weeks(trickle),
         "quality-queues": _weeks([one for one in played if one.has_queues]),
-        "quality-reclaim": reclaim_delays.table([one for one in results if isinstance(one, Compared)]),
+        "quality-reclaim": reclaim_weeks.table([one for one in results if isinstance(one, Reclaims)]),
         "quality-starts": start_estimates.table([one for one in results if isinstance(one, Estimates)]),
         "quality-failures": failure_costs.table([one for one in results if isinstance(one, Outages)]),
     }
@@ -110,13 +110,13 @@ def tables(results: Sequence[Result]) -> dict[str, Table]:
 
 def _public(folder: Path, size: int) -> Iterator[Experiment]:
     trace = rows_of(folder / TRACE)
-    if len(trace) < (needed := max(reclaim_delays.WEEKS) + weeks.JOBS):
+    if len(trace) < (needed := max(reclaim_weeks.WEEKS) + weeks.JOBS):
         raise RuntimeError(f"expected {needed:,} jobs or more in {TRACE}, got {len(trace):,}")
     for row in WEEKS:
         make = partial(week_of, trace, row, 4 * size or weeks.JOBS)
         yield from _of_week(f"row {row}", make, has_starts=row in {WEEKS[0], WEEKS[-1]})
-    for row in reclaim_delays.WEEKS:
-        yield _delays(str(row), week_of(trace, row, 4 * size or weeks.JOBS, queues=True))
+    for row in reclaim_weeks.WEEKS:
+        yield _reclaims(str(row), week_of(trace, row, 4 * size or weeks.JOBS, queues=True))
     yield _trickle()
     yield from _with_failures(f"row {WEEKS[0]}", week_of(trace, WEEKS[0], 4 * size or weeks.JOBS))
     yield from _with_failures("trainings", failure_costs.trainings(size))
@@ -132,7 +132,7 @@ def generated_experiments(size: int) -> Iterator[Experiment]:
     """Yield what is measured without the public traces."""
     make = partial(week_of, rows_of(generated_traces.EXAMPLE), 0, 4 * size or weeks.JOBS)
     yield from _of_week("generated", make)
-    yield _delays("generated", make(queues=True))
+    yield _reclaims("generated", make(queues=True))
     yield _trickle()
     yield from _with_failures("trainings", failure_costs.trainings(size))
     for seed in packing.SEEDS:
@@ -150,8 +150,8 @@ def _of_week(name: str, make: Callable[..., Week], *, has_starts: bool = True) -
         )
 
 
-def _delays(name: str, week: Week) -> Experiment:
-    return Experiment("quality-reclaim", f"reclaim delay, week {name}", partial(reclaim_delays.compared, name, week))
+def _reclaims(name: str, week: Week) -> Experiment:
+    return Experiment("quality-reclaim", f"reclaim, week {name}", partial(reclaim_weeks.measured, name, week))
 
 
 def _trickle() -> Experiment:

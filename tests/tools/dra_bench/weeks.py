@@ -22,6 +22,7 @@ from dra_cli.simulation.job_replay.result import ReplayResult
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobRow
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
+from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import KubernetesObject
 
 TRACE = "itp-teams.csv"
@@ -181,12 +182,13 @@ def main() -> None:
     parser.add_argument("--queues", action="store_true", help="give each team a Queue")
     parser.add_argument("--equal-quotas", action="store_true", help="instead of quotas by GPU hours")
     parser.add_argument("--no-limits", action="store_true", help="give the jobs no time limits")
+    parser.add_argument("--reclaim-delay", type=float, default=0.0, metavar="SECONDS")
     given = parser.parse_args()
     trace = rows_of(given.traces / TRACE if given.traces.is_dir() else given.traces)
     week = week_of(trace, given.row, given.jobs, queues=given.queues, limits=not given.no_limits, nodes=given.nodes)
     week = replace(week, has_equal_quotas=given.equal_quotas)
     print(f"{len(week.rows)} jobs on {week.nodes} nodes; waits in hours as p50/p99/max\n")
-    ours = played(week)
+    ours = played(week, SchedulerSettings(eviction=EvictionSettings(reclaim_delay_seconds=given.reclaim_delay)))
     print(table([*(reference(week, policy) for policy in POLICIES), ours]).markdown())
     if given.queues:
         print(f"longest wait of a job within quota: {ours.quota_wait:.0f} s")
