@@ -11,8 +11,12 @@ from functools import partial
 from math import inf
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.mappings import exchange, plus
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.cluster_charges import ClusterCharges
+from dra_scheduling.charges.placeholders import placeholder_charges
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.old_methods import OldReservedNodes
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
@@ -29,6 +33,8 @@ from dra_scheduling.state.hold_book import HoldBook
 _Key = tuple[str, str, str]
 BRIEF_SECONDS = 600.0
 """While nobody knows when the room is free, it is lent to pods with a time limit of at most this."""
+HOLD_BACK_SECONDS = 7_200.0
+"""After so long, a job that cannot borrow keeps its room in its queue even from later jobs within the quota."""
 
 
 class ShareRank(IntEnum):
@@ -86,9 +92,18 @@ class JobRank(NamedTuple):
         return self.gives_way and other.has_devices and self.guarantors.issubset(other.path)
 
 
-def job_rank(table: ShareTable, queue: str, demand: Amounts, *, gives_way: bool) -> JobRank:
+def job_rank(
+    table: ShareTable, queue: str, demand: Amounts, *, gives_way: bool, placeholders: Amounts | None = None
+) -> JobRank:
     """Return the rank of a job with this demand. `gives_way` counts only if it asks for no devices."""
     share, path = share_rank(table, queue, demand), table.tree.path(queue)
+    if (
+        share
+        and placeholders
+        and table.tree.refusal(queue) is None
+        and table.is_within_quota(queue, demand, placeholders)
+    ):
+        share = ShareRank.WITHIN_QUOTA
     rank = JobRank(share, takes_remainder=table.tree.takes_remainder(queue))
     if queue in {"", GUEST_QUEUE}:
         return rank
@@ -142,14 +157,20 @@ def passes_reservation(  # noqa: PLR0913 - the loop and the forecast each find t
 def _outranks(
     pod: Pod, job: Job, holder: Job | ReservationTerms, is_ahead: Callable[[], bool], wins_tie: Callable[[], bool]
 ) -> bool:
-    if job.priority != holder.priority and min(job.priority, holder.priority) < 0:
-        # No quota protects a placeholder.
-        return job.priority > holder.priority
     if GUEST_QUEUE in {job.queue, holder.queue}:
         return pod.spec.priority > holder.priority
     if job.queue != holder.queue:
         return is_ahead()
     return wins_tie() if job.priority == holder.priority else job.priority > holder.priority
+
+
+def _without_kept_quota(hold: Hold) -> Hold:
+    """Return the hold with only the ceilings above which its job cannot borrow."""
+    if hold.quota is None:
+        return hold
+    return replace(
+        hold, quota=replace(hold.quota, ceilings=tuple(one for one in hold.quota.ceilings if not one.is_quota))
+    )
 
 
 class JobReservation(NamedTuple):
@@ -251,7 +272,7 @@ class ReservedNodes(OldReservedNodes):
             rooms = ((one, room) for one in holds if (room := one.reservation or one.quota))
             self._overruns = self.now, [one for one, room in rooms if any(map(self.is_overrun, room.awaited))]
         job = self.sources.jobs.job_of(pod)
-        if not (self._overruns[1] and self.may_evict and self.may_preempt(pod)) or job.manager or job.priority < 0:
+        if not (self._overruns[1] and self.may_evict and self.may_preempt(pod)) or job.manager or job.is_placeholder:
             return []
         self.refresh()
         return [
@@ -289,9 +310,25 @@ class ReservedNodes(OldReservedNodes):
     def quotas_closed_to(self, pod: Pod) -> list[Hold]:
         """Return the holds of room in queues that the pod may not use."""
         terms = {key: one.quota.terms for key, one in self.quotas.items() if one.quota}
-        closed = [self.quotas[key] for key in sorted(self.closed_among(pod, terms))] if terms else []
+        if not terms:
+            return []
+        closed = {key: self.quotas[key] for key in self.closed_among(pod, terms)}
+        queue = self.sources.jobs.job_of(pod).queue
+        starved = {key: one for key, one in terms.items() if one.queue == queue and self._is_starved(key, one)}
+        for key in self.closed_among(pod, starved, honours_quota=False) if starved else ():
+            closed.setdefault(key, _without_kept_quota(self.quotas[key]))
         opened = {one.beneficiary for one in self._opened_to(pod)} if closed else ()
-        return [one for one in closed if one.beneficiary not in opened]
+        return [closed[key] for key in sorted(closed) if key not in opened]
+
+    def _is_starved(self, holder: _Key, terms: ReservationTerms) -> bool:
+        """Whether the job has waited so long for a quota that is large enough that it holds back its queue's jobs."""
+        self.refresh()
+        if self.now < seconds_of(self._arrival(holder)) + HOLD_BACK_SECONDS:
+            return False
+        tree, demand = self.sources.tree, whole_amounts(terms.demand)
+        return all(
+            one <= tree.terms(terms.queue).allowance(name).quota for name, one in tree.models.judged(demand).items()
+        )
 
     def keeps_quota(self, job: _Key) -> bool:
         """Whether the job keeps room in its queue's quota from all pods."""
@@ -299,7 +336,12 @@ class ReservedNodes(OldReservedNodes):
         return bool(hold and hold.quota and any(one.is_quota for one in hold.quota.ceilings))
 
     def closed_among(
-        self, pod: Pod, reservations: Mapping[_Key, ReservationTerms], *, lends_to_victims: bool = True
+        self,
+        pod: Pod,
+        reservations: Mapping[_Key, ReservationTerms],
+        *,
+        lends_to_victims: bool = True,
+        honours_quota: bool = True,
     ) -> list[_Key]:
         """Return the jobs whose reservations, on these terms, keep the pod out. Needed pods pass like victims."""
         if self._is_waived:
@@ -321,7 +363,7 @@ class ReservedNodes(OldReservedNodes):
                 is_needed=blocking is not None and key not in blocking,
                 is_borrower=partial(self.is_borrower if lends_to_victims else self._is_brief, pod, terms),
                 wins_tie=partial(self.wins_tie, job, pod, key),
-                is_owed=partial(self.is_owed, job, pod, key),
+                is_owed=partial(self.is_owed, job, pod, key) if honours_quota else bool,
             )
         ]
 
@@ -387,7 +429,7 @@ class ReservedNodes(OldReservedNodes):
         """Whether the pod passes by quota. Only an earlier job that is within its own and may evict stops it."""
         if not self.sources.tree or (terms := self.terms.get(holder)) is None:
             return False
-        if not (own := self.job_rank_of(job, pod)).is_guaranteed or job.priority < 0:
+        if not (own := self.job_rank_of(job, pod)).is_guaranteed or job.is_placeholder:
             return False
         if not own.has_quota_against(other := self._holder_rank(terms)):
             return False
@@ -424,15 +466,30 @@ class ReservedNodes(OldReservedNodes):
     def _is_ahead(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         if not self.sources.tree:
             return job.priority > terms.priority
+        if job.priority != terms.priority and self._is_placeholder(job if job.priority < terms.priority else terms):
+            # No quota protects a placeholder.
+            return job.priority > terms.priority
         return not terms.is_in_quota and self.job_rank_of(job, pod).is_ahead_of(self._holder_rank(terms))
+
+    def _is_placeholder(self, job: Job | ReservationTerms) -> bool:
+        if isinstance(job, Job) or job.priority >= 0:
+            return isinstance(job, Job) and job.is_placeholder
+        jobs, holders = self.sources.jobs, (key for key, one in self.terms.items() if one.number == job.number)
+        return any(
+            jobs.job_of(pod).is_placeholder for key in holders for pod in jobs.members(Job(key=JobKey(*key)))[:1]
+        )
 
     def _holder_rank(self, terms: ReservationTerms) -> JobRank:
         """Return the rank of a reserving job as of the last `refresh`."""
-        if (key := (terms.queue, *terms.demand.items())) not in self._ranks:
+        if (key := (terms.queue, terms.priority, *terms.demand.items())) not in self._ranks:
             # A holder without devices that does not give way `is_in_quota`, or above it and passed in any case.
             demand = whole_amounts(terms.demand)
-            self._ranks[key] = job_rank(self._shares.current(), terms.queue, demand, gives_way=True)
+            self._ranks[key] = self._rank(terms, demand, gives_way=True)
         return self._ranks[key]
+
+    def _rank(self, job: Job | ReservationTerms, demand: Amounts, *, gives_way: bool) -> JobRank:
+        placeholders = placeholder_charges(self._charges, job.priority).get(job.queue)
+        return job_rank(self._shares.current(), job.queue, demand, gives_way=gives_way, placeholders=placeholders)
 
     def rank_of(self, job: Job, pod: Pod) -> ShareRank:
         """Return where the queue would be after the pod's attempt."""
@@ -451,7 +508,7 @@ class ReservedNodes(OldReservedNodes):
         key = job.key if job.is_gang else pod.metadata.uid
         if key not in self._ranks:
             demand, gives_way = self.demand_of(job, pod), gives_way_to_devices(self.sources.jobs, job, pod)
-            self._ranks[key] = job_rank(self._shares.current(), job.queue, demand, gives_way=gives_way)
+            self._ranks[key] = self._rank(job, demand, gives_way=gives_way)
             protection = self._charges.protection
             if protection.may_borrow(pod, job) and (book := self._charges.book()):
                 is_in_quota = pod.key in protection.in_quota or protection.has_room(book, job, demand)

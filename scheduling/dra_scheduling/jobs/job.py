@@ -8,7 +8,7 @@ import msgspec
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.refusals import Refusal
-from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, TopologyConstraint
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, NON_PREEMPTIBLE, PREEMPTIBLE, TopologyConstraint
 from dra_scheduling.model.metadata import guest_pods
 from dra_scheduling.model.pods import Pod, PodResourceClaim, Rank
 
@@ -265,6 +265,11 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
         if self.preemptibility:
             return self.preemptibility == PREEMPTIBLE
         return self.priority < NON_PREEMPTIBLE_PRIORITY or self.borrows_by_default
+
+    @property
+    def is_placeholder(self) -> bool:
+        """Whether it only keeps room for others: its priority is negative, and nothing protects it."""
+        return self.priority < 0 and self.preemptibility != NON_PREEMPTIBLE and not self.immunity
 
     is_preemptible = OldAttribute("may_borrow_whole")
 

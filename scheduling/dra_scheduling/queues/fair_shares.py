@@ -55,10 +55,11 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
                 self._entitled[queue] = found
         return found
 
-    def is_within_quota(self, queue: str, demand: Amounts) -> bool:
-        """Whether the queue's own pods stay within what it has `deserved`, with this demand."""
+    def is_within_quota(self, queue: str, demand: Amounts, without: Amounts | None = None) -> bool:
+        """Whether the queue's own pods stay within what it has `deserved`, with this demand and `without` so much."""
         leaf = self.tree.leaf(queue)
-        return not self.above_share(leaf, demand, self.deserved(leaf))
+        held = plus(self.charges.staying(leaf), without, -1) if without else None
+        return not self.above_share(leaf, demand, self.deserved(leaf), held)
 
     def above_share(self, queue: str, demand: Amounts, share: Amounts, held: Amounts | None = None) -> str:
         """Return the first resource in which the demand takes the queue above a share; empty if there is none.

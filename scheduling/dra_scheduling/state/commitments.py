@@ -79,6 +79,7 @@ class Commitments:
         self.plans = Plans(self._victim_changed)
         self.lowest_priority = HIGHEST_PRIORITY
         """No pod has a lower priority than this."""
+        self.of_negative_priority: set[ObjectKey] = set()
         self.node_watchers: list[Callable[[str], object]] = []
         """Each is called with a node on which a pod has changed in any way, except by trial."""
         self.is_in_cooldown: Callable[[str], object] = lambda _: False
@@ -163,7 +164,6 @@ class Commitments:
         """Take over a pod's state; a pod of the same name with another uid is another pod."""
         key = pod.key
         before = self._store(pod)
-        self.lowest_priority = min(self.lowest_priority, pod.spec.priority)
         if before is not None and before.metadata.uid != pod.metadata.uid:
             self.plans.set(before.metadata.uid, None)
         plan = self.plans.get(pod.metadata.uid)
@@ -174,6 +174,11 @@ class Commitments:
             self.plans.follow(pod, None, request)
         return self._settle(key)
 
+    def _note_priority(self, pod: Pod) -> None:
+        self.lowest_priority = min(self.lowest_priority, pod.spec.priority)
+        if pod.spec.priority < 0:
+            self.of_negative_priority.add(pod.key)
+
     def is_unknown(self, pod: Pod) -> bool:
         """Whether no pod, BindRequest or plan has been seen for the pod."""
         key = pod.key
@@ -183,7 +188,7 @@ class Commitments:
         """Do `apply_pod` for a running pod without storage that `is_unknown`."""
         key, uid, node = pod.key, pod.metadata.uid, pod.spec.node_name
         self.pods[key], self._key_of[uid] = pod, key
-        self.lowest_priority = min(self.lowest_priority, pod.spec.priority)
+        self._note_priority(pod)
         commitment = self._commitments[key] = Commitment(uid, node, charge, (), ())
         self._replace_charge(None, commitment)
         self._notify(key)
@@ -192,6 +197,7 @@ class Commitments:
     def remove_pod(self, key: ObjectKey) -> ClusterEvent:
         """Forget a pod, and with it its plan."""
         pod = self.pods.pop(key, None)
+        self.of_negative_priority.discard(key)
         if pod is None:
             return ClusterEvent.NOTHING
         self._set_unbound(key, None)
@@ -290,6 +296,7 @@ class Commitments:
         key = pod.key
         before = self.pods.get(key)
         self.pods[key] = pod
+        self._note_priority(pod)
         if not pod.spec.node_name:
             self._set_unbound(key, pod)
         elif before is not None:

@@ -315,9 +315,10 @@ class _Searches(msgspec.Struct):
         return sparing if isinstance(sparing, Victims) and may_replace_for_share(sparing, found) else found
 
     def _keeping_quotas(self, rights: Reclaim, first: Victims) -> Victims | None:
-        """Return victims that leave each queue its quota. Overruns and moves may join them for that."""
+        """Return victims that leave each queue its quota. Placeholders, overruns and moves may join them for that."""
         occupants, job = self.occupants, self.preemptor
-        if not isinstance(rights, CombinedRights) and (grounds := overrun_grounds(occupants, job)):
+        spare = [EvictPlaceholders(occupants, job)] if EvictPlaceholders.may_apply(occupants, job.job) else []
+        if not isinstance(rights, CombinedRights) and (grounds := [*spare, *overrun_grounds(occupants, job)]):
             rights = CombinedRights(occupants, job, grounds=grounds)
         keeping, limit = rights.keeping_quotas(), SPARING_STEPS + 3 * self.steps
 

@@ -42,7 +42,9 @@ class CombinedRights(Reclaim):
         if own is None:
             kinds = {one for ground in self.grounds for one in ground.victim_attributes if one.queue == queue}
             own = [one for one in occupants.by_uid.values() if one.attributes in kinds] if kinds else ()
-        freed = occupants.cluster.charges.freed_by([one.pod for one in own]) if own else {}
+        freed = (
+            occupants.cluster.charges.freed_by([one.pod for one in own if not one.job.is_placeholder]) if own else {}
+        )
         super().__init__(occupants, preemptor, freed.get(queue, NO_AMOUNTS))
         # It concerns only the pods that would be reclaimed, whose verdicts say so.
         self.refusal = ""
@@ -101,7 +103,8 @@ class CombinedRights(Reclaim):
     def _with_own(self, units: Sequence[Unit], reclaimed: Sequence[Unit]) -> ReclaimRights:
         """Return the right to the reclaimed units, once the own ones are gone."""
         queue = self._job.queue
-        released = self._freed(queue, occupants_of(unit for unit in units if unit.job.queue == queue))
+        own = (unit for unit in units if unit.job.queue == queue and not unit.job.is_placeholder)
+        released = plus(self._freed(queue, occupants_of(own)), self._own_placeholders)
         queues = frozenset(unit.job.queue for unit in reclaimed)
         return ReclaimRights(self._table, replace(self._reclaimer, released=released), queues)
 

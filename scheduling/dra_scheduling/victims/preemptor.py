@@ -7,6 +7,7 @@ from math import inf
 import msgspec
 
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.charges.placeholders import placeholder_charges
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import usable_claims
@@ -77,9 +78,9 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         """Whether its queue stays within its quota with it."""
         if not cluster.queues or self.job.manager:
             return False
-        return cluster.shares.current().is_within_quota(
-            self.job.queue, cluster.charges.preferred_demand(self.needed_pods)
-        )
+        queue, demand = self.job.queue, cluster.charges.preferred_demand(self.needed_pods)
+        placeholders = placeholder_charges(cluster.charges, self.job.priority).get(queue)
+        return cluster.shares.current().is_within_quota(queue, demand, placeholders)
 
     @property
     def uid(self) -> str:

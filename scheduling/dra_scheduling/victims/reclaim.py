@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.charges.placeholders import placeholder_charges
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job
@@ -43,11 +44,13 @@ class Reclaim(Rights):
         self._table = cluster.shares.current()
         self._demanding = list(preemptor.needed_pods)
         demand = cluster.charges.demand(self._demanding)
+        placeholders = placeholder_charges(cluster.charges, job.priority)
+        self._own_placeholders = placeholders.pop(job.queue, NO_AMOUNTS)
         self._reclaimer = Reclaimer(
             queue=job.queue,
             demand=demand,
             is_preemptible=preemptor.may_borrow or job.may_borrow_whole,
-            released=released,
+            released=plus(released, self._own_placeholders),
             returning=_being_moved(cluster),
             optional=cluster.charges.optional_models(self._demanding),
             counts_siblings=self._counts_siblings,
@@ -65,6 +68,7 @@ class Reclaim(Rights):
             self._ranks[GUEST_QUEUE] = self.refusal
         guessed = {} if self.refusal else cluster.charges.guessed()
         self._guessed = [VictimCharge(queue=queue, amounts=amounts) for queue, amounts in guessed.items()]
+        self._placeholders = [VictimCharge(queue=queue, amounts=amounts) for queue, amounts in placeholders.items()]
         self._cpu_jobs: dict[JobKey, bool] = {}
         self._stranding: Collection[str] = ()
         """The queues that can lose only pods without devices."""
@@ -85,7 +89,9 @@ class Reclaim(Rights):
             return True
         shared = {name: amount for name, amount in least.items() if name in table.shares}
         leaf = table.tree.leaf(job.queue)
-        return not table.above_share(leaf, shared, table.fair_share(leaf))
+        placeholders = placeholder_charges(occupants.cluster.charges, job.priority).get(job.queue)
+        held = plus(table.charges.staying(leaf), placeholders, -1) if placeholders else None
+        return not table.above_share(leaf, shared, table.fair_share(leaf), held)
 
     @property
     def is_relevant(self) -> bool:
@@ -212,8 +218,9 @@ class Reclaim(Rights):
         return f"{refusal.message} (queue {victim.queue} also {GUESSED})" if is_guessed else refusal.message
 
     def _tally(self, rights: ReclaimRights, units: Sequence[Unit]) -> VictimTally:
-        """Return an empty set of victims. A charge that is only guessed, or whose bind may fail, justifies none."""
+        """Return an empty set of victims. Placeholders, guessed charges and binds that may fail justify none."""
         tally = rights.tally()
+        tally.write_off(self._placeholders)
         tally.write_off(self._guessed + self._unbound if self._doubts_binds(units) else self._guessed)
         return tally
 

@@ -183,7 +183,7 @@ class Rights:
         rank = attributes.immunity or self._exemption(attributes) or self._queue_rank(attributes)
         if isinstance(rank, str):
             return rank
-        if self._job.priority < min(attributes.priority, 0):
+        if self._job.priority < attributes.priority and self._job.is_placeholder:
             # Its victim could take the place back.
             return "not evicted for a placeholder"
         harm = attributes.harm if self.weighs_harm and not self._job.is_guest else Harm.RESTART

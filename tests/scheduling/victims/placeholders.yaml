@@ -38,3 +38,22 @@
   nodes: *one
   quotas: *quotas
   pods: {l: *placeholder, h: {<<: *h, priority: -10}}
+- name: a negative priority that is protected is no placeholder, and reclaims
+  nodes: *one
+  quotas: *quotas
+  pods: {l: {runs: a, gpus: 2, queue: p}, h: {gpus: 2, queue: q, priority: -10, is: non-preemptible}}
+  victims: [l]
+- name: a placeholder does not make a borrower of real work within the quota
+  nodes: {a: {gpus: 2}, b: {gpus: 2, labels: {zone: z}}}
+  quotas: {p: 2, q: 2}
+  pods: {l: *placeholder, real: {runs: b, gpus: 2, queue: q}, h: {<<: *h, selector: {zone: z}}}
+- name: a placeholder of its own queue does not keep a job from reclaiming its quota
+  nodes: {a: {gpus: 2}, b: {gpus: 2, labels: {zone: z}}, c: {gpus: 1}}
+  quotas: {p: 2, q: 2}
+  pods:
+    l: *placeholder
+    borrower: {runs: b, gpus: 1, queue: p, started: 1}
+    owner: {runs: b, gpus: 1, queue: p, is: non-preemptible}
+    elsewhere: {runs: c, gpus: 1, queue: p, is: non-preemptible}
+    h: {gpus: 1, queue: q, selector: {zone: z}}
+  victims: [borrower]

@@ -271,7 +271,8 @@ class _Forecaster:
         return closed
 
     def _is_ahead(self, attempt: ForecastAttempt, other: ForecastAttempt) -> bool:
-        if self._shares is None:
+        lower = min(attempt.job, other.job, key=lambda job: job.priority)
+        if self._shares is None or (lower.is_placeholder and attempt.job.priority != other.job.priority):
             return attempt.job.priority > other.job.priority
         return self._rank(self._shares, attempt).is_ahead_of(self._rank(self._shares, other))
 

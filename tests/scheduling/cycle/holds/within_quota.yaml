@@ -22,6 +22,32 @@ it takes the room that is reserved in the queue's limit:
     - {wait: 15, says: {big: room in its queue is reserved}}
     - {add: {pods: {small: {gpus: 1, queue: q}}}, started: {small: a}}
 
+but not once a job that fits the quota has waited there for two hours:
+  nodes: {a: {gpus: 8}}
+  quotas: {q: {quota: 4, limit: 4}}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 119}
+    - &passes {add: {pods: {small: {gpus: 1, queue: q}}}, started: {small: a}}
+    - {wait: 2}
+    - {add: {pods: {late: {gpus: 1, queue: q}}}, says: {late: reserved for Pod default/big}}
+    - {end: [x, small], started: {big: a}}
+
+a non-preemptible job then holds back only its like:
+  nodes: {a: {gpus: 8}}
+  quotas: {q: 4}
+  pods: {x: {gpus: 1, runs: a, queue: q, is: non-preemptible}, big: {gpus: 4, queue: q, is: non-preemptible}}
+  steps:
+    - {wait: 121}
+    - {add: {pods: {late: {gpus: 1, queue: q, is: non-preemptible}}}, says: {late: reserved for Pod default/big}}
+    - *passes
+
+a job that is larger than the quota holds back nobody within it:
+  nodes: {a: {gpus: 8}}
+  quotas: {q: {quota: 2, limit: 4}}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps: [{wait: 121}, *passes]
+
 an unlimited quota gives no such right:
   nodes: {a: {gpus: 8}}
   quotas: {q: {quota: -1, limit: 4}}
@@ -84,3 +110,9 @@ no pod waits for a placeholder:
   quotas: {q: 4, r: 0}
   pods: {x: {gpus: 1, runs: a, queue: r}, big: {gpus: 4, queue: q, priority: -10}}
   steps: [*reserves, {add: {pods: {late: {gpus: 1, queue: r}}}, started: {late: a}}]
+
+a negative priority that is protected is no placeholder:
+  nodes: *one
+  quotas: {q: 4, r: 2}
+  pods: {x: {gpus: 1, runs: a, queue: r, is: non-preemptible}, big: {gpus: 4, queue: q, priority: -10, is: non-preemptible}}
+  steps: [*reserves, {add: {pods: {late: {gpus: 1, queue: r}}}, says: {late: reserved for Pod default/big}}]
