@@ -383,7 +383,9 @@ class ReservedNodes(OldReservedNodes):
         if not terms.takes_back:
             return inf
         job, tree = self.sources.jobs.job_of(pod), self.sources.tree
-        if self._charges.may_become_protected(pod, job) or self._charges.why_protected(pod, job):
+        if self._charges.may_become_protected(pod, job):
+            return inf
+        if (why := self._charges.why_protected(pod, job)).stops_preemption or (why and job.queue != terms.queue):
             return inf
         if tree and job.queue != terms.queue:
             has_right = terms.may_reclaim and not job.is_guest and self._exceeds_quota(pod, job.queue, terms)

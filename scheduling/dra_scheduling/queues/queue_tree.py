@@ -207,8 +207,15 @@ class QueueTree:
 
     @property
     def spares_default(self) -> bool:
-        """Whether the default queue exists. This builds no tree."""
-        return DEFAULT_QUEUE in self._terms or DEFAULT_QUEUE in self._kept
+        """Whether the default queue exists, and states no bound on GPUs, nor does any above it. This builds no tree."""
+        name = DEFAULT_QUEUE
+        for _ in range(DEEPEST):
+            terms = self._terms.get(name) or self._kept.get(name)
+            if terms is None or guaranteed(terms.allowance(GPU)) < INFINITE:
+                return False
+            if (name := terms.parent) == ROOT:
+                return True
+        return False
 
     def stated_guarantee(self, queue: str) -> int:
         """Return how many GPUs a queue would keep from others if there were no remainder. A missing one keeps none."""

@@ -15,9 +15,10 @@ from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job
 from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.model.crds.holds import MOVE, REPLACEMENT, whole_amounts
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
+from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
@@ -106,6 +107,8 @@ class Reclaim(Rights):
     def protection(self, unit: Unit) -> str:
         """Return why the unit's queue keeps it, even if all other consumers of its claims went with it."""
         if any(self._cluster.jobs.remainder.is_never_reclaimed(pod, unit.job) for pod in unit.pods):
+            return NEVER_RECLAIMED
+        if self._keeps_terms(unit) and self._above_stated() <= 0:
             return NEVER_RECLAIMED
         if unit.job.is_guest and any(map(self._cluster.jobs.is_needed_guest, unit.pods)):
             return "guests in a gang with other pods"
@@ -242,7 +245,12 @@ class Reclaim(Rights):
         tally, held = self._tally(rights, units), self._held_places(units)
         tally.write_off(one for places in held.values() for one in places.values())
         refused: dict[Unit, str] = {}
+        taken = 0
         for charge, chunk in self._charges(units):
+            if any(map(self._keeps_terms, chunk)) and self._above_stated() <= taken:
+                refused |= dict.fromkeys(chunk, NEVER_RECLAIMED)
+                continue
+            taken += charge.amounts.get(GPU, 0) if charge.queue == DEFAULT_QUEUE else 0
             own = [held[key] for key in {unit.job.key for unit in chunk} if key in held] if held else []
             tally.write_off((one for places in own for one in places.values()), -1)
             if refusal := self._take(tally, charge):
@@ -252,6 +260,20 @@ class Reclaim(Rights):
                     held.get(one.job.key, {}).pop(one.pod.key, None)
             tally.write_off(one for places in own for one in places.values())
         return refused
+
+    def _keeps_terms(self, unit: Unit) -> bool:
+        terms = self._cluster.jobs.remainder
+        return (
+            unit.job.queue == DEFAULT_QUEUE
+            and unit.tier != FREE
+            and any(terms.keeps_terms(one, unit.job) for one in unit.pods)
+        )
+
+    def _above_stated(self) -> int:
+        """Return how many GPUs the job could take from the default queue's side if there were no remainder."""
+        tree = self._table.tree
+        side = tree.diverging_ancestors(self._job.queue, DEFAULT_QUEUE)[1]
+        return self._table.charges.staying(side).get(GPU, 0) - tree.stated_guarantee(side)
 
     def _held_places(self, units: Sequence[Unit]) -> dict[JobKey, dict[ObjectKey, VictimCharge]]:
         """Return the charges of the places held for lost and moved pods, by job; nothing if the units evict no pod."""

@@ -302,10 +302,12 @@ def test_an_old_group_keeps_its_default_class(least):
 @pytest.mark.parametrize(
     ("quotas", "victims"),
     [
+        ({"a": 8, "top": 4, "default-queue": {"quota": -1, "parent": "top"}}, 4),
+        ({"a": 8, "default-queue": {"quota": -1, "limit": 5}}, 3),
         ({"a": 6}, 6),
         (BELOW_A_PARENT, 0),
     ],
-    ids=["missing", "sibling"],
+    ids=["parent", "limit", "missing", "sibling"],
 )
 def test_old_pods_are_reclaimed_as_far_as_they_could_be_before(quotas, victims):
     pods = {"old": running(8, {}, started=1000), "new": waiting(8, {"queue": "a"})}

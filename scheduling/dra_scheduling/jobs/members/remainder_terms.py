@@ -29,7 +29,7 @@ class RemainderTerms:
         self.bounds_default = False
         """Whether the default queue has the remainder, and any quota is written."""
         self.spares_default = False
-        """Whether it also exists."""
+        """Whether it also exists, and no quota or limit of its own or above it is finite."""
         self._old_members: dict[ObjectKey, JobKey] = {}
         self._old_counts: dict[JobKey, int] = {}
         self.naming: set[ObjectKey] = set()
