@@ -35,7 +35,6 @@ from dra_scheduling.victims.search.better_victims import (
     SLOW_SECONDS,
     disrupts_more,
     is_slow,
-    may_replace_for_quota,
     may_replace_for_share,
     may_replace_for_time,
     may_replace_outage,
@@ -320,7 +319,7 @@ class _Searches(msgspec.Struct):
         spare = [EvictPlaceholders(occupants, job)] if EvictPlaceholders.may_apply(occupants, job.job) else []
         if not isinstance(rights, CombinedRights) and (grounds := [*spare, *overrun_grounds(occupants, job)]):
             rights = CombinedRights(occupants, job, grounds=grounds)
-        keeping, limit = rights.keeping_quotas(), SPARING_STEPS + 3 * self.steps
+        keeping, limit = rights.keeping_quotas(first.pods), SPARING_STEPS + 3 * self.steps
 
         def in_turn() -> Iterator[Rights]:
             yield keeping
@@ -329,7 +328,7 @@ class _Searches(msgspec.Struct):
 
         for one in in_turn():
             found = self._run(one, min(self._limit(one), limit), 0)
-            if isinstance(found, Victims) and may_replace_for_quota(found, first):
+            if isinstance(found, Victims) and len(found.violating) <= len(first.violating):
                 return found
         return None
 

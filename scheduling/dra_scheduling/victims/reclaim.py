@@ -27,7 +27,7 @@ from dra_scheduling.victims.consolidation import has_idle_devices
 from dra_scheduling.victims.eviction_units import FREE, Unit, occupants_of, units_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes, job_key_of
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.rights import BEING_BOUND, Rights
+from dra_scheduling.victims.rights import BEING_BOUND, RANKED_ABOVE, Rights
 
 GUESSED = "holds parts of devices whose size is unknown until their ResourceSlices are back"
 NEVER_RECLAIMED = "not preemptible, or running since before work without a quota could be reclaimed"
@@ -155,9 +155,15 @@ class Reclaim(Rights):
         tally = self._tally(self._rights, units)
         return any(tally.take_above_quota(charge) for charge, _ in self._charges(self._reclaimed(units)))
 
-    def keeping_quotas(self) -> Self:
-        """Return the rights to only those victims that leave each queue its quota."""
-        keeping = copy(self)
+    def keeping_quotas(self, instead_of: Sequence[Occupant]) -> Self:
+        """Return the rights to only those victims that leave each queue its quota.
+
+        No higher priority goes `instead_of` a pod of its queue: its replacement would preempt that pod.
+        """
+        lost = sorted((one.attributes.priority, one.job.queue) for one in instead_of if not one.is_leaving)
+        highest = {queue: priority for priority, queue in lost}
+        above = (one for one in self.victim_attributes if one.priority > highest.get(one.queue, one.priority))
+        keeping = self.without({one: f"{RANKED_ABOVE} priority" for one in above if not one.is_overrun})
         keeping._keeps_quotas, keeping._protections = True, {}  # noqa: SLF001 - its own copy
         return keeping
 

@@ -114,13 +114,19 @@ class Rights:
 
     def limited_to(self, outages: int, priority: int) -> "Rights":
         """Return the rights to cause at most so many outages, with running victims up to this priority."""
-        limited = copy(self)
         staying = {one: LAST_REPLICA for one in self.tiers if one.harm is Harm.OUTAGE and not outages}
         running = (one for one in self.tiers if one.state is OccupantState.RUNNING)
         staying |= {one: f"{RANKED_ABOVE} priority" for one in running if one.priority > priority}
-        limited.most_outages, limited.verdicts = outages, {**self.verdicts, **staying}
-        limited.tiers = {one: tier for one, tier in self.tiers.items() if one not in staying}
+        limited = self.without(staying)
+        limited.most_outages = outages
         return limited
+
+    def without(self, staying: Mapping[VictimAttributes, str]) -> Self:
+        """Return the rights if pods with these attributes stay, each for its reason."""
+        narrower = copy(self)
+        narrower.verdicts = {**self.verdicts, **staying}
+        narrower.tiers = {one: tier for one, tier in self.tiers.items() if one not in staying}
+        return narrower
 
     @property
     def may_free_quota(self) -> bool:

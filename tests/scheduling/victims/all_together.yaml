@@ -63,6 +63,16 @@
   quotas: *tight
   pods: {big: *big, t: {<<: *big, gpus: 2, priority: 50}, s: {<<: *big, gpus: 1, priority: 100}, h: {gpus: 3, queue: p}}
   victims: [big]
+- name: another borrower goes where only a higher priority would leave the queue its quota
+  nodes: {a: {gpus: 8}, b: *node}
+  quotas: {p: 3, q: 5, r: 0}
+  pods:
+    big: *big
+    t: {<<: *big, gpus: 2, priority: 50}
+    s: {<<: *big, gpus: 1, priority: 100}
+    x: {runs: b, gpus: 4, queue: r, priority: 60}
+    h: {gpus: 3, queue: p}
+  victims: [x]
 - name: a queue loses only its excess, and a pod within its quota moves
   nodes: {a: {gpus: 8}, b: {gpus: 8}}
   quotas: {p: 8, q: 8}

@@ -39,11 +39,6 @@ def may_replace_for_share(sparing: Victims, first: Victims) -> bool:
     return not _passes_eviction_on(sparing, first) and not sparing.violating
 
 
-def may_replace_for_quota(keeping: Victims, first: Victims) -> bool:
-    """Whether no more budgets are violated, and no victim would preempt a spared one."""
-    return len(keeping.violating) <= len(first.violating) and not _passes_eviction_on(keeping, first)
-
-
 def may_replace_for_time(sooner: Victims, first: Victims, queue: str) -> bool:
     """Whether budgets and services are kept, no victim would preempt a spared one, and the queue loses no more."""
 
