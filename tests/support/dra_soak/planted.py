@@ -288,7 +288,5 @@ PLANTED = {
         FIRST_WITH_GUESTS,
     ),
     "no-surge": Plant("a rollout borrows nothing", {f"{_PROTECTION}.is_surge": lambda *_: False}, FIRST_SERVICES),
-    "unsafe-service": Plant(
-        "no quota protects a replica", {f"{_PROTECTION}.has_quota": lambda *_: False}, FIRST_SERVICES
-    ),
+    "unsafe-service": Plant("no quota protects a replica", {f"{_PROTECTION}._fits": lambda *_: False}, FIRST_SERVICES),
 }
