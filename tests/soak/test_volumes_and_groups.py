@@ -10,6 +10,7 @@ from dra_soak.plans import FIRST_FULL, SoakPlan, soak_plan
 from dra_soak.planted import PLANTED
 from dra_soak.play import play
 from dra_soak.storage.storage_plans import EPHEMERAL, OWN, PREMADE, PROVISIONER_VERBS, SHARED, Mount, StoragePlan
+from dra_soak.story_site import STEADY
 
 NODES = (NodeSet("n0", 4, has_dra=True), NodeSet("n1", 4, has_dra=True))
 SETTINGS = (("DRA_LEASE_SECONDS", "90"),)
@@ -38,7 +39,7 @@ VOLUMES = plan(
         ((HOSTNAME, "n0"), (ZONE, "zone-a"), (ZONE, "zone-b")),
         attach_limit=2,
     ),
-)
+)._replace(settings=(*SETTINGS, *STEADY.items()))
 # Each node attaches one volume, and takes 20 seconds to detach it.
 DETACHING = plan(
     Wish("low", "Job", priority="low", size=2),
