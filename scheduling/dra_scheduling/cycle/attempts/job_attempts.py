@@ -276,6 +276,7 @@ class JobAttempts:
                     passing_reservations(cluster, members, self._lent.values()),
                 ):
                     found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)
+                self._promises.keep_for_moved(self._lent)
             else:
                 self._lent = NOTHING_LENT
                 found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)

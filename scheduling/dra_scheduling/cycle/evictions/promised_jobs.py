@@ -24,7 +24,7 @@ from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.gangs.job_placement import may_ignore_room
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.crds.holds import MOVE
+from dra_scheduling.model.crds.holds import MOVE, Hold
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.storage import VolumeAttachment
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Unschedulable, Waiting
@@ -76,7 +76,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self._touched = {one.assignment.pod.metadata.uid for one in cluster.placements.promised()}
         """The pods whose promises may have nothing left to wait for."""
         self._awaiting_others = set(heirs)
-        """The pods that await the victims of another job. Their places must not go back to the victims' owners."""
+        """The pods that await the victims of another job, or the place that they were moved to. They keep it."""
         self._are_moves_checked = False
         cluster.jobs.services.watchers.append(self._service_changed)
         cluster.jobs.time_watchers.append(self._retry_refused)
@@ -290,6 +290,11 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             self._awaiting_others |= uids
         else:
             self._awaiting_others -= uids
+
+    def keep_for_moved(self, lent: Mapping[str, Hold]) -> None:
+        """Let moved pods keep the promises that they have got for their held places, which are `lent` by UID."""
+        moved = (uid for uid, hold in lent.items() if hold.kind == MOVE)
+        self._awaiting_others.update(filter(self._placements.promise_of, moved))
 
     def condition_of(self, outcome: Outcome) -> Nominated | None:
         """Return the condition of a pod that has a promise."""

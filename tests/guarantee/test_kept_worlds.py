@@ -1,0 +1,37 @@
+"""Shrunk worlds in which the scheduler once broke the promise. Seeds would change with the table of kinds."""
+
+import pytest
+
+from dra_guarantee.judge import judge
+from dra_histories.checker.events import NodeSet, QueueSet
+from dra_histories.plans import RIVAL, Plan, Rival, Step, Wish
+
+TWO_NODES = NodeSet("n0", 4), NodeSet("n1", 4)
+
+
+def world(nodes, queues, *story, **terms) -> Plan:
+    """Return the plan in which a wish is submitted, or a verb and its target happen, every 15 seconds."""
+    acts = (("submit", one.name) if isinstance(one, Wish) else one for one in story)
+    steps = tuple(Step(15 * at, *one) for at, one in enumerate(acts, 1))
+    wishes = tuple(one for one in story if isinstance(one, Wish))
+    return Plan(nodes, queues, wishes, steps, rest_seconds=300, **terms)
+
+
+WORLDS = {
+    "a moved gang keeps the place that a terminating pod is leaving": world(
+        TWO_NODES,
+        (QueueSet("a", 5), QueueSet("b", 2)),
+        Wish("moved", "Gang", "a", size=2),
+        Wish("other", "Pod", gpus=2, source=RIVAL),
+        Wish("lent", "Gang", "b", size=2),
+        Wish("slow", "Gang", "b", size=2, linger=60),
+        ("delete", "slow"),
+        Wish("new", "Job", "a", gpus=3),
+        rival=Rival((0.03,)),
+    ),
+}
+
+
+@pytest.mark.parametrize("name", WORLDS)
+def test_the_promise_holds(name):
+    assert judge(WORLDS[name])[1] == []
