@@ -201,7 +201,8 @@ class Decision:
     def _is_needless(self, unit: list[Member]) -> bool:
         books, wrongs = self._books, self._wrongs
         gone = [one for one in self._victims if one not in unit]
-        moved = [one for one in gone if one in wrongs.moved]
+        # The history tells only later which places are held for the pods that move for other jobs.
+        moved = [one for one in wrongs.moved if one not in unit]
         if self._frees_quota(unit, gone) or any(_ties(one.gang.workload) != _ties(self._ask.job) for one in moved):
             return False
         sizes = [
