@@ -13,7 +13,7 @@ from dra_scheduling.model.pods import Pod
 GAP_SECONDS = 300.0
 NOT_YET = "~"
 """Sorts after every time."""
-TenureState = tuple[tuple[ServiceKey, str, float | None], ...]
+TenureState = tuple[tuple[ServiceKey, str, float], ...]
 
 
 def bound_time(pod: Pod) -> str:
@@ -67,13 +67,13 @@ class Tenures:
 
     @property
     def state(self) -> TenureState:
-        """Each service with its time, and the end of its last pod."""
-        return tuple((service, since, self._ended.get(service)) for service, since in sorted(self._since.items()))
+        """Each service with its time, and the end of its last pod, or 0 while it has one."""
+        return tuple((service, since, self._ended.get(service, 0.0)) for service, since in sorted(self._since.items()))
 
     def restore(self, state: TenureState) -> None:
         """Take over an earlier `state`, after the pods."""
-        for service, since, end in sorted(state, key=lambda one: one[2] or 0.0):
-            if end is not None and service not in self._counts:
+        for service, since, end in sorted(state, key=lambda one: one[2]):
+            if end and service not in self._counts:
                 self._since[service], self._ended[service] = since, end
             elif service in self._since:
                 self._since[service] = since
