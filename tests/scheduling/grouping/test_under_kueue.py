@@ -534,7 +534,7 @@ def test_nothing_is_held_for_pods_that_kueue_stops(restarts, first):
 
 
 @with_restarts
-@with_queues
+@pytest.mark.parametrize("queues", [(), [QueueSet("team", 1)]], ids=["no queues", "a borrower"])
 def test_a_job_that_waits_reserves_room_until_kueue_takes_it_back(restarts, queues):
     site = ForeignSite(4, queues=queues, restarts=restarts)
     site.pods("long", merged(TEAM, {"annotations": {"dra-scheduler.dev/expected-run-time": "2h"}}))

@@ -22,7 +22,8 @@ TURNOVER = 1_500
 AFTER_TWO_LAUNCHES = pytest.approx(180 + HOUR + 180, abs=30)
 
 
-def cluster(limit=8, present=0, sizes=(1, 8), queue_limit=-1, quota=16, **spec):
+def cluster(limit=8, present=0, sizes=(1, 8), queue_limit=-1, quota=64, **spec):
+    """The large job is within its quota, or smaller ones that are would pass it."""
     pool = merged(node_pool(limits={GPU: str(limit)} if limit else {}), {"spec": spec})
     types = (machine(f"g{size}", size, size) for size in sizes)
     return nodes(present, pool, team("a", quota, queue_limit), team("b", 16), *types)
@@ -122,9 +123,19 @@ def test_a_job_at_its_queues_limit_keeps_it_until_its_new_nodes_are_up(play, gpu
     assert not seen.amounts
 
 
-def test_a_job_that_is_not_preemptible_keeps_its_quota_for_new_nodes(play):
-    rows = [f"{row},100" for row in (BIG, *STREAM[:4])]
-    assert play(rows, cluster(None, quota=8), more="team,time_limit_s,priority").starts["big"] == AFTER_TWO_LAUNCHES
+def test_a_job_that_is_not_preemptible_keeps_its_quota_for_new_nodes_after_two_hours(play):
+    rows = [f"{row},100" for row in (BIG, *STREAM)]
+    starts = play(rows, cluster(None, quota=8), more="team,time_limit_s,priority").starts
+    assert starts["big"] == pytest.approx(starts["small-4"] + HOUR + 180, abs=30)
+    assert starts["small-4"] < 2 * HOUR + 360
+    assert starts["small-5"] >= starts["big"] + HOUR
+
+
+def test_a_gang_as_large_as_its_quota_keeps_the_pools_limit_after_two_hours(play):
+    stream = [f"small-{number},{1_800 * number},3600,1,a,3600" for number in range(16)]
+    starts = play(["first,0,3600,8,a,3600", "big,360,3600,16,a,3600", *stream], cluster(present=1, quota=16)).starts
+    assert starts["small-3"] < 2 * HOUR
+    assert starts["big"] <= 360 + 2 * HOUR + HOUR + TURNOVER
 
 
 def test_the_queues_room_outlasts_the_node_on_which_it_is_stored(play):

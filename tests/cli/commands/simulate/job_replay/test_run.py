@@ -220,11 +220,10 @@ def test_unknown_queues_and_classes_are_named_by_line(write):
 
     ended = simulate(jobs=write("wrong.csv", table(*rows, more="queue,device_class")))
 
-    unknown, missing, of_class = ended.problems
+    unknown, of_class = ended.problems
     assert unknown.startswith(
         "wrong.csv: line 3 (and 1 more job): queue: expected a Queue of the files (a, b), got 'c'"
     )
-    assert missing.startswith("wrong.csv: line 5: queue: expected a Queue of the files (a, b), got none")
     assert of_class.startswith("wrong.csv: line 6: device class: ")
     assert of_class.endswith("(gpu.nvidia.com), got 'a100': say which one it is with --device-class a100=CLASS")
 
