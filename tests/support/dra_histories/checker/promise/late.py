@@ -13,6 +13,7 @@ from dra_histories.checker.promise.room import Room
 
 ALLOWANCE_SECONDS = 120.0
 """So long a job may be owed a start, beside the time in which its victims terminate."""
+HOLD_BACK_SECONDS = 7200.0
 
 
 def is_within_quota(books: Books, quotas: Quotas, ask: Ask, own: Collection[Member] = ()) -> bool:
@@ -58,6 +59,23 @@ def _is_earlier(books: Books, one: Gang, other: Gang) -> bool:
         return True
     came = books.submitted_at[one.workload.workload]
     return came <= max(pod.created_at for pod in other.members) + ROUNDING
+
+
+def _is_held_back(books: Books, quotas: Quotas, ask: Ask) -> bool:
+    """Whether an earlier job of its queue has waited for two hours, fits the quota, and cannot borrow beside it."""
+    for gang in set(books.reserving.values()) - {ask.gang}:
+        job = gang.workload
+        if job.queue != ask.job.queue or books.now < books.submitted_at[job.workload] + HOLD_BACK_SECONDS - ROUNDING:
+            continue
+        other = ask_of(books, gang)
+        if not (other and _is_earlier(books, gang, ask.gang) and sum(other.sizes) <= quotas.most[job.queue]):
+            continue
+        both = sum(other.sizes) + sum(ask.sizes)
+        if any(books.used(one) + both > one.limit for one in books.path(job.queue)):
+            return True
+        if not (books.is_preemptible(job) or books.is_preemptible(ask.job)):
+            return True
+    return False
 
 
 class Lateness:
@@ -129,6 +147,8 @@ class Lateness:
         if not is_within_quota(books, quotas, ask, own) or not (
             room := room_behind_earlier_jobs(books, quotas, ask, own)
         ):
+            return None
+        if _is_held_back(books, quotas, ask):
             return None
         if not may_evict(books, gang.workload):
             return () if room.fits(()) else None
