@@ -13,7 +13,7 @@ from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
-from dra_histories.mixed_plans import FIRST_MIXED, mixed_plan, plan_of
+from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, mixed_plan, plan_of
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, Plan, Step, Wish, random_plan
 from dra_histories.rival_plans import FIRST_SHARED
@@ -61,6 +61,13 @@ def test_they_hold_with_several_models_and_queues_without_gpus():
     assert any(one.is_split for plan in plans.values() for one in plan.nodes)
     assert {one.name for plan in plans.values() for one in plan.wishes} >= {"stuck", "prep"}
     assert {one.verb for plan in plans.values() for one in plan.steps} >= {"mistype", "branch"}
+
+
+def test_they_hold_with_the_reclaim_delay():
+    plans = {seed: plan_of(seed) for seed in range(FIRST_AGED, FIRST_AGED + sample_size(18))}
+
+    assert {seed: found for seed, plan in plans.items() if (found := judged(plan)[1])} == {}
+    assert all(plan.reclaim_delay for plan in plans.values())
 
 
 def test_they_hold_while_services_roll_out_and_are_drained():

@@ -29,7 +29,7 @@ def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
     if seed >= FIRST_SERVICES:
         return with_day_two(_beside_services(seed), seed)
     if seed >= FIRST_AGED:
-        return aged_plan(seed)
+        return aged_plan(seed)._replace(reclaim_delay=1800.0)
     if seed >= FIRST_MODELS:
         plan = with_models(
             (contested_plan, random_plan, contested_plan, _mixed_in_hours, random_plan)[seed % 5](seed), seed

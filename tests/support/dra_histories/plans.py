@@ -146,6 +146,7 @@ class Plan(NamedTuple):
     """Those that exist of the PriorityClasses for placeholders and for pods that name none."""
     rest_seconds: float = 0.0
     """Unless it is 0, the history ends after so long without an event."""
+    reclaim_delay: float = 0.0
 
 
 def random_plan(seed: int) -> Plan:

@@ -63,6 +63,8 @@ def play(plan: Plan, watch: Callable[[World], None] = lambda _: None) -> ev.Hist
         world.note(ev.PoolSet(plan.machines, world.machine))
         world.save(instance_type())
         world.save(node_pool(plan.machines))
+    if plan.reclaim_delay:
+        world.note(ev.DelaySet(plan.reclaim_delay))
     outside = Outside(world, plan)
     if plan.rival:
         LateScheduler(world, AsManifests(world), plan.rival)

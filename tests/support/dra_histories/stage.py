@@ -68,6 +68,9 @@ def settings_of(plan) -> dict:
         settings["autoscaler"] = type(SETTINGS.autoscaler)(plan.autoscaler)
     if plan.has_brake:
         settings["eviction"] = EvictionSettings(**FAULTS)
+    if plan.reclaim_delay:
+        eviction = settings.get("eviction", SETTINGS.eviction)
+        settings["eviction"] = replace(eviction, reclaim_delay_seconds=plan.reclaim_delay)
     if any(one.has_mig for one in plan.nodes):
         # A partition is then charged like a share.
         settings["gpu"] = gpu_named(f"{DRIVER},{MIG},{GPU},counter=memory")

@@ -149,6 +149,7 @@ class Books:
         self.spared_until: dict[str, float] = {}
         """By workload, when its eviction back-off ends."""
         self.pool: ev.PoolSet | None = None
+        self.reclaim_delay = 0.0
         self.held = ev.Held()
         self.refused: Container[str] = ()
         """The workloads that must never start."""
@@ -231,6 +232,8 @@ class Books:
                 self.rejected.append((self.now, self.pods[name]))
             case ev.PoolSet():
                 self.pool = event
+            case ev.DelaySet():
+                self.reclaim_delay = event.seconds
         if isinstance(event, ev.Bound | ev.Needs):
             self._note_whole(self.pods[event.pod].gang if isinstance(event, ev.Bound) else self.gangs[event.gang])
 

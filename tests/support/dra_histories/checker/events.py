@@ -299,6 +299,12 @@ class Braked(NamedTuple):
     job: str = ""
 
 
+class DelaySet(NamedTuple):
+    """The scheduler has a reclaim delay."""
+
+    seconds: float
+
+
 class Down(NamedTuple):
     """No scheduler runs before this time."""
 
@@ -309,6 +315,7 @@ Event = (
     QueueSet
     | NodeSet
     | PoolSet
+    | DelaySet
     | Autoscaled
     | Launched
     | Held

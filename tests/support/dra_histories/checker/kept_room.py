@@ -6,6 +6,7 @@ from math import ceil, inf
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, fits, is_allowed, is_in_quota, may_start, min_runtime
 from dra_histories.checker.books import Books, Member, gpus
+from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.room import contested_nodes
 from dra_histories.checker.services import is_safe_in_quota, may_surge
 
@@ -41,6 +42,8 @@ class KeptRoom:
         books, job = self._books, self._ask.job
         if goes_first(books, self._ask, holder, self._staying):
             return False
+        if may_spare(books, holder.gang, sum(holder.sizes)):
+            return True
         is_protected = job.budget or min_runtime(books, job, holder.job) or books.is_spared(job.workload)
         is_protected = is_protected or is_safe_in_quota(books, job) or books.has_yielded(holder.job)
         if (books.outranks(holder.job, job) or self._stays_reclaimable(holder)) and not is_protected:
@@ -113,7 +116,7 @@ def takes_queue_room(books: Books, ask: Ask, holder: Ask, staying: list[Member])
     if not (is_allowed(books, ask, staying, holder) and is_allowed(books, holder, staying, ask)):
         return True
     queue = books.queues[holder.job.queue]
-    if ask.job.queue != queue.name or not holder.gang.was_passed:
+    if ask.job.queue != queue.name or not (holder.gang.was_passed or may_spare(books, holder.gang, sum(holder.sizes))):
         return False
     endless = [one for one in staying if books.is_endless(one) and not books.outranks(holder.job, one.gang.workload)]
     room = queue.quota - sum(holder.sizes)

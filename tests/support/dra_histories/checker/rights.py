@@ -8,6 +8,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
 from dra_histories.checker.launches import LAUNCH_SECONDS
 from dra_histories.checker.outages import outages
+from dra_histories.checker.reclaim_delays import must_spare
 from dra_histories.checker.rivals import collisions
 from dra_histories.checker.room import packs, serves
 from dra_histories.checker.run_limits import overrun_faults
@@ -147,6 +148,9 @@ class Evictions:
             for queue in dict.fromkeys([_side(books, victim, job)[0], books.queues[victim.queue]]):
                 if not any(self._is_above_quota(queue, one, preemptor) for one in accounts):
                     yield "quota", f"for {preemptor.made.pod}, though queue {queue.name} is within its quota"
+        own = (one for one, by in self._victims.items() if by.preemptor == preemptor.made.pod)
+        if must_spare(books, preemptor.gang, filter(self._is_reclaimed, own)):
+            yield "right", f"for {preemptor.made.pod}, which gains far less and has not waited for free room"
         for queue in books.path(preemptor.gang.workload.queue):
             if books.used(queue) - gpus(books.below(queue, self._victims)) + preemptor.made.gpus > queue.limit:
                 yield "right", f"for {preemptor.made.pod}, which is over the limit of queue {queue.name}"

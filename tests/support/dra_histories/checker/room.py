@@ -9,6 +9,7 @@ from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, 
 from dra_histories.checker.events import IN_QUEUES, NODE_CPUS
 from dra_histories.checker.packing import model_room, usable_room
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas
+from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.rivals import collision_fault, collisions
 from dra_histories.checker.services import safe_pods
 
@@ -178,7 +179,8 @@ def _may(books: Books, gang: Gang, amount: float, ahead: set[Gang]) -> bool:
         rivals = [one for one in ahead if queue in books.path(one.workload.queue)]
         if books.used(queue) + amount + sum(sum(sizes_of(one)) for one in rivals) > queue.limit:
             return False
-        passed = [one for one in rivals if one.was_passed and one.workload.queue == gang.workload.queue == queue.name]
+        keeping = [one for one in rivals if one.was_passed or may_spare(books, one, sum(sizes_of(one)))]
+        passed = [one for one in keeping if one.workload.queue == gang.workload.queue == queue.name]
         if any(0 <= queue.quota - sum(sizes_of(one)) < books.used(queue) + amount for one in passed):
             return False
         reserved = sum(sum(sizes_of(one)) for one in rivals if not books.is_preemptible(one.workload))

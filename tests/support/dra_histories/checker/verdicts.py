@@ -10,6 +10,7 @@ from dra_histories.checker.exemptions import exemptions
 from dra_histories.checker.kept_room import KeptRoom, goes_first, kept_models, takes_queue_room
 from dra_histories.checker.promise.late import is_within_quota
 from dra_histories.checker.promise.quotas import Quotas
+from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.shares import fair_parts, fair_shares, without_excess
 from dra_histories.checker.starvation import awaits_long_job, lasting_pods
 from dra_histories.checker.victims import Victims
@@ -119,14 +120,20 @@ class Verdicts:
             if ask.is_fraction and may_start(books, ask, staying):
                 return Verdict(UNJUDGED, "its fractions might fit")
             return Verdict(RIGHT, "it has neither room nor victims")
+        if may_spare(books, ask.gang, sum(ask.sizes)) and not Victims(books, ask, staying, closed).by_priority():
+            return Verdict(RIGHT, "it is above its quota, and may spare costly victims for a time")
         ahead = {node: one for node, one in holders.items() if not goes_first(books, ask, one, staying)}
         closed = closed | dict.fromkeys(ahead, inf) | kept_models(books, ask, ahead.values(), staying)
         is_behind = any(takes_queue_room(books, ask, one, staying) for one in ahead.values())
         if not is_behind and (verdict := self._right_to(ask, staying, closed)):
             return self._on_contest(ask, staying) or verdict
+        return self._in_doubt(ask, staying, is_behind_others=bool(ahead))
+
+    def _in_doubt(self, ask: Ask, staying: list[Member], *, is_behind_others: bool) -> Verdict:
         if self._is_left_to_promise(ask, staying):
             return Verdict(RIGHT, "it is within its quota, where the promise tries all victims")
-        return Verdict(UNJUDGED, "its victims may be in reserved room" if ahead else "its right to victims is in doubt")
+        doubt = "its victims may be in reserved room" if is_behind_others else "its right to victims is in doubt"
+        return Verdict(UNJUDGED, doubt)
 
     def _is_left_to_promise(self, ask: Ask, staying: list[Member]) -> bool:
         """Whether it could have no right to victims but that of its quota."""
