@@ -29,6 +29,15 @@ WORLDS = {
         Wish("new", "Job", "a", gpus=3),
         rival=Rival((0.03,)),
     ),
+    "nobody is reclaimed for a move whose place it would take back by fair share": world(
+        TWO_NODES,
+        (QueueSet("a", 6), QueueSet("b", 2), QueueSet("c", 0)),
+        Wish("cpu", "Job", "a", gpus=0, cpus=60),
+        Wish("small", "Job", "c"),
+        Wish("medium", "Job", "c", gpus=2),
+        Wish("large", "Job", "b", gpus=4),
+        Wish("new", "Job", "a", gpus=4, cpus=30),
+    ),
 }
 
 

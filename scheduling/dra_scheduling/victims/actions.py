@@ -329,7 +329,7 @@ class _Searches(msgspec.Struct):
         for one in in_turn():
             found = self._run(one, min(self._limit(one), limit), 0)
             if isinstance(found, Victims) and len(found.violating) <= len(first.violating):
-                return found
+                return None if found.moves and keeping.would_undo_move(found.units, found.moves) else found
         return None
 
     def sooner(self, first: Victims) -> Victims:

@@ -155,6 +155,22 @@ class Reclaim(Rights):
         tally = self._tally(self._rights, units)
         return any(tally.take_above_quota(charge) for charge, _ in self._charges(self._reclaimed(units)))
 
+    def would_undo_move(self, units: Sequence[Unit], moved: Collection[str]) -> bool:
+        """Whether a pod moves whose queue is above its fair share, while a victim fits into its own again."""
+        table = self._table
+        lost = [unit for unit in units if unit.occupants[0].uid not in moved]
+        leaves = {table.tree.leaf(unit.job.queue) for unit in units if unit not in lost}
+        if all(table.dominant_share(table.charges.staying(one), table.entitled(one)) <= 1 for one in leaves):
+            return False
+
+        def fits_again(unit: Unit) -> bool:
+            queue, leaf = unit.job.queue, table.tree.leaf(unit.job.queue)
+            others = occupants_of(one for one in lost if one is not unit and one.job.queue == queue)
+            held = plus(table.charges.staying(leaf), self._freed(queue, others), -1)
+            return table.dominant_share(held, table.entitled(leaf)) <= 1
+
+        return any(map(fits_again, self._reclaimed(lost)))
+
     def keeping_quotas(self, instead_of: Sequence[Occupant]) -> Self:
         """Return the rights to only those victims that leave each queue its quota.
 
