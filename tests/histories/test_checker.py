@@ -504,7 +504,10 @@ CASES = SERVICE_CASES | {
     "they have a higher priority": ("", stream(3000, priority=1)),
     "they are of another queue, and it has no quota": ("", stream(3000, A, B, queue="b")),
     "it has the quota": ("starve", stream(3000, A._replace(quota=4), B._replace(quota=1), queue="b")),
-    "they use up the limit of its own queue": ("starve", stream(3000, OTHER_RACK, A._replace(quota=1, limit=4), queue="a")),
+    "they use up the limit of its own queue": (
+        "starve",
+        stream(3000, OTHER_RACK, A._replace(quota=1, limit=4), queue="a"),
+    ),
     "they are within its queue's quota, and it is not": ("", stream(3000, A, queue="a")),
     "room is kept from a job that might delay the large one": ("", kept_out()),
     "the large one awaits a service": ("waste", kept_out({"is_service": True})),
