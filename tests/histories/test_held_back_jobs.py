@@ -1,4 +1,4 @@
-"""A job that fits its quota but cannot borrow holds back later ones of its queue after two hours, and no sooner."""
+"""A job that fits its quota holds back later ones of its queue after two hours, and no sooner."""
 
 import pytest
 

@@ -11,8 +11,6 @@ from functools import partial
 from math import inf
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 from dra_scheduling.basics.mappings import exchange, plus
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.cluster_charges import ClusterCharges
@@ -34,7 +32,7 @@ _Key = tuple[str, str, str]
 BRIEF_SECONDS = 600.0
 """While nobody knows when the room is free, it is lent to pods with a time limit of at most this."""
 HOLD_BACK_SECONDS = 7_200.0
-"""After so long, a job that cannot borrow keeps its room in its queue even from later jobs within the quota."""
+"""After so long, a job that fits its queue's quota keeps its room from that queue's later jobs within the quota."""
 
 
 class ShareRank(IntEnum):
@@ -162,15 +160,6 @@ def _outranks(
     if job.queue != holder.queue:
         return is_ahead()
     return wins_tie() if job.priority == holder.priority else job.priority > holder.priority
-
-
-def _without_kept_quota(hold: Hold) -> Hold:
-    """Return the hold with only the ceilings above which its job cannot borrow."""
-    if hold.quota is None:
-        return hold
-    return replace(
-        hold, quota=replace(hold.quota, ceilings=tuple(one for one in hold.quota.ceilings if not one.is_quota))
-    )
 
 
 class JobReservation(NamedTuple):
@@ -310,15 +299,9 @@ class ReservedNodes(OldReservedNodes):
     def quotas_closed_to(self, pod: Pod) -> list[Hold]:
         """Return the holds of room in queues that the pod may not use."""
         terms = {key: one.quota.terms for key, one in self.quotas.items() if one.quota}
-        if not terms:
-            return []
-        closed = {key: self.quotas[key] for key in self.closed_among(pod, terms)}
-        queue = self.sources.jobs.job_of(pod).queue
-        starved = {key: one for key, one in terms.items() if one.queue == queue and self._is_starved(key, one)}
-        for key in self.closed_among(pod, starved, honours_quota=False) if starved else ():
-            closed.setdefault(key, _without_kept_quota(self.quotas[key]))
+        closed = [self.quotas[key] for key in sorted(self.closed_among(pod, terms))] if terms else []
         opened = {one.beneficiary for one in self._opened_to(pod)} if closed else ()
-        return [closed[key] for key in sorted(closed) if key not in opened]
+        return [one for one in closed if one.beneficiary not in opened]
 
     def _is_starved(self, holder: _Key, terms: ReservationTerms) -> bool:
         """Whether the job has waited so long for a quota that is large enough that it holds back its queue's jobs."""
@@ -341,7 +324,6 @@ class ReservedNodes(OldReservedNodes):
         reservations: Mapping[_Key, ReservationTerms],
         *,
         lends_to_victims: bool = True,
-        honours_quota: bool = True,
     ) -> list[_Key]:
         """Return the jobs whose reservations, on these terms, keep the pod out. Needed pods pass like victims."""
         if self._is_waived:
@@ -363,7 +345,7 @@ class ReservedNodes(OldReservedNodes):
                 is_needed=blocking is not None and key not in blocking,
                 is_borrower=partial(self.is_borrower if lends_to_victims else self._is_brief, pod, terms),
                 wins_tie=partial(self.wins_tie, job, pod, key),
-                is_owed=partial(self.is_owed, job, pod, key) if honours_quota else bool,
+                is_owed=partial(self.is_owed, job, pod, key),
             )
         ]
 
@@ -431,17 +413,18 @@ class ReservedNodes(OldReservedNodes):
         """Whether the pod passes by quota. Only an earlier job that is within its own and may evict stops it."""
         if not self.sources.tree or (terms := self.terms.get(holder)) is None:
             return False
-        if not (own := self.job_rank_of(job, pod)).is_guaranteed or job.is_placeholder:
-            return False
-        if not own.has_quota_against(other := self._holder_rank(terms)):
+        own = self.job_rank_of(job, pod)
+        if job.is_placeholder or not (own.is_guaranteed and own.has_quota_against(other := self._holder_rank(terms))):
             return False
         if terms.queue == GUEST_QUEUE:
             # A guest never reclaims, and has no quota of its own.
             return other.takes_remainder
-        if own.is_owed_room_of(other) or (self._only_waits(holder) and self.may_preempt(pod)):
+        if self._only_waits(holder) and self.may_preempt(pod):
             return True
-        # Within a queue, the job that reserves is the first in its order.
-        return job.queue != terms.queue and self._arrival(job.key if job.is_gang else pod) < self._arrival(holder)
+        if job.queue == terms.queue:
+            # The job that reserves is the first in its queue's order.
+            return own.is_owed_room_of(other) and not self._is_starved(holder, terms)
+        return own.is_owed_room_of(other) or self._arrival(job.key if job.is_gang else pod) < self._arrival(holder)
 
     def _only_waits(self, holder: _Key) -> bool:
         """Whether the job may not evict, although others may. No eviction would free the limits of a NodePool."""

@@ -42,6 +42,17 @@ a non-preemptible job then holds back only its like:
     - {add: {pods: {late: {gpus: 1, queue: q, is: non-preemptible}}}, says: {late: reserved for Pod default/big}}
     - *passes
 
+without a limit it keeps its node from them:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 119}
+    - *passes
+    - {wait: 2}
+    - {add: {pods: {late: {gpus: 1, queue: q}}}, says: {late: reserved for Pod default/big}}
+    - {end: [x, small], started: {big: a}}
+
 a job that is larger than the quota holds back nobody within it:
   nodes: {a: {gpus: 8}}
   quotas: {q: {quota: 2, limit: 4}}

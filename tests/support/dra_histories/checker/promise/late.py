@@ -62,18 +62,13 @@ def _is_earlier(books: Books, one: Gang, other: Gang) -> bool:
 
 
 def _is_held_back(books: Books, quotas: Quotas, ask: Ask) -> bool:
-    """Whether an earlier job of its queue has waited for two hours, fits the quota, and cannot borrow beside it."""
+    """Whether an earlier job of its queue has waited for two hours, fits the quota, and has reserved."""
     for gang in set(books.reserving.values()) - {ask.gang}:
         job = gang.workload
         if job.queue != ask.job.queue or books.now < books.submitted_at[job.workload] + HOLD_BACK_SECONDS - ROUNDING:
             continue
         other = ask_of(books, gang)
-        if not (other and _is_earlier(books, gang, ask.gang) and sum(other.sizes) <= quotas.most[job.queue]):
-            continue
-        both = sum(other.sizes) + sum(ask.sizes)
-        if any(books.used(one) + both > one.limit for one in books.path(job.queue)):
-            return True
-        if not (books.is_preemptible(job) or books.is_preemptible(ask.job)):
+        if other and _is_earlier(books, gang, ask.gang) and sum(other.sizes) <= quotas.most[job.queue]:
             return True
     return False
 
