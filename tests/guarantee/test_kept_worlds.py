@@ -38,6 +38,22 @@ WORLDS = {
         Wish("large", "Job", "b", gpus=4),
         Wish("new", "Job", "a", gpus=4, cpus=30),
     ),
+    "a Job does not go as a whole for the sake of its queue's share": Plan(
+        TWO_NODES,
+        (QueueSet("a", 6), QueueSet("b", 0)),
+        (
+            Wish("group", "Group", "a", gpus=3, size=2, head_gpus=1),
+            Wish("many", "Job", "b", size=5),
+            Wish("new", "Job", "a", gpus=2),
+        ),
+        (
+            Step(5, "submit", "group"),
+            Step(15, "submit", "many"),
+            Step(25, "finish", "group"),
+            Step(25, "submit", "new"),
+        ),
+        rest_seconds=300,
+    ),
 }
 
 
