@@ -10,7 +10,7 @@ from dra_cases.command import as_list, dra
 from dra_cases.web_sites import site_of_objects
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.job_checks import quota_findings
-from dra_cli.reports import quota_waits
+from dra_cli.reports.explain import quota_waits
 from dra_scheduling.wire import read
 
 WORLD = {

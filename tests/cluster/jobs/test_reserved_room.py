@@ -55,7 +55,7 @@ def test_a_job_at_its_queues_limit_starts_before_the_next_pods_of_a_stream(apart
         for name, seconds in (("reserves-limit", "0"), ("takes-limit-over", "3600"))
     )
     team = site.named("team")
-    site.create(queue(team, {"resources": {"cpu": {"quota": 2_000, "limit": 2_000, "overQuotaWeight": 1}}}))
+    site.create(queue(team, {"resources": {"cpu": {"quota": 4_000, "limit": 2_000, "overQuotaWeight": 1}}}))
     site.node("n")
 
     def job(name, cpu, **more):
