@@ -105,4 +105,5 @@ def test_a_new_leader_spares_only_the_pods_that_ran_before_the_first_one() -> No
     site = Upgraded(gpus=1, DRA_ROLES="scheduler,binder")
     site.server.put(*node_objects(NodeSet("plugin", 1, has_dra=False, rack=0)))
     site.server.put(queue("team", {"quota": 2}))
+    site.server.put(queue("default-queue", {"quota": -1}))
     site.run(story)
