@@ -101,14 +101,17 @@ class DeviceUsageWriter(Writer):
             _log.warning("could not remove since when guests can be reclaimed yet", error=str(error))
 
     async def _store_since(self, is_leading: Callable[[], bool]) -> None:
-        now = DeviceUsage(replace(self._empty.metadata, annotations={REMAINDER_SINCE: time_of(int(wall_time()))}))
+        time = time_of(int(wall_time()))
+        now = DeviceUsage(replace(self._empty.metadata, annotations={REMAINDER_SINCE: time}))
         try:
             if self._is_served:
                 # Not from the cache, which may lack the last write of the previous leader.
                 self.changed(stored := await self._get())
                 if not stored.metadata.annotations.get(REMAINDER_SINCE) and is_leading():
                     self.changed(now)
-                    await self._put(DeviceUsage(self._with_since(stored), stored.status))
+                    # Readers of a record rely on its status.
+                    status = stored.status if stored.status.until else DeviceUsageStatus(since=time, until=time)
+                    await self._put(DeviceUsage(self._with_since(stored), status))
         except ApiError as error:
             _log.warning("could not store since when guests can be reclaimed yet", error=str(error))
         if not self._since:

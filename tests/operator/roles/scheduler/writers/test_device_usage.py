@@ -101,6 +101,7 @@ async def test_the_time_of_the_first_takeover_is_stored_once(replicas, monkeypat
 
     assert await take_over(first, monkeypatch, 1000.5) == await take_over(second, monkeypatch, 2000) == [1000]
     assert not is_upgrade or stored(api) == 10
+    assert seconds_of(api.objects[PATH]["status"]["since"]) == (900 if is_upgrade else 1000)
 
 
 @pytest.mark.parametrize("fails", [False, True])
