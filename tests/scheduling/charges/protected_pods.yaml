@@ -206,6 +206,13 @@ an equal member takes the place of one that has ended:
     ends: {finishes: {a-g-00: Failed}}
     asks: {pods: {a-high: {priority: 75, gpus: 2}}, waits: {a-high: "not preemptible: 1"}}
 
+a member that has succeeded keeps its place:
+  world: {nodes: {n1: {gpus: 2}}, quotas: {a: 1}, groups: {g: {min: 1, queue: a, spec: *semi}}}
+  steps:
+    starts: {pods: {a-g: {count: 2, group: g}}, binds: 2 a-g-*}
+    ends: {finishes: {a-g-00: Succeeded}}
+    asks: {pods: {a-high: {priority: 75, gpus: 2}}, evicts: a-g-01, binds: a-high@n1}
+
 a raised minimum protects no more members, and the gang runs on without them:
   world: {nodes: {n1: {gpus: 4}}, quotas: {a: 2, b: 2}, groups: {g: {min: 2, queue: a, spec: *semi}}}
   steps:

@@ -1,7 +1,7 @@
 """The minimum of a semi-preemptible job is a number of members, within what it was granted.
 
 A pod that was bound as part of the minimum had quota, and stays protected. Any other one that is part of it now has
-moved up, after an edit or a member's end, and is protected only if the quota covers it.
+moved up, after an edit or a member's failure, and is protected only if the quota covers it.
 """
 
 from collections import Counter
@@ -18,15 +18,18 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 
 
-def granted_and_moved_up(job: Job, minimum: Sequence[Pod]) -> tuple[list[Pod], list[list[Pod]]]:
-    """Divide a minimum, the most senior pod first. What is in neither part has come in by a raised minimum."""
+def granted_and_moved_up(job: Job, minimum: Sequence[Pod], succeeded: int = 0) -> tuple[list[Pod], list[list[Pod]]]:
+    """Divide a minimum, the most senior pod first. Members that have `succeeded` keep their places in it.
+
+    What is in neither part has no place in the minimum as it was granted.
+    """
     granted, others = list[Pod](), list[Pod]()
     for pod in minimum:
         (granted if (grant := grant_of(pod)) and not grant.above else others).append(pod)
     if others and job.disruption is not DisruptionMode.MINIMUM:
         # One protected member would shield the others.
         return [], [list(minimum)]
-    places = enumerate(others, len(granted))
+    places = enumerate(others, len(granted) + succeeded)
     return granted, [[pod] for place, pod in places if not (grant := grant_of(pod)) or place < grant.above]
 
 
