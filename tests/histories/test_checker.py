@@ -192,6 +192,13 @@ def beside_cordoned(*events):
     return [*NO_QUOTAS, node, *pods, node._replace(is_cordoned=True), *events, *reclaimed("v0")]
 
 
+def beside_tainted(size):
+    """Queue b reclaims from a, while a pod of c has one sound GPU and one tainted."""
+    node = ev.NodeSet("m", 2, has_dra=True)
+    faulty = [*pending("q", gpus=2, queue="c"), ev.Bound("q0", "m", ("0", "1")), node._replace(tainted=("0",))]
+    return [*NO_QUOTAS, NODE._replace(gpus=size - 2), node, *running("v", gpus=3, queue="a"), *faulty, *reclaimed("v0")]
+
+
 def trickle(seconds):
     """Small jobs without GPUs overlap, and keep the CPUs from a job that borrows."""
     events = stream(seconds, *NO_QUOTAS, queue="b", gpus=0, cpus=30)
@@ -574,6 +581,8 @@ CASES = SERVICE_CASES | {
     "that queue is within its share": ("fair", [*NO_QUOTAS, *running("v", gpus=2, queue="a"), *reclaimed("v0")]),
     "it is so by what others run on a cordoned node": ("fair", beside_cordoned()),
     "that node is drained": ("", beside_cordoned(ev.Deleted("q0"))),
+    "it has 3 of 9 GPUs, of which one is tainted and in use": ("fair", beside_tainted(9)),
+    "it has 3 of 8 such GPUs": ("", beside_tainted(8)),
     "a job waits for its part of one model, while another is idle": ("share", beside_t4()),
     "partitions are idle": ("share", beside_t4(t4=T4._replace(has_dra=True, has_mig=True, is_split=True), model="")),
     "it wants more than its part of the model": ("", beside_t4(gpus=3)),

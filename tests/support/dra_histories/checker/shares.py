@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask
-from dra_histories.checker.books import Books, Gang, Member, gpus
+from dra_histories.checker.books import Books, Gang, Member, gpus, loads
 from dra_histories.checker.packing import model_room
 from dra_histories.checker.room import serves
 from dra_histories.checker.services import may_be_safe
@@ -116,9 +116,10 @@ def fair_shares(
     shared = {name: one for name, one in books.nodes.items() if nodes is None or name in nodes}
     total = sum(one.gpus - len(one.tainted) for one in shared.values() if one.gpus and not one.is_cordoned)
     for pod in (one for one in pods if one.node in shared):
-        is_on_open_gpu = not shared[pod.node].is_cordoned and not books.is_faulty(pod)
-        total -= pod.made.gpus * (is_on_open_gpu and pod.gang.workload.queue not in books.queues)
-        total += pod.made.gpus * (not is_on_open_gpu and pod.gang.workload.queue in books.queues)
+        node = shared[pod.node]
+        tainted = sum(loads([pod], pod.node)[one] for one in node.tainted)
+        uncounted = pod.made.gpus if node.is_cordoned else tainted
+        total += uncounted if pod.gang.workload.queue in books.queues else uncounted - pod.made.gpus
     return _Division(books, pods, {one.model for one in shared.values()}, account).below("", total)
 
 
