@@ -178,6 +178,9 @@ class Decision:
         """Return borrowed pods that would make room and leave every queue its quota."""
         books, quotas = self._books, self._wrongs.quotas
         room = room_behind_earlier_jobs(books, quotas, self._ask, self._own, self._others)
+        if room and (moved := [one for one in self._wrongs.moved if one in self._others]):
+            # The history tells only later which places are held for the pods that move for other jobs.
+            room.ask = self._ask._replace(sizes=[*self._ask.sizes, *(one.made.gpus for one in moved)])
         return room and Borrowed(books, quotas, self._wrongs.grants, room, keep_quotas=True, spared=spared).victims()
 
     def _would_pass_on(self, pod: Member, fallen: list[Member]) -> bool:
