@@ -475,8 +475,7 @@ class ProtectedPods:
         among = keys if has_minimum else frozenset(pod.key for pod in placed)
         if book is None or job.manager or job.queue not in self._tree.attached:
             return _Reading(keys, among.difference(pod.key for pod in parts[0]))
-        minimum = sorted(parts[0], key=partial(seniority, jobs))
-        granted, moved_up = granted_and_moved_up(job, minimum, jobs.tally(job).succeeded)
+        granted, moved_up = granted_and_moved_up(jobs, job, sorted(parts[0], key=partial(seniority, jobs)))
         surplus = among.difference(pod.key for pod in granted)
         return _Reading(keys, surplus, replicas=tuple(self._moved_up(book, job, moved_up, surplus)))
 

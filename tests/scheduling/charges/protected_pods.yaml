@@ -213,6 +213,13 @@ a member that has succeeded keeps its place:
     ends: {finishes: {a-g-00: Succeeded}}
     asks: {pods: {a-high: {priority: 75, gpus: 2}}, evicts: a-g-01, binds: a-high@n1}
 
+nor does a later member get that place:
+  world: {nodes: {n1: {gpus: 1}}, quotas: {a: 1}, groups: {g: {min: 1, queue: a, spec: *semi}}}
+  steps:
+    starts: {pods: {a-g: {count: 2, group: g}}, binds: a-g-00@n1}
+    ends: {finishes: {a-g-00: Succeeded}, binds: a-g-01@n1}
+    asks: {pods: {a-high: {priority: 75}}, evicts: a-g-01, binds: a-high@n1}
+
 a raised minimum protects no more members, and the gang runs on without them:
   world: {nodes: {n1: {gpus: 4}}, quotas: {a: 2, b: 2}, groups: {g: {min: 2, queue: a, spec: *semi}}}
   steps:

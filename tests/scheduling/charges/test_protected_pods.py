@@ -388,6 +388,22 @@ def job_with(labels):
     return {"objects": {"j": {"apiVersion": "batch/v1", "kind": "Job", "metadata": meta, "spec": {"backoffLimit": 9}}}}
 
 
+@pytest.mark.parametrize(
+    ("completions", "outcome"),
+    [(2, {"evicts": "a-g-01", "binds": "a-high@n1"}), (9, {"waits": {"a-high": "not preemptible: 1"}})],
+)
+def test_only_a_sweep_passes_on_the_place_of_a_member_that_has_succeeded(completions, outcome):
+    job = merged(job_with({}), {"objects": {"j": {"spec": {"parallelism": 2, "completions": completions}}}})
+    group = {"min": 1, "queue": "a", "spec": {"preemptibility": "semi-preemptible"}}
+    steps = {
+        "starts": {"pods": {"a-g": {"count": 2, "group": "g", **OF_JOB}}, "binds": "2 a-g-*"},
+        "ends": {"finishes": {"a-g-00": "Succeeded"}},
+        "asks": {"pods": {"a-high": {"priority": 75, "gpus": 2}}, **outcome},
+    }
+    world = {"nodes": {"n1": {"gpus": 2}}, "quotas": {"a": 1}, "groups": {"g": group}, **job}
+    play({"world": world, "steps": steps}, restarts=False)
+
+
 NON_PREEMPTIBLE, OF_JOB = {"kai.scheduler/preemptibility": "non-preemptible"}, owned("j", kind="batch/v1 Job")
 EDITS = [NON_PREEMPTIBLE, {"priorityClassName": "build"}, {"kai.scheduler/preemptibility": "semi-preemptible"}]
 

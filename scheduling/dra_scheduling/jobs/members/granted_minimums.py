@@ -7,30 +7,35 @@ moved up, after an edit or a member's failure, and is protected only if the quot
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import reduce
+from math import inf
 from operator import or_
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.jobs.families.built_in import is_sweep
 from dra_scheduling.jobs.job import DisruptionMode, Job, MemberGroup
+from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.metadata.grant import grant_of
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 
 
-def granted_and_moved_up(job: Job, minimum: Sequence[Pod], succeeded: int = 0) -> tuple[list[Pod], list[list[Pod]]]:
-    """Divide a minimum, the most senior pod first. Members that have `succeeded` keep their places in it.
-
-    What is in neither part has no place in the minimum as it was granted.
-    """
+def granted_and_moved_up(jobs: JobIndex, job: Job, minimum: Sequence[Pod]) -> tuple[list[Pod], list[list[Pod]]]:
+    """Divide a minimum, the most senior pod first. What is in neither part has no place in it as it was granted."""
     granted, others = list[Pod](), list[Pod]()
     for pod in minimum:
         (granted if (grant := grant_of(pod)) and not grant.above else others).append(pod)
-    if others and job.disruption is not DisruptionMode.MINIMUM:
+    if not others:
+        return granted, []
+    if job.disruption is not DisruptionMode.MINIMUM:
         # One protected member would shield the others.
         return [], [list(minimum)]
-    places = enumerate(others, len(granted) + succeeded)
-    return granted, [[pod] for place, pod in places if not (grant := grant_of(pod)) or place < grant.above]
+    root, owner = jobs.whole(job).root, jobs.batch_job_of(others[0])
+    # A member that has succeeded keeps its place, unless the next pod of a sweep follows it.
+    done = 0 if owner and is_sweep(owner) else root.lacking({}) - root.lacking(jobs.tally(job).succeeded)
+    size, places = root.lacking({}) if done else inf, enumerate(others, len(granted) + done)
+    return granted, [[pod] for place, pod in places if place < (one.above if (one := grant_of(pod)) else size)]
 
 
 def exchangeable(

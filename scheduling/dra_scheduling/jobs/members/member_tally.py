@@ -45,12 +45,12 @@ class MemberTally:
     @property
     def has_begun(self) -> bool:
         """Whether a member is bound, or has done its work."""
-        return bool(self.bound) or self.succeeded > 0
+        return bool(self.bound) or self.counts.total() > sum(sum(one.values()) for one in self.nodes.values())
 
     @property
-    def succeeded(self) -> int:
-        """How many members count because they have done their work."""
-        return self.counts.total() - sum(sum(one.values()) for one in self.nodes.values())
+    def succeeded(self) -> Counter[str]:
+        """By leaf, the members that count because they have done their work."""
+        return self.counts - Counter({leaf: sum(nodes.values()) for leaf, nodes in self.nodes.items()})
 
     @property
     def unbound(self) -> Counter[str]:
