@@ -401,7 +401,9 @@ class VictimSearch:
         sets = search.subsets(units, known)
         priced = [(cost_of(one, self._now, len(self._budgets.violations(occupants_of(one)))), one) for one in sets]
         priced.sort(key=lambda pair: pair[0])
-        return self._first_of(search, (one for cost, one in priced if known is None or cost.major < known.major))
+        found = self._first_of(search, (one for cost, one in priced if known is None or cost.major < known.major))
+        # Room for moved pods can add victims to a set that was cheaper.
+        return found if found and (known is None or found.cost < known) else None
 
     def _first_of(self, search: DomainSearch, sets: Iterable[list[Unit]]) -> Victims | None:
         """Return the victims of the first set that is allowed and makes room. Only a few are tried."""
