@@ -27,11 +27,16 @@ class Moves:
     def evicting(self, evicted: list[ev.Evicted]) -> None:
         books = self._books
         lost = {books.pods[one.pod] for one in evicted if one.reason != ev.MOVED}
+        gone = {one.pod for one in evicted}
         self._moves = [one for one in self._moves if all(pod.made.workload != one.pod.made.workload for pod in lost)]
         for one in evicted:
             if one.reason == ev.MOVED:
                 pod = books.pods[one.pod]
-                running = len({*self._running(pod)} - lost)
+                # A waiting member that starts at this moment may have got the new place.
+                earlier = {
+                    other for other in self._running(pod) if other.bound_at < books.now or other.made.pod in gone
+                }
+                running = len(earlier - lost)
                 self._moves.append(Move(pod, books.known[one.preemptor], running, books.now))
 
     def see(self, event: ev.Event) -> None:

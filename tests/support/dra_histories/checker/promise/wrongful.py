@@ -147,10 +147,14 @@ class Decision:
         self.gang = gang = by if isinstance(by, Gang) else by.gang
         pods = gang.members if by is gang else [by]
         self._own = [one for one in pods if one.is_nominated and not one.node]
-        begun = {one.made.part for one in gang.members}
-        later = [each for part, each in gang.needs.later.items() if part not in begun for _ in range(gang.floor[part])]
-        self._ask = Ask(gang, [*(one.made.gpus for one in self._own), *later])
+        self._ask = Ask(gang, [*(one.made.gpus for one in self._own), *_later_sizes(gang)])
         self._others = [one for one in wrongs.taken_by if one not in victims]
+        nominees = {one.gang: None for one in self._books.promised if one.gang is not gang}
+        self._for_others = [
+            *(one.made.gpus for one in wrongs.moved if one in self._others),
+            *(size for one in nominees for size in _later_sizes(one)),
+        ]
+        """The places of other jobs' moved pods and later members, which the history does not tell yet."""
 
     @cached_property
     def is_within_quota(self) -> bool:
@@ -178,9 +182,8 @@ class Decision:
         """Return borrowed pods that would make room and leave every queue its quota."""
         books, quotas = self._books, self._wrongs.quotas
         room = room_behind_earlier_jobs(books, quotas, self._ask, self._own, self._others)
-        if room and (moved := [one for one in self._wrongs.moved if one in self._others]):
-            # The history tells only later which places are held for the pods that move for other jobs.
-            room.ask = self._ask._replace(sizes=[*self._ask.sizes, *(one.made.gpus for one in moved)])
+        if room:
+            room.ask = self._ask._replace(sizes=[*self._ask.sizes, *self._for_others])
         return room and Borrowed(books, quotas, self._wrongs.grants, room, keep_quotas=True, spared=spared).victims()
 
     def _would_pass_on(self, pod: Member, fallen: list[Member]) -> bool:
@@ -204,13 +207,13 @@ class Decision:
     def _is_needless(self, unit: list[Member]) -> bool:
         books, wrongs = self._books, self._wrongs
         gone = [one for one in self._victims if one not in unit]
-        # The history tells only later which places are held for the pods that move for other jobs.
         moved = [one for one in wrongs.moved if one not in unit]
         if self._frees_quota(unit, gone) or any(_ties(one.gang.workload) != _ties(self._ask.job) for one in moved):
             return False
         sizes = [
             *self._ask.sizes,
-            *(one.made.gpus for one in moved),
+            *self._for_others,
+            *(one.made.gpus for one in moved if one in gone),
             *[self._ask.job.child_gpus] * (not self.gang.running),
         ]
         promised = {one.nomination[1] for one in self._own}
@@ -225,6 +228,12 @@ class Decision:
         later = sum(self._ask.sizes) - gpus(self._own)
         shared = {*quotas.pools(unit[0].gang.workload)} & {*quotas.pools(self._ask.job)}
         return any(quotas.used(one, placed) + quotas.held(one) + later > quotas.least[one] for one in shared)
+
+
+def _later_sizes(gang: Gang) -> list[float]:
+    """Return the GPUs of each member that is created only once the first ones run."""
+    begun = {one.made.part for one in gang.members}
+    return [each for part, each in gang.needs.later.items() if part not in begun for _ in range(gang.floor[part])]
 
 
 def _ties(job: ev.Submitted) -> tuple:
