@@ -194,6 +194,7 @@ class _Trial:
         held_by = (self._without_former_terms, self._without_protected, self._without_other_schedulers)
         if not excess and (found := self._first_of(*held_by)):
             return found
+        tainted = () if excess else self._free_behind_taints()
         if (refusal := self._when_empty().refusal) is not None and not self._exceeds_cluster():
             if not isinstance(refusal, OutOfBudget):
                 return _Obstacle(QuotaWaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
@@ -201,6 +202,8 @@ class _Trial:
         if excess or self._is_cut:
             return excess or _Obstacle(QuotaWaitCause.UNKNOWN, "the search for room reached its limit")
         detail = "wherever it could run, pods that are within their quotas are in the way, and cannot be moved"
+        if tainted:
+            detail += f"; node {in_short(tainted, SHOWN)} has room, but a taint that it does not tolerate"
         return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail)
 
     @property
@@ -389,12 +392,19 @@ class _Trial:
         if not nodes:
             return None
         self._lifted.enter_context(self._cluster.shares.assuming(self._demand))
-        more = tuple(Toleration(key=key, operator="Exists") for key in UNAVAILABLE)
-        self._pods = [replace(x, spec=replace(x.spec, tolerations=x.spec.tolerations + more)) for x in self._pods]
+        self._pods = _tolerating(self._pods, UNAVAILABLE)
         return lambda room: _Obstacle(
             QuotaWaitCause.NODES_UNAVAILABLE,
             f"node {in_short(sorted(nodes & room.nodes or nodes), SHOWN)} is cordoned or not ready",
         )
+
+    def _free_behind_taints(self) -> list[str]:
+        """Return the tainted nodes on which the job could start. They may be meant for others, so they are no cause."""
+        taints = {name: state.node.spec.taints for name, state in self._cluster.nodes.items()}
+        if not (keys := {one.key for some in taints.values() for one in some}):
+            return []
+        with _set_to(self, "_pods", _tolerating(self._pods, sorted(keys))):
+            return sorted({one.node for one in self._placement().assignments if taints[one.node]})
 
     def _capacity(self, resource: str) -> int:
         charges = self._cluster.charges
@@ -489,6 +499,11 @@ class _Trial:
         return found
 
 
+def _tolerating(pods: Sequence[Pod], keys: Iterable[str]) -> Sequence[Pod]:
+    more = tuple(Toleration(key=key, operator="Exists") for key in keys)
+    return [replace(pod, spec=replace(pod.spec, tolerations=pod.spec.tolerations + more)) for pod in pods]
+
+
 def _is_of_others(one: Occupant) -> bool:
     return one.attributes.state is OccupantState.FOREIGN or bool(one.job.admitted_by)
 
@@ -498,7 +513,8 @@ def _nearest(holds: Sequence[Hold], room: _Room) -> Hold:
 
 
 def _too_much(parent: str, resource: str, quotas: int, bound: int) -> _Obstacle:
-    total = f"add up to {figure(resource, quotas)}" if quotas < INFINITE else "include an unlimited one"
+    unlimited = "an omitted or unlimited" if resource in NODE_RESOURCES else "an unlimited"
+    total = f"add up to {figure(resource, quotas)}" if quotas < INFINITE else f"include {unlimited} one"
     has = figure(resource, bound)
     if parent == ROOT:
         return _Obstacle(

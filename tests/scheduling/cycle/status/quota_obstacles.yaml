@@ -10,6 +10,11 @@
   cause: QuotasExceedCluster
   detail: the gpu quotas include an unlimited one
   mended: {quotas: {a: 4}}
+- name: a pod within its GPU quota that takes all CPUs, of which nobody has written a quota
+  world: {pods: {x: {gpus: 1, cpu: 30, queue: a, runs: n}, job: {cpu: 4}}}
+  cause: QuotasExceedCluster
+  detail: the cpu quotas include an omitted or unlimited one
+  mended: {pods: {x: {cpu: 28}}}
 - name: a gang that is larger than the cluster
   world: {quotas: {b: 16}, groups: {job: {min: 3, queue: b}}, pods: {job: {group: job, count: 3}}}
   cause: QuotasExceedCluster
@@ -69,6 +74,16 @@
     pods: {x: {gpus: 2, queue: a, runs: {n: 1, m: 1}}}
   cause: Fragmentation
   mended: {pods: {x: {runs: {n: 2, m: 0}}}}
+- name: an idle node with a taint, beside pods within quota
+  world: {nodes: {n: {gpus: 4}, m: {gpus: 4, taints: ["repair:NoSchedule"]}}, pods: {x: {gpus: 4, queue: a, runs: n}}}
+  cause: Fragmentation
+  detail: node m has room, but a taint that it does not tolerate
+  mended: {nodes: {m: {taints: null}}}
+- name: a taint on the only node
+  world: {nodes: {n: {taints: ["repair:NoSchedule"]}}}
+  cause: NoSuitableNode
+  detail: repair
+  mended: {nodes: {n: {taints: null}}}
 - name: a budget for pods that are within quota anyway
   world: {nodes: {n: {gpus: 4}, m: {gpus: 4}}, budgets: {all: 0}, pods: {x: {gpus: 2, queue: a, runs: {n: 1, m: 1}, budget: all}}}
   cause: Fragmentation
