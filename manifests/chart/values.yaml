@@ -108,7 +108,7 @@ pod:
 # Turns queues on, with a Queue for the pods that name none. The scheduler creates it when it starts, and never deletes it.
 defaultQueue:
   enabled: false
-  # -1 is unlimited. Set a GPU quota once teams have queues: nothing can be reclaimed from an unlimited one.
+  # -1 is unlimited. While the GPU quota is -1, the queue has what the other quotas leave, and borrows the rest.
   resources:
     gpu: {quota: -1, limit: -1, overQuotaWeight: 1}
     cpu: {quota: -1, limit: -1, overQuotaWeight: 1}
