@@ -1,7 +1,10 @@
 """Causes are looked for rarely, for one job of a queue, and in a large cluster in the background."""
 
+import pytest
+
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import cluster_of, objects
+from dra_operator.metrics import QUEUE_WAITING_WITHIN_QUOTA
 from dra_operator.roles.scheduler.samplers.queue_positions import FEW_PODS
 from dra_operator.roles.scheduler.samplers.quota_waits import RENEW_SECONDS, SCAN_SECONDS, QuotaWaitSampler
 from dra_scheduling.model.pods import Pod
@@ -14,6 +17,13 @@ WORLD = {
     "budgets": {"all": 0},
     "pods": {"x": {"gpus": 8, "queue": "a", "runs": "n", "budget": "all"}, "first": {"gpus": 4, "queue": "b"}},
 }
+
+
+@pytest.fixture(autouse=True)
+def without_leftover_metric():
+    """The registry is the process's, and later tests read it."""
+    yield
+    QUEUE_WAITING_WITHIN_QUOTA.clear()
 
 
 class Copies:
