@@ -101,12 +101,12 @@ class BarrierSums:
         return {name: amount for name, amount in usable.items() if amount > 0}
 
     def set_apart(self, name: str, total: int, behind: Mapping[NodeBarrier, Amounts]) -> dict[NodeBarrier, int]:
-        """Return the idle room behind taints, if there are open nodes too, and queues hold the resource only there."""
-        tainted = {one: some[name] for one, some in behind.items() if name in some and not one.is_closed}
-        is_used = any(name in self.held.get(one, ()) for one in tainted)
-        if is_used or total <= sum(some.get(name, 0) for some in behind.values()):
+        """Return the idle room behind taints where no queue holds the resource, unless that is all there is."""
+        having = {one: some[name] for one, some in behind.items() if name in some}
+        unused = {one: have for one, have in having.items() if not (one.is_closed or name in self.held.get(one, ()))}
+        if total <= sum(have for one, have in having.items() if one.is_closed or one in unused):
             return {}
-        return {one: max(amount - self.foreign.get(one, NO_AMOUNTS).get(name, 0), 0) for one, amount in tainted.items()}
+        return {one: max(have - self.foreign.get(one, NO_AMOUNTS).get(name, 0), 0) for one, have in unused.items()}
 
 
 def add_under(sums: dict[Key, dict[str, int]], key: Key, amounts: Amounts, sign: int) -> None:

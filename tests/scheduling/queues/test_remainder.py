@@ -424,6 +424,7 @@ def test_replicas_follow_the_remainder_and_are_read_again_only_if_their_size_mat
 
 
 TAINTED = {"gpus": 8, "spec": {"taints": [{"key": "set-apart", "effect": "NoSchedule"}]}}
+USUAL = {"gpus": 8, "spec": {"taints": [{"key": "nvidia.com/gpu", "effect": "NoSchedule"}]}}
 TOLERANT = {"spec": {"tolerations": [{"key": "set-apart", "operator": "Exists"}]}}
 
 
@@ -432,6 +433,15 @@ def test_idle_gpus_behind_a_taint_that_nobody_passes_are_no_remainder(kind, defa
     pods = {"old": running(8, kind), "new": waiting(2, {"queue": "a"})}
 
     assert answer({"a": 8, **default}, pods, nodes={"n": {"gpus": 8}, "t": TAINTED}) == "old*2 > new*2"
+
+
+@KINDS
+@pytest.mark.parametrize("more", [{}, {"open": {"gpus": 1}}], ids=["all tainted", "beside an open node"])
+def test_nor_are_they_while_another_tainted_pool_is_in_use(kind, default, more):
+    passes = {"spec": {"tolerations": [{"key": "nvidia.com/gpu", "operator": "Exists"}]}}
+    pods = {"old": running(8, kind | passes), "new": waiting(1, {"queue": "a", "gpus": 2, **passes})}
+
+    assert answer({"a": 8, **default}, pods, nodes={"n": USUAL, "t": TAINTED, **more}) == "old*2 > new"
 
 
 @pytest.mark.parametrize(
