@@ -8,7 +8,7 @@ import msgspec
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.metadata.guest_pods import GUEST_QUEUE
-from dra_scheduling.queues.amounts import INFINITE, Amounts, QueueCharges
+from dra_scheduling.queues.amounts import INFINITE, NODE_RESOURCES, Amounts, QueueCharges, has_devices
 from dra_scheduling.queues.queue_spec import guaranteed
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.resource_shares import ResourceShares
@@ -68,9 +68,17 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         """
         held = self.charges.staying(queue) if held is None else held
         for name, amount in self.tree.models.judged(demand).items():
-            if amount and held.get(name, 0) + amount > share.get(name, 0):
+            if amount and held.get(name, 0) + amount > share.get(name, 0) and self.counts(name, demand):
                 return name
         return ""
+
+    def counts(self, resource: str, demand: Amounts) -> bool:
+        """Whether a job with this demand is judged by the resource.
+
+        Beside devices, cpu and memory count only if the cluster is short of them. Otherwise a cpu quota of 0 would void
+        every device quota.
+        """
+        return resource not in NODE_RESOURCES or resource in self.contended or not has_devices(demand)
 
     def guarantees(self, queue: str, names: Iterable[str], held: Amounts) -> bool:
         """Whether a quota that the queue has written covers what it holds of one of these resources.
@@ -83,7 +91,12 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         return any(name in written and held.get(name, 0) <= quotas[name] <= most for name in names)
 
     def moved_since(self, earlier: "ShareTable", queues: Collection[str]) -> set[str]:
-        """Return those of the queues that had another share in an earlier table of the same tree."""
+        """Return those of the queues that had another share in an earlier table of the same tree.
+
+        All have if a shortage of cpu or memory began or ended, since that changes what `counts`.
+        """
+        if not (self.contended ^ earlier.contended).isdisjoint(NODE_RESOURCES):
+            return set(queues)
         pairs = ((now, earlier.shares[resource]) for resource, now in self.shares.items())
         return {name for now, old in pairs if now is not old for name in queues if now.get(name) != old.get(name)}
 

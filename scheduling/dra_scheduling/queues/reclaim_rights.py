@@ -9,7 +9,7 @@ Work without a written quota gives way only to a job within quota, and only as f
 Each right is judged by itself. The loop looks ahead for a second job that would take the place (`outranked_reclaims`).
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from itertools import pairwise
 
 import msgspec
@@ -133,13 +133,14 @@ class ReclaimRights:
         over = [name for name, amount in left.items() if amount > other.deserved[name]]
         if not over:
             return _refusal("WithinQuota", f"queue {other.name} has nothing above its quota left to reclaim")
-        wanted = self._wanted(own, over)
-        if own.covers(wanted) or self._is_guaranteed(own, over):
+        is_unwritten = victim.queue in self._unwritten and self._unwritten[victim.queue].issuperset(over)
+        # A queue that has to keep to its quota of cpu can ask the same of the job.
+        if self._is_within_quota(own, set(over) - _OF_NODES if is_unwritten else over):
             return None
-        if victim.queue in self._unwritten and self._unwritten[victim.queue].issuperset(over):
-            return self._above_quota_refusal(own, wanted, victim.queue)
+        if is_unwritten:
+            return _refusal("OverQuota", f"only a job within its quota reclaims from queue {victim.queue}")
         after = {name: rests.get(name, 0) for name in over if left[name] > other.entitled[name]}
-        return self._fair_share_refusal(own, wanted, other, after, smallest)
+        return self._fair_share_refusal(own, self._wanted(own, over), other, after, smallest)
 
     def _fair_share_refusal(
         self, own: _Position, wanted: Amounts, other: _Position, after: Amounts, smallest: Amounts
@@ -156,8 +157,7 @@ class ReclaimRights:
         """Whether the job asks for devices within all its quotas, so that no job of that queue could evict it."""
         if self.refusal is not None or not has_devices(self._demand):
             return False
-        own = self._pairs[queue][0]
-        return own.covers(self._wanted(own)) or self._is_guaranteed(own)
+        return self._is_within_quota(self._pairs[queue][0], _OF_NODES)
 
     def gives_way(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> bool:
         """Whether the victim goes despite any `protection`: it has no devices, and no written quota covers it."""
@@ -244,13 +244,20 @@ class ReclaimRights:
         devices = set(at_stake) - _OF_NODES
         return min(ways, key=lambda way: (devices.isdisjoint(way), self._table.dominant_share(way, own.deserved)))
 
-    def _is_guaranteed(self, own: _Position, at_stake: Iterable[str] = ()) -> bool:
+    def _counted(self, amounts: Amounts, at_stake: Collection[str] = ()) -> Amounts:
+        """Return the part by which the job is judged. What is at stake counts even if the cluster has enough."""
+        return {name: one for name, one in amounts.items() if name in at_stake or self._table.counts(name, amounts)}
+
+    def _is_within_quota(self, own: _Position, at_stake: Collection[str]) -> bool:
+        return own.covers(self._counted(self._wanted(own, at_stake), at_stake)) or self._is_guaranteed(own, at_stake)
+
+    def _is_guaranteed(self, own: _Position, at_stake: Collection[str]) -> bool:
         """Whether the job stays within a quota that each ancestor up to `own` covers: any excess is its siblings'.
 
         `own_quota` then keeps the victims from taking the place back.
         """
         leaf = self._leaf
-        if leaf is None or not leaf.covers(wanted := self._wanted(leaf, at_stake)):
+        if leaf is None or not leaf.covers(wanted := self._counted(self._wanted(leaf, at_stake), at_stake)):
             return False
         total, path = self._wanted(own, at_stake), self._table.tree.path(leaf.name)
         ample = {name for name in _OF_NODES.intersection(total) if total[name] <= own.deserved[name]}
@@ -275,13 +282,6 @@ class ReclaimRights:
                 held = plus(held, amounts)
         return held
 
-    def _above_quota_refusal(self, own: _Position, wanted: Amounts, victim: str) -> Refusal | None:
-        """Return a refusal unless the job exceeds only a quota of cpu or memory, of which there is enough."""
-        scarce = {name: one for name, one in wanted.items() if name not in _OF_NODES or name in self._table.contended}
-        if has_devices(scarce) and own.covers(scarce):
-            return None
-        return _refusal("OverQuota", f"only a job within its quota reclaims from queue {victim}")
-
     def _saturation_refusal(self, own: _Position, wanted: Amounts, other: _Position, after: Amounts) -> Refusal | None:
         """Return a refusal if the reclaimer's department would end up above its share, and no less than the other."""
         saturation = self._table.dominant_share(wanted, own.entitled)
@@ -293,14 +293,13 @@ class ReclaimRights:
     def _at_stake(self, victim: VictimCharge) -> list[str]:
         """Return the resources that may justify the eviction: the job asks for them and the victim holds them.
 
-        Where devices change hands, cpu and memory count only if the cluster is short of them. Otherwise a cpu quota of
-        0 would void every device quota.
+        Where devices change hands, that is only what `ShareTable.counts`.
         """
         held = self._table.tree.models.judged(victim.amounts)
         common = [name for name in self._demand if held.get(name)]
         if _OF_NODES.issuperset(common) and not (self._asks_for_gpus and GPU in victim.amounts):
             return common
-        return [name for name in common if name not in NODE_RESOURCES or name in self._table.contended]
+        return [name for name in common if self._table.counts(name, victim.amounts)]
 
     def _own_refusal(self, job: Reclaimer, demand: Amounts) -> Refusal | None:
         table = self._table
@@ -311,7 +310,7 @@ class ReclaimRights:
                 return _refusal("NonPreemptibleOverQuota", f"the non-preemptible pods of queue {queue} {excess}")
         leaf = table.tree.leaf(job.queue)
         held = plus(self._held_again(leaf), job.released, -1)
-        if excess := self._excess(held, table.fair_share(leaf), demand, "fair share"):
+        if excess := self._excess(held, table.fair_share(leaf), self._counted(demand), "fair share"):
             return _refusal("OverFairShare", f"queue {leaf} {excess}")
         return None
 

@@ -78,10 +78,10 @@
   pods: {l: *p, busy: {runs: a, queue: q}, h: {<<: *q, cpu: 0}}
   victims: [l]
 - name: W5 W6 above its share in one requested resource
-  decidedOtherwise: Volcano lets one resource within the share be enough. Here all requested ones must be.
-  nodes: *gpu
+  decidedOtherwise: Volcano lets one resource within the share be enough. Here all that are short must be.
+  nodes: {a: {gpus: 1, cpu: 2}}
   quotas: {p: 0, q: {quota: 1, resources: {cpu: *nothing}}}
-  pods: {l: *p, h: *q}
+  pods: {l: {<<: *p, cpu: 2}, h: {<<: *q, cpu: 1}}
   says: above its fair share
 - name: W7 a queue is no victim for what it is entitled to
   nodes: *one

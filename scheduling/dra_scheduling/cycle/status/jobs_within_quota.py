@@ -16,7 +16,7 @@ from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import INFINITE, OWN_PODS, Amounts
+from dra_scheduling.queues.amounts import INFINITE, NODE_RESOURCES, OWN_PODS, Amounts
 from dra_scheduling.victims.preemptor import waiting_preemptor
 
 MOST_EXAMINED, MOST_FOUND = 100, 10
@@ -80,7 +80,9 @@ def within_quota(cluster: Cluster, pod: Pod) -> JobWithinQuota | None:
     table, leaf, demand = cluster.shares.current(), cluster.queues.leaf(job.queue), plus(demand, promised)
     quota, held = table.deserved(leaf), plus(charges.staying(leaf), promised, -1)
     is_promise = not _numbered(cluster, leaf).isdisjoint(cluster.queues.models.judged(demand))
-    if not is_promise or table.above_share(leaf, demand, quota, held):
+    # A job that cannot borrow needs its quota of cpu and memory even where the cluster has enough.
+    alone = () if charges.is_preemptible(pod, job) else ({name: demand.get(name, 0)} for name in NODE_RESOURCES)
+    if not is_promise or any(table.above_share(leaf, one, quota, held) for one in (demand, *alone)):
         return None
     return JobWithinQuota(job, workload_name(cluster, pod), pods, demand)
 
