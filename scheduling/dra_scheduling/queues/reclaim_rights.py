@@ -9,7 +9,7 @@ Work without a written quota gives way only to a job within quota, and only as f
 Each right is judged by itself. The loop looks ahead for a second job that would take the place (`outranked_reclaims`).
 """
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import pairwise
 
 import msgspec
@@ -193,33 +193,33 @@ class ReclaimRights:
 
         That queue would reclaim in turn, and one more job would be evicted. `taken` is by queue, ancestors included.
         """
-        table, at_stake = self._table, self._at_stake(victim)
-        if victim.is_cpu_job and self.protection(victim) and self.gives_way(victim, taken):
-            return None
+        at_stake, last = self._at_stake(victim), _last_part(victim)
         # Work beyond the remainder goes after all other borrowers, even those within their fair share.
         by_quota = any(
             self.protection(VictimCharge(queue=one, amounts=victim.amounts)) is None for one in self._unwritten
         )
-        for queue in self.losers(victim):
-            left = plus(table.charges.staying(queue), self.taken_from(queue, taken), -1)
-            deserved = _position(table, queue).deserved
-            entitled = deserved if by_quota else table.entitled(queue)
-            over = (name for name in at_stake if left.get(name, 0) > entitled[name])
-            if not any(left.get(name, 0) - victim.amounts[name] >= deserved[name] for name in over):
-                return _refusal("WithinFairShare", f"queue {queue} would fall below its fair share")
+        for loser in self._after_loss(victim, taken):
+            entitled = loser.deserved if by_quota else loser.entitled
+            over = (name for name in at_stake if loser.held.get(name, 0) + last.get(name, 0) > entitled[name])
+            if not any(loser.held.get(name, 0) >= loser.deserved[name] for name in over):
+                return _refusal("WithinFairShare", f"queue {loser.name} would fall below its fair share")
         return None
 
     def shortfall(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Refusal | None:
         """Return a refusal if the victim would leave a queue less than its quota. `taken` is as for `hardship`."""
-        table, at_stake = self._table, self._at_stake(victim)
-        if victim.is_cpu_job and self.protection(victim) and self.gives_way(victim, taken):
-            return None
-        for queue in self.losers(victim):
-            left = plus(plus(table.charges.staying(queue), self.taken_from(queue, taken), -1), victim.amounts, -1)
-            deserved = _position(table, queue).deserved
-            if all(left.get(name, 0) < deserved[name] for name in at_stake):
-                return _refusal("WithinQuota", f"queue {queue} would fall below its quota")
+        at_stake = self._at_stake(victim)
+        for loser in self._after_loss(victim, taken):
+            if all(loser.held.get(name, 0) < loser.deserved[name] for name in at_stake):
+                return _refusal("WithinQuota", f"queue {loser.name} would fall below its quota")
         return None
+
+    def _after_loss(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Iterator[_Position]:
+        """Yield the `losers` without the victim and the earlier ones; none if it goes whatever they hold."""
+        if victim.is_cpu_job and self.protection(victim) and self.gives_way(victim, taken):
+            return
+        for queue in self.losers(victim):
+            before = _position(self._table, queue)
+            yield replace(before, held=plus(plus(before.held, self.taken_from(queue, taken), -1), victim.amounts, -1))
 
     def losers(self, victim: VictimCharge) -> tuple[str, ...]:
         """Return the victim's queue and its ancestors, up to the payer."""

@@ -67,3 +67,13 @@ def test_victims_come_from_the_department_and_then_the_queue_that_is_furthest_ov
     order = in_victim_order(table, {"a": "aaa", "b": "bb", "c": "ccc"}, lambda _: nano(1))
 
     assert "".join(order) == "abacbcac"
+
+
+@pytest.mark.parametrize(("held", "answer"), [(4, "yes"), (5, "WithinFairShare")])
+def test_a_whole_job_is_spared_if_its_surplus_brings_its_queue_to_its_share(held: int, answer: str) -> None:
+    table = table_of(tree_of(queue("r", 4), queue("v")), 8, {"v": 8}, {"r": 4})
+    tally = ReclaimRights(table, Reclaimer(queue="r", demand=nano(4)), frozenset("v")).tally()
+
+    refusal = tally.take_sparingly(VictimCharge(queue="v", amounts=nano(held), surplus=nano(held - 1)))
+
+    assert (refusal.reason if refusal else "yes") == answer

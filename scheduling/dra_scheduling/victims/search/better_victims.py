@@ -36,9 +36,6 @@ def may_replace_for_share(sparing: Victims, first: Victims) -> bool:
     """Whether budgets and services are kept, no gang goes for one pod, and no victim would preempt a spared one."""
     if disrupts_more(sparing, first) or (sparing.stops_gang and first.cost.pods == 1):
         return False
-    if set(first.pods) < set(sparing.pods):
-        # A whole job is judged at once, so it may pass where a part of it does not.
-        return False
     return not _passes_eviction_on(sparing, first) and not sparing.violating
 
 
