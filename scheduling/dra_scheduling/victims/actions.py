@@ -286,7 +286,9 @@ class _Searches(msgspec.Struct):
             if isinstance(found, NoVictims):
                 found = (self._on_own_models(rights) if rights.has_payers else None) or found
             else:
-                found = self._fairest(rights, found)
+                found, is_sparing = self._fairest(rights, found)
+                if is_sparing:
+                    return found
         if isinstance(found, Victims) and isinstance(ends, Reclaim) and _leaves_short(ends, found):
             return self._keeping_quotas(ends, found) or found
         return found
@@ -300,18 +302,18 @@ class _Searches(msgspec.Struct):
             else limit
         )
 
-    def _fairest(self, rights: Reclaim, found: Victims) -> Victims:
-        """Return victims that would not reclaim in turn, if there are any."""
+    def _fairest(self, rights: Reclaim, found: Victims) -> tuple[Victims, bool]:
+        """Return victims that would not reclaim in turn, if there are any, and whether `is_sparing` has passed them."""
         if rights.exceeds_branch(found.units, found.assignments):
             nearer = self._run(BranchReclaim(self.occupants, self.preemptor), self.budget.steps, 0)
             if isinstance(nearer, NoVictims) or disrupts_more(nearer, found):
-                return found
+                return found, False
             found = nearer
         if rights.is_sparing(found.units):
-            return found
+            return found, True
         limit = min(self.budget.steps, SPARING_STEPS + 3 * self.steps)
         sparing = self._run(SparingReclaim(self.occupants, self.preemptor), limit, 0)
-        return sparing if isinstance(sparing, Victims) and may_replace_for_share(sparing, found) else found
+        return sparing if isinstance(sparing, Victims) and may_replace_for_share(sparing, found) else found, False
 
     def _keeping_quotas(self, rights: Reclaim, first: Victims) -> Victims | None:
         """Return victims that leave each queue its quota. Placeholders, overruns and moves may join them for that."""
@@ -334,7 +336,7 @@ class _Searches(msgspec.Struct):
 
     def sooner(self, first: Victims) -> Victims:
         """Return victims that leave sooner, if these are slow and the job is within its quota."""
-        job, found = self.preemptor, first
+        job, found, reclaim = self.preemptor, first, None
         while is_slow(found, self.now) and job.is_within_quota(self.occupants.cluster):
             seconds = seconds_to_leave(found, self.now)
             impatient = msgspec.structs.replace(job, gone_by=self.now + max(seconds / 2, SLOW_SECONDS))
@@ -345,7 +347,7 @@ class _Searches(msgspec.Struct):
             self.steps, self.placements = searches.steps, searches.placements
             if other is None or not may_replace_for_time(other, found, job.job.queue):
                 break
-            reclaim = CombinedRights(self.occupants, job)
+            reclaim = reclaim or CombinedRights(self.occupants, job)
             if _leaves_short(reclaim, other) and not _leaves_short(reclaim, found):
                 break
             found = other

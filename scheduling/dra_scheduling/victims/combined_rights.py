@@ -126,7 +126,7 @@ class CombinedRights(Reclaim):
     def _verdict(self, attributes: VictimAttributes) -> Tier | str:
         for ground in self.grounds:
             if (tier := ground.tiers.get(attributes, FREE)) != FREE:
-                is_own = attributes.queue == self._job.queue and attributes.priority >= 0
+                is_own = attributes.queue == self._job.queue and not attributes.is_placeholder
                 rank = OVERRUN_RANK if ground.reason == OVERRUN else self._own_rank if is_own else PREEMPT_RANK
                 return tier._replace(queue_rank=rank)
         if attributes.queue == self._job.queue and self.grounds:

@@ -73,6 +73,7 @@ class VictimAttributes(NamedTuple):
     protection: Protection = Protection.NONE
     is_exchangeable: bool = False
     """Whether it may go as surplus despite its `protection`, since another member takes its place in the minimum."""
+    is_placeholder: bool = False
 
     @property
     def may_move(self) -> bool:
@@ -112,6 +113,7 @@ class Occupant:
             is_overrun=is_overrun,
             is_exchangeable=is_running and not is_overrun and pod.key in cluster.charges.protection.exchangeable,
             protection=cluster.charges.protection.reason(pod, job),
+            is_placeholder=job.is_placeholder,
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups

@@ -10,6 +10,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.placeholders import placeholder_charges
+from dra_scheduling.charges.protection import Protection
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job
@@ -84,15 +85,14 @@ class Reclaim(Rights):
 
     @staticmethod
     def may_apply(occupants: Occupants, job: Job, least: Amounts) -> bool:
-        """Whether the job's queue stays within its fair share with `least`. Those of most waiting jobs do not."""
+        """Whether the job's queue may stay within its fair share with `least`. Those of most waiting jobs do not."""
         table = occupants.cluster.shares.current()
-        if table.tree.models.with_quota:
+        spare = occupants.attribute_counts if occupants.cluster.placements.of_negative_priority else ()
+        if table.tree.models.with_quota or any(one.is_placeholder and one.queue == job.queue for one in spare):
             return True
         shared = {name: amount for name, amount in least.items() if name in table.shares}
         leaf = table.tree.leaf(job.queue)
-        placeholders = placeholder_charges(occupants.cluster.charges, job.priority).get(job.queue)
-        held = plus(table.charges.staying(leaf), placeholders, -1) if placeholders else None
-        return not table.above_share(leaf, shared, table.fair_share(leaf), held)
+        return not table.above_share(leaf, shared, table.fair_share(leaf))
 
     @property
     def is_relevant(self) -> bool:
@@ -106,7 +106,7 @@ class Reclaim(Rights):
 
     def protection(self, unit: Unit) -> str:
         """Return why the unit's queue keeps it, even if all other consumers of its claims went with it."""
-        if any(self._cluster.jobs.remainder.is_never_reclaimed(pod, unit.job) for pod in unit.pods):
+        if any(one.attributes.protection is Protection.FROM_RECLAIM for one in unit.occupants):
             return NEVER_RECLAIMED
         if self._keeps_terms(unit) and self._above_stated() <= 0:
             return NEVER_RECLAIMED

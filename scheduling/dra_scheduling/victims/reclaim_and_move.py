@@ -83,14 +83,10 @@ class ReclaimAndMove(Rights):
         return None if self._move.may_complete(nodes, self.reclaim.tiers) else STUCK
 
     def _why_unmovable(self, unit: Unit) -> str:
-        return _verdict_on(self._move, unit) or self._move.why_tied(unit) or self._move.why_too_dear(unit)
+        return self._move.verdict_on(unit) or self._move.why_tied(unit) or self._move.why_too_dear(unit)
 
     def _verdict(self, attributes: VictimAttributes) -> Tier | str:
         return self.reclaim.tiers.get(attributes) or super()._verdict(attributes)
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         return why if isinstance(why := self._move.verdicts[attributes], str) else OWN_WORK_RANK - 1
-
-
-def _verdict_on(rights: Rights, unit: Unit) -> str:
-    return next((why for one in unit.occupants if isinstance(why := rights.verdicts[one.attributes], str)), "")

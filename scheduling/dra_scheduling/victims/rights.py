@@ -79,8 +79,11 @@ class Rights:
 
     def why_stays(self, unit: Unit) -> str:
         """Return why these rights do not reach a unit that others have proposed; empty if they do."""
-        verdicts = (self.verdicts[one.attributes] for one in unit.occupants)
-        return next((why for why in verdicts if isinstance(why, str)), "") or self.protection(unit)
+        return self.verdict_on(unit) or self.protection(unit)
+
+    def verdict_on(self, unit: Unit) -> str:
+        """Return why the attributes of one of the unit's pods keep it; empty if none do."""
+        return next((why for one in unit.occupants if isinstance(why := self.verdicts[one.attributes], str)), "")
 
     def reason_for(self, unit: Unit) -> str:  # noqa: ARG002 - by default all victims are alike
         """Return why the unit goes, unless it moves."""
@@ -216,17 +219,13 @@ class Preempt(Rights):
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         is_of_other = attributes.queue != self._job.queue and attributes.state is not OccupantState.FOREIGN
-        is_kept = is_of_other and self._cluster.queues and not self._replaces(attributes)
+        is_kept = is_of_other and self._cluster.queues and not _replaces(self._job, attributes)
         return "of other queues" if is_kept else self._by_priority(attributes)
 
     def _exemption(self, attributes: VictimAttributes) -> str:
-        if self._replaces(attributes):
+        if _replaces(self._job, attributes):
             return _EXEMPTIONS.get(attributes.protection, "")
         return super()._exemption(attributes)
-
-    def _replaces(self, attributes: VictimAttributes) -> bool:
-        """Whether such pods are placeholders for the job."""
-        return attributes.priority < min(self._job.priority, 0)
 
     def _by_priority(self, attributes: VictimAttributes) -> int | str:
         if not self._preemptor.outranks(attributes.priority):
@@ -243,17 +242,17 @@ class EvictPlaceholders(Preempt):
     @staticmethod
     def may_apply(occupants: Occupants, job: Job) -> bool:
         """Whether any pod is a placeholder for the job."""
-        return any(one.priority < min(job.priority, 0) for one in occupants.attribute_counts)
+        return any(_replaces(job, one) for one in occupants.attribute_counts)
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
-        return self._by_priority(attributes) if attributes.priority < 0 else NO_PLACEHOLDER
+        return self._by_priority(attributes) if attributes.is_placeholder else NO_PLACEHOLDER
 
 
 class PlaceholdersForNode(EvictPlaceholders):
     """The same in place of a new node. That may come sooner than other terminating pods are gone."""
 
     def _verdict(self, attributes: VictimAttributes) -> Tier | str:
-        return super()._verdict(attributes) if attributes.priority < 0 else NO_PLACEHOLDER
+        return super()._verdict(attributes) if attributes.is_placeholder else NO_PLACEHOLDER
 
 
 class AdmittedPreempt(EvictPlaceholders):
@@ -263,7 +262,7 @@ class AdmittedPreempt(EvictPlaceholders):
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
         super().__init__(occupants, preemptor)
-        if not any(one.priority < 0 and not one.immunity for one in self.verdicts):
+        if not any(one.is_placeholder for one in self.verdicts):
             self.refusal = f"left to {self._job.manager}"
 
     @property
@@ -327,6 +326,11 @@ class AwaitLeaving(Rights):
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:  # noqa: ARG002 - nobody is evicted
         return "not terminating"
+
+
+def _replaces(job: Job, attributes: VictimAttributes) -> bool:
+    """Whether such pods are placeholders for the job."""
+    return attributes.is_placeholder and attributes.priority < job.priority
 
 
 def preemption_rights(occupants: Occupants, preemptor: Preemptor) -> Preempt:
