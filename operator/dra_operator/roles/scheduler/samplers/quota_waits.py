@@ -51,6 +51,8 @@ class QuotaWaitSampler:
         self._marked: dict[str, QuotaWaitCause] | None = None
         self._shown: dict[str, _Shown] = {}
         self._since: dict[JobKey, float] = {}
+        self._unsuited: set[JobKey] = set()
+        """The jobs that no node suits. Each would hide the causes of its queue's other jobs for good."""
         self._ended: _Round | None = None
         self._scan_at = self._scan_rest = self._round_rest = self._took = 0.0
         self._tried_since = math.inf
@@ -87,6 +89,8 @@ class QuotaWaitSampler:
         self._shown = binding | {name: self._shown[name] for name in overdue if name in self._shown}
         causes = self._causes(overdue, now)
         self._shown |= {name: _Shown(causes[one.key], one, now) for name, one in overdue.items() if one.key in causes}
+        unsuited = (key for key, one in causes.items() if one.cause is QuotaWaitCause.NO_SUITABLE_NODE)
+        self._unsuited = {*(self._unsuited - causes.keys()), *unsuited}.intersection(keys)
         self._publish(overdue)
 
     def _take_over(self, found: Mapping[str, Sequence[JobWithinQuota]]) -> None:
@@ -97,8 +101,8 @@ class QuotaWaitSampler:
                 self._shown[name], self._since[waiting.key] = _Shown(wait, waiting, -math.inf), -math.inf
 
     def _first(self, jobs: Sequence[JobWithinQuota], now: float) -> JobWithinQuota | None:
-        first = min(jobs, key=lambda one: self._since[one.key])
-        return first if now >= self._since[first.key] + PATIENCE_SECONDS else None
+        overdue = (one for one in jobs if now >= self._since[one.key] + PATIENCE_SECONDS)
+        return min(overdue, key=lambda one: (one.key in self._unsuited, self._since[one.key]), default=None)
 
     def _is_unbound(self, waiting: JobWithinQuota) -> bool:
         return any(pod.key in self.cluster.placements.unbound for pod in waiting.pods)

@@ -84,6 +84,18 @@ def test_the_job_that_has_been_within_quota_longest_is_named_and_the_next_follow
     assert rig.after(1) == {"b": ("Pod default/urgent", QuotaWaitCause.DISRUPTION_BUDGET)}
 
 
+def test_a_job_that_no_node_suits_does_not_hide_the_cause_of_a_later_one():
+    rig = Rig({"pods": {"typo": {"gpus": 1, "queue": "b", "priority": 9, "spec": {"nodeSelector": {"no": "such"}}}}})
+    typo = {"b": ("Pod default/typo", QuotaWaitCause.NO_SUITABLE_NODE)}
+    assert rig.after(PATIENCE_SECONDS) == typo
+    assert rig.after(SCAN_SECONDS) == FIRST
+    assert rig.after(RENEW_SECONDS) == FIRST
+
+    rig.cluster.remove(Pod, rig.cluster.named("first").key)
+
+    assert rig.after(1) == typo
+
+
 def test_a_replica_that_does_not_lead_leaves_the_queues_as_they_are():
     rig = Rig()
     rig.after(PATIENCE_SECONDS)
