@@ -56,7 +56,7 @@ class QuotaWaitCause(StrEnum):
 
 
 _REMEDIES = {
-    QuotaWaitCause.QUOTAS_EXCEED_CLUSTER: "lower the quotas, or add nodes",
+    QuotaWaitCause.QUOTAS_EXCEED_CLUSTER: "write quotas of that resource that fit the cluster, or add nodes",
     QuotaWaitCause.QUOTAS_EXCEED_PARENT: "raise the parent's quota, or lower those of its children",
     QuotaWaitCause.OTHER_SCHEDULER: "give those pods to this scheduler, or leave their room out of the quotas",
     QuotaWaitCause.PROTECTED_ABOVE_QUOTA: "end some of those pods, or make them preemptible",

@@ -180,6 +180,7 @@ class _Trial:
         self._ceilings = cluster.limits.ceilings(waiting.pods[0], waiting.demand), waiting.demand
         self._settings = replace(finder.settings, mode=EvictionMode.ON, reclaim_delay_seconds=0.0)
         self._table, self._is_cut = cluster.shares.current(), False
+        self._evicted: list[Occupant] = []
         self._statement = lifted.enter_context(cluster.statement())
         own = list(places_for(cluster, waiting.pods).values())
         lifted.enter_context(passing_reservations(cluster, waiting.pods, own))
@@ -195,13 +196,16 @@ class _Trial:
         if not excess and (found := self._first_of(*held_by)):
             return found
         tainted = () if excess else self._free_behind_taints()
-        if (refusal := self._when_empty().refusal) is not None and not self._exceeds_cluster():
+        if (refusal := (emptied := self._when_empty()).refusal) is not None and not self._exceeds_cluster():
             if not isinstance(refusal, OutOfBudget):
                 return _Obstacle(QuotaWaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
             self._is_cut = True
         if excess or self._is_cut:
             return excess or _Obstacle(QuotaWaitCause.UNKNOWN, "the search for room reached its limit")
         detail = "wherever it could run, pods that are within their quotas are in the way, and cannot be moved"
+        nodes = {one.node for one in emptied.assignments}
+        if near := [one for one in self._evicted if one.node in nodes and not one.is_leaving]:
+            detail += f", such as {_named(one.pod for one in [one for one in near if one.size] or near)}"
         if tainted:
             detail += f"; node {in_short(tainted, SHOWN)} has room, but a taint that it does not tolerate"
         return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail)
@@ -286,6 +290,7 @@ class _Trial:
 
     def _evict(self, pods: Sequence[Occupant]) -> None:
         self._finder.steps += EVICTION_STEPS * len(pods)
+        self._evicted += pods
         for one in pods:
             self._statement.evict(one.pod, EvictedAs.GONE)
 

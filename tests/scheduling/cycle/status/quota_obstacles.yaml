@@ -73,6 +73,7 @@
     nodes: {n: {gpus: 4}, m: {gpus: 4}}
     pods: {x: {gpus: 2, queue: a, runs: {n: 1, m: 1}}}
   cause: Fragmentation
+  detail: such as pod default/x-
   mended: {pods: {x: {runs: {n: 2, m: 0}}}}
 - name: an idle node with a taint, beside pods within quota
   world: {nodes: {n: {gpus: 4}, m: {gpus: 4, taints: ["repair:NoSchedule"]}}, pods: {x: {gpus: 4, queue: a, runs: n}}}
