@@ -55,6 +55,8 @@ WORLDS = {
         rest_seconds=300,
     ),
 }
+MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
+WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))
 
 
 @pytest.mark.parametrize("name", WORLDS)

@@ -117,11 +117,8 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             self.moves.rebuild()
             promises = self._placements.promised()
             self._wasted.promised(one.assignment for one in promises)
-            self._touched = {one.assignment.pod.metadata.uid for one in promises}
-            evicted = {pod.metadata.uid for pod in self._placements.pods.values() if promises and was_evicted(pod)}
-            for one in (each.assignment for each in promises):
-                if one.promise and not evicted.isdisjoint(one.promise.awaited):
-                    self._awaiting_others.add(one.pod.metadata.uid)
+            # No object says any more which of them await a place that they were moved to, so all keep theirs.
+            self._awaiting_others.update(one.assignment.pod.metadata.uid for one in promises)
 
     def observe(self, value: KubernetesObject, now: float) -> None:
         """Retry at once the pods whose last victim, claim or attachment is gone, or whose node is lost."""

@@ -307,7 +307,7 @@ class HeldReplacements(LoopPart):
 
     def _take_over(self) -> None:
         """Hold the places of members that were lost while nobody was leading, or just before a crash."""
-        cluster, jobs = self._cluster, self._cluster.jobs
+        cluster, jobs, plans = self._cluster, self._cluster.jobs, self._cluster.placements.plans
         self._changed.update(JobKey(*one.beneficiary) for one in self._book if one.beneficiary.kind != CONTROLLER)
         for job in sorted((one for one in jobs if one.is_gang), key=lambda one: one.rank):
             self._give_up(pod for pod, _ in jobs.places(job))
@@ -316,7 +316,8 @@ class HeldReplacements(LoopPart):
             lost = (pod for pod in jobs.members(job) if pod.spec.node_name and not is_alive(pod))
             held = [pod for pod in lost if not has_completed(pod) and self._is_held_for(job, pod)]
             runs = bool(jobs.tally(job).bound)
-            for pod in (one for one in held if not one.is_finished):
+            # A place that has been promised since is no longer the gang's.
+            for pod in (one for one in held if not (one.is_finished or plans.awaiting(one.metadata.uid))):
                 hold = left_place(cluster, job, pod)
                 # Nobody is evicted to make room on a bad device or a closed node.
                 if not was_evicted(pod) or (runs and (has_bad_device(cluster, hold) or not self._has_place(hold))):
