@@ -50,6 +50,19 @@ def test_a_wait_counts_while_a_job_is_within_its_quota_and_has_no_promise(gpus, 
     assert weeks.played(weeks.Week(rows, 1, has_equal_quotas=True), settings).quota_wait == seconds
 
 
+@pytest.mark.parametrize(("late", "held_back", "hours"), [(1, 0, 0), (3, 1, 2)])
+def test_a_wait_behind_a_starved_job_of_the_queue_counts_apart(late, held_back, hours):
+    rows = (
+        JobRow(name="first", submit=0, duration=5 * HOUR, gpus=1, queue="a"),
+        JobRow(name="large", submit=10, duration=HOUR, gpus=8, queue="a"),
+        JobRow(name="late", submit=late * HOUR, duration=HOUR, gpus=1, queue="a"),
+    )
+
+    found = weeks.played(weeks.Week(rows, 1))
+
+    assert (found.quota_wait, found.held_back, round(found.held_back_wait)) == (0, held_back, hours)
+
+
 def test_a_week_has_cut_run_times_rounded_limits_and_nodes_for_its_load():
     sizes = ((0, 1, 1, "x"), (0, 1.5, 8, "a"), (10, 100, 16, "b"))
     trace = [

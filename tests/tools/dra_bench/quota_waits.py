@@ -4,34 +4,61 @@ from collections import Counter
 from collections.abc import Mapping
 
 from dra_cli.simulation.job_replay.player import JobReplay
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.pods import Pod
 
+STARVED_SECONDS, HELD_BACK_SECONDS = 7_200.0, 86_400.0
+"""The ages from which a job may hold back its queue, and until which one may be held back."""
+PATIENCE_SECONDS = 120.0
+
 
 class QuotaWaits:
-    """Watches a replay for the `longest` time in which a job fits into its quota, and has neither place nor promise."""
+    """Watches a replay for the `longest` time in which a job fits into its quota, and has neither place nor promise.
+
+    Times in which a starved job of its queue may hold it back count apart, in `held_back`.
+    """
 
     def __init__(self, quotas: Mapping[str, int]) -> None:
         self._quotas, self.longest = quotas, 0.0
-        self._since: dict[int, float] = {}
+        self.held_back: dict[int, float] = {}
+        """By job, the longest such time."""
+        self._since: dict[tuple[int, bool], float] = {}
 
     def __call__(self, replay: JobReplay) -> None:
         """Take in a moment of the replay."""
-        self.longest = max([self.longest, *(replay.time - since for since in self._since.values())])
-        self._since = {job: self._since.get(job, replay.time) for job in self._owed(replay)}
+        for (job, is_held_back), since in self._since.items():
+            if not is_held_back:
+                self.longest = max(self.longest, replay.time - since)
+            elif replay.time - since > PATIENCE_SECONDS:
+                self.held_back[job] = max(self.held_back.get(job, 0.0), replay.time - since)
+        self._since = {one: self._since.get(one, replay.time) for one in self._owed(replay)}
 
-    def _owed(self, replay: JobReplay) -> list[int]:
+    def _owed(self, replay: JobReplay) -> list[tuple[int, bool]]:
         if not (waiting := replay.waiting()):
             return []
-        used, refused = Counter[str](), []
+        rows, used, ages = replay.rows, Counter[str](), dict[int, float]()
         for name, pod in {one.metadata.annotations[POD_GROUP_ANNOTATION]: one for one in replay.api.of(Pod)}.items():
-            row = replay.rows[job := int(name.removeprefix("job-"))]
+            row = rows[job := int(name.removeprefix("job-"))]
             if job in waiting and pod.spec.node_name:
                 # It is being evicted.
                 continue
             if pod.spec.node_name or replay.api.get(BindRequest, pod.key):
                 used[row.queue] += row.gpus
             else:
-                refused.append((job, row))
-        return [job for job, row in refused if used[row.queue] + row.gpus <= self._quotas[row.queue]]
+                ages[job] = replay.time - seconds_of(pod.metadata.creation_timestamp)
+        room = {queue: quota - used[queue] for queue, quota in self._quotas.items()}
+        owed = [job for job in ages if rows[job].gpus <= room[rows[job].queue]]
+        starved = {
+            rows[job].queue
+            for job in (_reserving(replay).intersection(ages).difference(owed) if owed else ())
+            if ages[job] >= STARVED_SECONDS and rows[job].gpus <= self._quotas[rows[job].queue]
+        }
+        return [(job, rows[job].queue in starved and ages[job] < HELD_BACK_SECONDS) for job in owed]
+
+
+def _reserving(replay: JobReplay) -> set[int]:
+    holds = (hold for one in replay.api.of(HoldSet) for hold in one.spec.holds if hold.reservation or hold.quota)
+    return {int(one.beneficiary.name.removeprefix("job-")) for one in holds}

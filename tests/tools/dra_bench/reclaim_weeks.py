@@ -14,7 +14,10 @@ WEEKS = (0, 1100, 2201, 3898, 5000, 6200, 7411, 8400, 9401, 10700)
 """The first rows of overlapping weeks that cover the trace."""
 FIGURES = {
     "longest wait within quota, s": ("quota_wait", 0),
+    "jobs held back": ("held_back", 0),
+    "longest hold-back, h": ("held_back_wait", 1),
     "longest wait of 32 GPUs and more, h": ("large_wait", 0),
+    "of those that fit their quota, h": ("fitting_wait", 0),
     "evictions": ("evictions", 0),
     "interrupted, %": ("interrupted", 1),
     "mean wait, h": ("mean_wait", 2),

@@ -60,7 +60,13 @@ class Figures(msgspec.Struct, frozen=True, kw_only=True):
     mean_wait: float = 0.0
     """In hours."""
     quota_wait: float = math.nan
-    """The longest wait of a job within its quota, in seconds."""
+    """The longest wait of a job within its quota, in seconds, unless its queue held it back."""
+    held_back: int = 0
+    """How many jobs within quota a starved job of their queue held back for over two minutes."""
+    held_back_wait: float = 0.0
+    """The longest of those waits, in hours."""
+    fitting_wait: float = 0.0
+    """The longest wait of a job with 32 GPUs or more that is no larger than its quota, in hours."""
 
     @property
     def large_wait(self) -> float:
@@ -155,8 +161,17 @@ def figures_of(result: ReplayResult, policy: str = OURS) -> Figures:
 def played(week: Week, settings: SchedulerSettings = DEFAULT_SETTINGS) -> Figures:
     """Return the figures of the scheduler, with the longest wait within quota if the week has queues."""
     waits = QuotaWaits(quotas) if (quotas := quotas_of(week)) else None
-    figures = figures_of(play(week.rows, objects_of(week), settings, watch=waits))
-    return figures if waits is None else replace(figures, quota_wait=waits.longest)
+    result = play(week.rows, objects_of(week), settings, watch=waits)
+    if waits is None:
+        return figures_of(result)
+    fitting = (one.wait for one in result.jobs if one.gpus in SIZES["32 and more"] and one.gpus <= quotas[one.queue])
+    return replace(
+        figures_of(result),
+        quota_wait=waits.longest,
+        held_back=len(waits.held_back),
+        held_back_wait=max(waits.held_back.values(), default=0.0) / HOUR,
+        fitting_wait=max(fitting, default=0.0) / HOUR,
+    )
 
 
 def table(results: Sequence[Figures]) -> Table:
@@ -192,6 +207,8 @@ def main() -> None:
     print(table([*(reference(week, policy) for policy in POLICIES), ours]).markdown())
     if given.queues:
         print(f"longest wait of a job within quota: {ours.quota_wait:.0f} s")
+        print(f"held back by their queue: {ours.held_back} jobs, for up to {ours.held_back_wait:.1f} h")
+        print(f"longest wait of 32 GPUs and more that fit their quota: {ours.fitting_wait:.1f} h")
 
 
 if __name__ == "__main__":
