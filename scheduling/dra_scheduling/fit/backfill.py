@@ -33,6 +33,8 @@ BRIEF_SECONDS = 600.0
 """While nobody knows when the room is free, it is lent to pods with a time limit of at most this."""
 HOLD_BACK_SECONDS = 7_200.0
 """After so long, a job that fits its queue's quota keeps its room from that queue's later jobs within the quota."""
+HELD_BACK_SECONDS = 86_400.0
+"""A job of this age is held back no longer."""
 
 
 class ShareRank(IntEnum):
@@ -90,6 +92,17 @@ class JobRank(NamedTuple):
         return self.gives_way and other.has_devices and self.guarantors.issubset(other.path)
 
 
+class Holder(NamedTuple):
+    """What decides whether a job within its quota passes the reservation of this one."""
+
+    queue: str
+    rank: JobRank
+    demand: Amounts
+    since: float
+    only_waits: bool
+    """Whether it may not evict, although others may."""
+
+
 def job_rank(
     table: ShareTable, queue: str, demand: Amounts, *, gives_way: bool, placeholders: Amounts | None = None
 ) -> JobRank:
@@ -145,7 +158,7 @@ def passes_reservation(  # noqa: PLR0913 - the loop and the forecast each find t
     `is_ahead` is asked for a job of another queue: whether its `JobRank` is better than that of the `holder`, or
     without Queues its priority. `is_borrower` is the answer of `ReservedNodes.is_borrower`.
     `is_needed` says whether a running job needs the pod in order to end. `wins_tie` is asked at equal priority.
-    `is_owed` is the answer of `ReservedNodes.is_owed`.
+    `is_owed` is the answer of `ReservedNodes.is_owed_at`.
     """
     if is_needed or (lent_until is not None and end <= lent_until):
         return True
@@ -303,16 +316,6 @@ class ReservedNodes(OldReservedNodes):
         opened = {one.beneficiary for one in self._opened_to(pod)} if closed else ()
         return [one for one in closed if one.beneficiary not in opened]
 
-    def _is_starved(self, holder: _Key, terms: ReservationTerms) -> bool:
-        """Whether the job has waited so long for a quota that is large enough that it holds back its queue's jobs."""
-        self.refresh()
-        if self.now < seconds_of(self._arrival(holder)) + HOLD_BACK_SECONDS:
-            return False
-        tree, demand = self.sources.tree, whole_amounts(terms.demand)
-        return all(
-            one <= tree.terms(terms.queue).allowance(name).quota for name, one in tree.models.judged(demand).items()
-        )
-
     def keeps_quota(self, job: _Key) -> bool:
         """Whether the job keeps room in its queue's quota from all pods."""
         hold = self.quotas.get(job)
@@ -410,21 +413,53 @@ class ReservedNodes(OldReservedNodes):
         return is_ahead or any(self.is_owed(job, pod, key) for key in holders)
 
     def is_owed(self, job: Job, pod: Pod, holder: _Key) -> bool:
-        """Whether the pod passes by quota. Only an earlier job that is within its own and may evict stops it."""
+        """Whether the pod passes a present reservation by quota, as `is_owed_at` decides."""
         if not self.sources.tree or (terms := self.terms.get(holder)) is None:
             return False
-        own = self.job_rank_of(job, pod)
-        if job.is_placeholder or not (own.is_guaranteed and own.has_quota_against(other := self._holder_rank(terms))):
+        if not (rank := self.job_rank_of(job, pod)).is_guaranteed:
             return False
-        if terms.queue == GUEST_QUEUE:
+        since = seconds_of(self._arrival(job.key if job.is_gang else pod))
+        other = Holder(
+            queue=terms.queue,
+            rank=self._holder_rank(terms),
+            demand=whole_amounts(terms.demand),
+            since=seconds_of(self._arrival(holder)),
+            only_waits=self._only_waits(holder),
+        )
+        return self.is_owed_at(self.now, job, pod, rank, since, other)
+
+    def is_owed_at(self, now: float, job: Job, pod: Pod, rank: JobRank, since: float, holder: Holder) -> bool:  # noqa: PLR0913 - the loop and the forecast each find these facts their own way
+        """Whether a pod that has waited `since` then passes by quota.
+
+        Only an earlier job that is within its own and may evict stops it, or a starved one of its queue.
+        """
+        if job.is_placeholder or not rank.has_quota_against(holder.rank):
+            return False
+        if holder.queue == GUEST_QUEUE:
             # A guest never reclaims, and has no quota of its own.
-            return other.takes_remainder
-        if self._only_waits(holder) and self.may_preempt(pod):
+            return holder.rank.takes_remainder
+        if holder.only_waits and self.may_preempt(pod):
             return True
-        if job.queue == terms.queue:
+        if job.queue == holder.queue:
             # The job that reserves is the first in its queue's order.
-            return own.is_owed_room_of(other) and not self._is_starved(holder, terms)
-        return own.is_owed_room_of(other) or self._arrival(job.key if job.is_gang else pod) < self._arrival(holder)
+            is_held_back = now < since + HELD_BACK_SECONDS and self._is_starved(holder, now)
+            return rank.is_owed_room_of(holder.rank) and not is_held_back
+        return rank.is_owed_room_of(holder.rank) or since < holder.since
+
+    def _is_starved(self, holder: Holder, now: float) -> bool:
+        """Whether the job has waited long, although its queue's quota and all limits are large enough for it."""
+        if now < holder.since + HOLD_BACK_SECONDS:
+            return False
+        tree = self.sources.tree
+        path = [tree.terms(one) for one in tree.path(holder.queue)]
+        return all(
+            amount <= min(path[0].allowance(name).quota, *(one.allowance(name).limit for one in path))
+            for name, amount in tree.models.judged(holder.demand).items()
+        )
+
+    def only_waits(self, job: Job, pod: Pod) -> bool:
+        """Whether the job may not evict, although others may. Without a reservation, that is its own terms."""
+        return self._only_waits(job.key) if job.key in self.terms else self.may_evict and not self.may_preempt(pod)
 
     def _only_waits(self, holder: _Key) -> bool:
         """Whether the job may not evict, although others may. No eviction would free the limits of a NodePool."""

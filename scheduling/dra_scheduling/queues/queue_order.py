@@ -6,6 +6,7 @@ from typing import TypeVar
 
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import exchange, plus
+from dra_scheduling.model.metadata.guest_pods import GUEST_QUEUE
 from dra_scheduling.queues.amounts import OWN_PODS, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_tree import QueueTree
@@ -80,6 +81,13 @@ class ServingOrder:
             *entitled.values(),
             table.tree.age(queue),
         )
+
+
+def reclaims_from_guest(table: ShareTable, queue: str, demand: Amounts, of_guest: Amounts) -> bool:
+    """Whether a job would at once reclaim the place of a guest, which therefore never goes before it."""
+    if not table.tree.remainder.written:
+        return False
+    return not table.is_within_quota(GUEST_QUEUE, of_guest) and table.is_within_quota(queue, demand)
 
 
 def in_victim_order(

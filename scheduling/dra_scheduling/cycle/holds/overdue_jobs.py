@@ -25,6 +25,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import ReservationTerms, whole_amounts
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.queues.queue_order import reclaims_from_guest
 from dra_scheduling.queues.users import User
 from dra_scheduling.state.assignments import PreemptionDelay
 from dra_scheduling.victims.search.later_attempt import LaterPlace
@@ -229,7 +230,7 @@ class ReviewOrder:
         with_devices = [one for one in heads if one.rank.has_devices]
         guests = self._queues.get(GUEST_QUEUE, [])
         while heads or guests:
-            if guests and (not heads or guests[0][-1].rank < self._queues[heads[0].queue][0][-1].rank):
+            if guests and (not heads or self._goes_before(guests[0][-1], heads[0].queue)):
                 yield heapq.heappop(guests)[2:]
                 continue
             head = with_devices[0] if with_devices and with_devices[0].overtakes(heads[0]) else heads[0]
@@ -241,6 +242,13 @@ class ReviewOrder:
                 insort(heads, head := self._head(head.queue))
                 if head.rank.has_devices:
                     insort(with_devices, head)
+
+    def _goes_before(self, guest: Pod, queue: str) -> bool:
+        cluster, pod = self._cluster, self._queues[queue][0][-1]
+        if not guest.rank < pod.rank:
+            return False
+        demand, of_guest = (cluster.reservations.demand_of(cluster.jobs.job_of(one), one) for one in (pod, guest))
+        return not (queue and reclaims_from_guest(cluster.shares.current(), queue, demand, of_guest))
 
     def _head(self, queue: str) -> _Head:
         _, uid, one, pod = self._queues[queue][0]

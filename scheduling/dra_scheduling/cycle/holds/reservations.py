@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
@@ -25,7 +26,7 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import REVIEW_STEPS, next_review
-from dra_scheduling.fit.backfill import BRIEF_SECONDS
+from dra_scheduling.fit.backfill import BRIEF_SECONDS, HELD_BACK_SECONDS
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
@@ -213,10 +214,17 @@ class Reservations(LoopPart):
                 self._due = 0.0
             if uid in self._called:
                 self._called[uid] = True
+            if self._jobs and self._cluster.queues:
+                self._retry_after_hold_back(outcome.pod, now)
             if (record := self._record_of(outcome.pod)) and record.state is ReservationState.TAKING_BACK:
                 self._jobs[record.job], self._due = replace(record, state=ReservationState.REFUSED), 0.0
         elif self._overdue.pods and not isinstance(outcome, OutOfBudget):
             self._drop(uid)
+
+    def _retry_after_hold_back(self, pod: Pod, now: float) -> None:
+        """No event tells a pod that it is too old to be held back."""
+        if now < (until := seconds_of(pod.metadata.creation_timestamp) + HELD_BACK_SECONDS):
+            self._queue.retry_at(pod.metadata.uid, until)
 
     def _note_refusal(self, outcome: Unschedulable, now: float) -> bool:
         """Return whether the pod is to be sorted in again."""

@@ -17,7 +17,7 @@ from dra_scheduling.jobs.job import GUEST_QUEUE, JobKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
-from dra_scheduling.queues.queue_order import ServingOrder
+from dra_scheduling.queues.queue_order import ServingOrder, reclaims_from_guest
 from dra_scheduling.queues.users import User
 
 EARLY_REFUSALS = 20
@@ -151,9 +151,7 @@ class JobOrder:
         if head[0].queue == NO_QUEUE or not cluster.queues.remainder.written:
             return True
         table = cluster.shares.current()
-        return table.is_within_quota(GUEST_QUEUE, self._demand_of(guest)) or not table.is_within_quota(
-            head[0].queue, self._demand_of(head)
-        )
+        return not reclaims_from_guest(table, head[0].queue, self._demand_of(head), self._demand_of(guest))
 
     def _heads_of_queues(self, decided: Container[str]) -> Iterator[_Head]:
         while head := self._head(self._ready, NO_QUEUE, decided):

@@ -31,7 +31,7 @@ from dra_scheduling.cycle.holds.reservations import may_add_reservation
 from dra_scheduling.cycle.pending.sort_keys import Fullness, JobPositions, JobSortKey
 from dra_scheduling.cycle.pending.user_turns import UserHeap, gathers_room
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, ordering_queue
-from dra_scheduling.fit.backfill import JobRank, gives_way_to_devices, job_rank, passes_reservation
+from dra_scheduling.fit.backfill import Holder, JobRank, gives_way_to_devices, job_rank, passes_reservation
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.job_placement import place_job, room_check
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job
@@ -41,7 +41,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
-from dra_scheduling.queues.queue_order import ServingOrder
+from dra_scheduling.queues.queue_order import ServingOrder, reclaims_from_guest
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.room_times import OVERDUE_SECONDS
 
@@ -69,6 +69,11 @@ class ForecastAttempt:
     may_fit: Callable[[], bool] | None = None
     is_over: bool = False
     sort_key: JobSortKey | None = None
+
+    @property
+    def created(self) -> float:
+        """When its first pod was created. With users, `since` is that of its queue's oldest job instead."""
+        return seconds_of(self.pods[0].metadata.creation_timestamp)
 
 
 class Forecast(NamedTuple):
@@ -239,7 +244,9 @@ class _Forecaster:
         order = ServingOrder(self._shares)
         order.update(self._shares, {queue: attempt.demand for queue, attempt in firsts.items() if queue != GUEST_QUEUE})
         served, guest = order.first() or next(iter(firsts)), firsts.get(GUEST_QUEUE)
-        return GUEST_QUEUE if guest is not None and guest.pods[0].rank < firsts[served].pods[0].rank else served
+        if guest is None or not guest.pods[0].rank < firsts[served].pods[0].rank:
+            return served
+        return served if reclaims_from_guest(self._shares, served, firsts[served].demand, guest.demand) else GUEST_QUEUE
 
     def _closed_to(self, attempt: ForecastAttempt) -> _Nodes:
         """Return the reserved nodes that the attempt may not use now, by the rule Reservation for whole nodes."""
@@ -277,8 +284,12 @@ class _Forecaster:
         return self._rank(self._shares, attempt).is_ahead_of(self._rank(self._shares, other))
 
     def _is_owed(self, attempt: ForecastAttempt, other: ForecastAttempt) -> bool:
-        shares = self._shares
-        return shares is not None and self._rank(shares, attempt).is_owed_room_of(self._rank(shares, other))
+        if (shares := self._shares) is None or not (rank := self._rank(shares, attempt)).is_guaranteed:
+            return False
+        reserved = self._cluster.reservations
+        only_waits = reserved.only_waits(other.job, other.pods[0])
+        holder = Holder(other.job.queue, self._rank(shares, other), other.demand, other.created, only_waits)
+        return reserved.is_owed_at(self._time, attempt.job, attempt.pods[0], rank, attempt.created, holder)
 
     def _rank(self, shares: ShareTable, attempt: ForecastAttempt) -> JobRank:
         if attempt.kind not in self._ranks:

@@ -53,6 +53,24 @@ without a limit it keeps its node from them:
     - {add: {pods: {late: {gpus: 1, queue: q}}}, says: {late: reserved for Pod default/big}}
     - {end: [x, small], started: {big: a}}
 
+no job is held back once it is a day old:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4}
+  pods: {x: {gpus: 1, runs: a, queue: q, limit: 3000}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 121}
+    - {add: {pods: {late: {gpus: 1, queue: q}}}, wait: 1439, says: {late: reserved for Pod default/big}}
+    - {wait: 1, started: {late: a}}
+  restarts: [never, stored]
+
+a job that is larger than the limit holds back nobody:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 121, reserved: {a: big}}
+    - {change: {quotas: {q: {quota: 4, limit: 3}}, pods: {small: {gpus: 1, queue: q}}}, started: {small: a}}
+
 a job that is larger than the quota holds back nobody within it:
   nodes: {a: {gpus: 8}}
   quotas: {q: {quota: 2, limit: 4}}

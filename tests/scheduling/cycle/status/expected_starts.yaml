@@ -133,6 +133,42 @@ the queue within its quota is served first:
     b: {gpus: 1, hours: 2, queue: r, waited: 1}
   starts: {a: 3, b: 1}
 
+a job within quota passes a large one of its queue:
+  nodes: {n: {gpus: 4}}
+  quotas: {q: 4}
+  pods: &behind-large
+    run: {gpus: 1, runs: n, hours: 1, queue: q}
+    big: {gpus: 4, hours: 1, queue: q, waited: 30}
+    a: {gpus: 1, hours: 3, queue: q, waited: 1}
+  starts: {big: 3, a: 0}
+
+but not once that holds it back:
+  nodes: {n: {gpus: 4}}
+  quotas: {q: 4}
+  pods: {<<: *behind-large, big: {gpus: 4, hours: 1, queue: q, waited: 121}}
+  starts: {big: 1, a: 2}
+
+it passes an earlier job within quota that may not evict:
+  nodes: {n: {gpus: 4}}
+  quotas: {q: 4, r: 2}
+  evicts: true
+  pods:
+    run: {gpus: 1, runs: n, hours: 1, queue: r}
+    other: {gpus: 3, runs: n, hours: 0.5, queue: s}
+    big: {gpus: 4, hours: 1, queue: q, waited: 30, spec: {preemptionPolicy: Never}}
+    a: {gpus: 1, hours: 3, queue: r, waited: 1}
+  starts: {big: 3.5, a: 0.5}
+
+a guest beyond the remainder starts after a later job within quota:
+  nodes: {n: {gpus: 1}}
+  quotas: {q: 1}
+  pods:
+    run: {gpus: 1, runs: n, hours: 1, queue: q}
+    guest: {gpus: 1, hours: 1, waited: 2, metadata: {annotations: {dra-scheduler.dev/guest: "true"}}}
+    a: {gpus: 1, hours: 2, queue: q, waited: 1}
+  reserve_after: -1
+  starts: {guest: 3, a: 1}
+
 the surplus of a gang takes room too:
   nodes: {n: {gpus: 3}}
   groups: {g: {min: 2}}

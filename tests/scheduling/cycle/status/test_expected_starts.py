@@ -24,6 +24,7 @@ from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.settings.table import DEFAULT_RESERVATION_SECONDS
+from dra_scheduling.victims.borrowers import inform_reservations
 
 CASES = load_yaml(Path(__file__).with_name("expected_starts.yaml").read_text())
 
@@ -31,6 +32,8 @@ CASES = load_yaml(Path(__file__).with_name("expected_starts.yaml").read_text())
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_each_job_is_shown_its_start(case: Json) -> None:
     cluster = cluster_of(timed(case))
+    cluster.reservations.may_evict = case.get("evicts", False)
+    inform_reservations(cluster)
 
     line = find_positions(cluster, NOW, case.get("reserve_after", DEFAULT_RESERVATION_SECONDS))
 

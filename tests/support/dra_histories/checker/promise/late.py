@@ -14,6 +14,7 @@ from dra_histories.checker.promise.room import Room
 ALLOWANCE_SECONDS = 120.0
 """So long a job may be owed a start, beside the time in which its victims terminate."""
 HOLD_BACK_SECONDS = 7200.0
+HELD_BACK_SECONDS = 86_400.0
 
 
 def is_within_quota(books: Books, quotas: Quotas, ask: Ask, own: Collection[Member] = ()) -> bool:
@@ -63,12 +64,16 @@ def _is_earlier(books: Books, one: Gang, other: Gang) -> bool:
 
 def _is_held_back(books: Books, quotas: Quotas, ask: Ask) -> bool:
     """Whether an earlier job of its queue has waited for two hours, fits the quota, and has reserved."""
+    waiting = (one.created_at for one in ask.gang.members if not one.node)
+    if books.now > min(waiting, default=books.now) + HELD_BACK_SECONDS:
+        return False
     for gang in set(books.reserving.values()) - {ask.gang}:
         job = gang.workload
         if job.queue != ask.job.queue or books.now < books.submitted_at[job.workload] + HOLD_BACK_SECONDS - ROUNDING:
             continue
         other = ask_of(books, gang)
-        if other and _is_earlier(books, gang, ask.gang) and sum(other.sizes) <= quotas.most[job.queue]:
+        most = min(quotas.most[job.queue], *(one.limit for one in books.path(job.queue)))
+        if other and _is_earlier(books, gang, ask.gang) and sum(other.sizes) <= most:
             return True
     return False
 

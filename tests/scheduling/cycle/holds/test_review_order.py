@@ -1,0 +1,17 @@
+"""Guests reserve in the order in which they are served."""
+
+import pytest
+
+from dra_builders.timed_worlds import timed
+from dra_cases.gpu_clusters import cluster_of
+from dra_scheduling.cycle.holds.overdue_jobs import RefusedPod, ReviewOrder
+
+
+@pytest.mark.parametrize(("quota", "order"), [(4, ["team", "guest"]), (2, ["guest", "team"]), (1, ["guest", "team"])])
+def test_an_older_guest_goes_first_unless_a_job_would_reclaim_its_place(quota, order):
+    guest = {"gpus": 2, "waited": 2, "metadata": {"annotations": {"dra-scheduler.dev/guest": "true"}}}
+    pods = {"guest": guest, "team": {"gpus": 2, "queue": "q", "waited": 1}}
+    cluster = cluster_of(timed({"nodes": {"n": {"gpus": 4}}, "quotas": {"q": quota}, "pods": pods}))
+    firsts = [RefusedPod(pod=one.key, uid=one.metadata.uid, since=0, due=0) for one in cluster.pending()]
+
+    assert [pod.metadata.name for _, pod in ReviewOrder(cluster, firsts)] == order
