@@ -428,7 +428,7 @@ class ReservedNodes(OldReservedNodes):
         )
         return self.is_owed_at(self.now, job, pod, rank, since, other)
 
-    def is_owed_at(self, now: float, job: Job, pod: Pod, rank: JobRank, since: float, holder: Holder) -> bool:  # noqa: PLR0913 - the loop and the forecast each find these facts their own way
+    def is_owed_at(self, now: float, job: Job, pod: Pod, rank: JobRank, since: float, holder: Holder) -> bool:
         """Whether a pod that has waited `since` then passes by quota.
 
         Only an earlier job that is within its own and may evict stops it, or a starved one of its queue.
