@@ -66,7 +66,7 @@ def test_a_job_above_its_cpu_quota_evicts_no_pod_without_gpus():
 
 @EACH_TERMS
 def test_it_passes_the_reservation_of_a_job_above_its_quota(terms):
-    pods = {"x": {"gpus": 2, "runs": "n", "queue": "b"}, "big": NEW | {"gpus": 3, "priority": 5}}
+    pods = {"x": {"gpus": 2, "runs": "n", "queue": "b"}, "big": NEW | {"gpus": 3}}
     said = world_of(terms, pods, a={"quota": 2, "resources": terms}, b=2)
     world = RestartedWorld(said, SchedulerSettings(gpu=cluster_of({}).charges.gpu))
     world.step(5)
