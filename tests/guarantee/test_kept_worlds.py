@@ -18,6 +18,33 @@ def world(nodes, queues, *story, **terms) -> Plan:
 
 
 WORLDS = {
+    "a gang whose head is being replaced can be reclaimed": world(
+        (NodeSet("n0", 2), NodeSet("n1", 4)),
+        (QueueSet("a", 3), QueueSet("b", 0)),
+        Wish("whole", "Ray", "b", size=2),
+        Wish("headless", "Ray", "b", size=3, surplus=2, linger=250),
+        ("delete", "headless-head-0"),
+        Wish("new", "Ray", "a", size=2),
+    ),
+    "an executor goes without its driver, though that runs beside another victim": world(
+        (*TWO_NODES, NodeSet("n2", 4)),
+        (QueueSet("a", 5), QueueSet("b", 3)),
+        Wish("serve", "RayService", "b", size=3),
+        Wish("pod", "Pod", "b"),
+        Wish("ray", "Ray", "b", priority="low", size=3, surplus=2),
+        Wish("spark", "Spark", "b", priority="low", size=2),
+        Wish("small", "Pod", "a"),
+        Wish("new", "RayService", "a", gpus=4),
+    ),
+    "a Job does not move as a whole where one of its pods would do": world(
+        TWO_NODES,
+        (QueueSet("a", 1), QueueSet("b", 0)),
+        Wish("low", "Job", "b", priority="low"),
+        Wish("sweep", "Job", "a", size=2),
+        Wish("first", "Pod", "b", gpus=2),
+        Wish("serve", "RayService", "b", size=2),
+        Wish("new", "Pod", "b", gpus=2),
+    ),
     "a moved gang keeps the place that a terminating pod is leaving": world(
         TWO_NODES,
         (QueueSet("a", 5), QueueSet("b", 2)),

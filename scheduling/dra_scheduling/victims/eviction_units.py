@@ -226,6 +226,8 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
     leaves = occupants.groups[job.key]
     counts, gone = {name: len(pods) for name, pods in leaves.items()}, set[Occupant]()
     unbound = Counter({name: count for name in leaves if (count := occupants.being_bound.get((job.key, name)))})
+    has_holds = occupants.cluster.holds.has_for(job.key)
+    held = {one for pods in leaves.values() for one in pods if one.hold} if has_holds else set()
     for one in members if may_have_surplus(occupants, members[0]) and job.root.is_satisfied(counts) else ():
         broken = _broken_by(job.root, counts, one.leaf)
         if one in gone or broken is job.root or (broken is None and _is_of_minimum(one, leaves[one.leaf], gone)):
@@ -234,6 +236,8 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
         if any(occupants.cluster.jobs.is_vital(other.pod) for other in together):
             continue
         if unbound and _relies_on_binds(job.root, Counter(counts), together - gone, unbound):
+            continue
+        if held and _relies_on_holds(job.root, Counter(counts), together - gone, held - gone):
             continue
         for other in together - gone:
             counts[other.leaf] -= 1
@@ -272,6 +276,11 @@ def _relies_on_binds(root: MemberGroup, counts: Counter[str], pods: set[Occupant
     """Whether a group that loses the pods keeps its minimum only by members whose binds may still fail."""
     lost = Counter(one.leaf for one in pods)
     return any(group.is_satisfied(counts - lost) for group in root.weakened(counts - unbound, lost))
+
+
+def _relies_on_holds(root: MemberGroup, counts: Counter[str], pods: set[Occupant], held: set[Occupant]) -> bool:
+    """Whether a gang that loses the pods keeps its minimum only by places whose pods may never come."""
+    return not (pods <= held or root.is_satisfied(counts - Counter(one.leaf for one in pods | held)))
 
 
 def _broken_by(root: MemberGroup, counts: dict[str, int], leaf: str) -> MemberGroup | None:
