@@ -211,7 +211,7 @@ class JobAttempts:
         queue, retried = self._pods.queue, ""
         is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
         attempt: Callable[[Pod, dict[str, Outcome], float], int] = self._attempt
-        if self.cluster.queues.models and self._preemption.settings.mode is EvictionMode.ON:
+        if self.cluster.queues and self._preemption.settings.mode is EvictionMode.ON:
             attempt = partial(self._after_reclaimers, ReadyReclaimers(self.cluster, self._order, outcomes, now))
         with closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:

@@ -1,7 +1,7 @@
 """Gives a ready job its attempt ahead of a borrower whose place it would otherwise reclaim at once.
 
 The order of the queues cannot see this: it knows only the first job of each, and guesses the model that this will get.
-Nobody waits for it, since the borrower is tried again right afterwards. It is done only where queues name models.
+Nobody waits for it, since the borrower is tried again right afterwards. Without models, only a job within quota goes ahead.
 """
 
 from collections.abc import Collection, Container, Iterator, Sequence
@@ -52,7 +52,11 @@ class ReadyReclaimers:
         """Raise if a job fits instead of these places but not beside them, and has the right to them."""
         cluster, job_of = self._cluster, self._cluster.jobs.job_of
         job = job_of(placed[0].pod)
-        if job.manager or cluster.charges.why_protected(placed[0].pod, job, placed):
+        if (
+            job.manager
+            or not self._may_have_rivals(job.queue, placed)
+            or cluster.charges.why_protected(placed[0].pod, job, placed)
+        ):
             return
         with cluster.statement() as trial:
             for one in placed:
@@ -64,13 +68,23 @@ class ReadyReclaimers:
                     # A higher priority in its own queue would preempt it in turn.
                     raise ReclaimerFirstError(first if job_of(first).priority > job_of(rival).priority else rival)
 
+    def _may_have_rivals(self, queue: str, placed: Sequence[Assignment]) -> bool:
+        """Whether the job may borrow while another queue has pods to hand out. Most are spared a trial by this."""
+        table = self._table
+        if table.tree.models:
+            return True
+        if not self._order.has_others_than(queue):
+            return False
+        leaf, demand = table.tree.leaf(queue), self._cluster.charges.demand(one.pod for one in placed)
+        return bool(table.above_share(leaf, demand, table.deserved(leaf)))
+
     def _rivals(self, victim: VictimCharge) -> Iterator[tuple[Pod, Pod]]:
         """Yield a pod of each job with room in its share for what the victim borrows, after its queue's first."""
         table, leaf = self._table, self._table.tree.leaf(victim.queue)
         for name, amount in table.tree.models.judged(victim.amounts).items():
             if name in NODE_RESOURCES or not table.above_share(leaf, {name: amount}, table.deserved(leaf)):
                 continue
-            needs_quota = not table.above_share(leaf, {name: amount}, table.entitled(leaf))
+            needs_quota = not (table.tree.models and table.above_share(leaf, {name: amount}, table.entitled(leaf)))
             if (queues := self._queues.get((name, needs_quota))) is None:
                 queues = self._queues[name, needs_quota] = self._order.queues()
             for queue in [one for one in queues if one != victim.queue]:

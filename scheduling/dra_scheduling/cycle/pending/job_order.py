@@ -89,6 +89,10 @@ class JobOrder:
         """Return the queues that have pods to hand out."""
         return sorted({*self._ready, *self._delayed} - {NO_QUEUE, GUEST_QUEUE})
 
+    def has_others_than(self, queue: str) -> bool:
+        """Whether another queue has a ready pod."""
+        return len(self._ready) > (queue in self._ready)
+
     def first_jobs(self, queue: str, pods: int, decided: Container[str]) -> list[Pod]:
         """Return a pod of each job among so many of the queue's next pods."""
         heaps, found = (one[queue] for one in (self._ready, self._delayed) if queue in one), dict[JobKey, Pod]()
