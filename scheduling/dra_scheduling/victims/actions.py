@@ -130,7 +130,9 @@ def _find_victims(
     # The victims of a nominee count as leaving only if it keeps its promise, so the job needs its own right to them.
     while (displaced := _displaced(cluster, results[-1])) > ended:
         with victims_staying(cluster, ended := displaced):
-            results.append(search(preemptor))
+            nominees = filter(None, map(cluster.placements.pod_with, sorted(ended)))
+            freed = cluster.charges.freed_by(nominees).get(preemptor.job.queue, {})
+            results.append(search(msgspec.structs.replace(preemptor, displaces=freed)))
     if displaced != ended:
         results.append(search(msgspec.structs.replace(preemptor, takes_over=False)))
     steps, placements = sum(one.steps for one in results), sum(one.placements for one in results)
@@ -430,7 +432,7 @@ def rights_of(
     grounds.append(preempt := Preempt(occupants, preemptor))
     if not (has_queue and any(one.victim_attributes for one in grounds)):
         yield preempt
-    elif has_others and preemptor.is_within_quota(occupants.cluster):
+    elif (has_others or preemptor.displaces) and preemptor.is_within_quota(occupants.cluster):
         # Its own queue loses nothing that the others could give together.
         yield from (CombinedRights(occupants, preemptor, grounds=grounds), preempt)
     else:

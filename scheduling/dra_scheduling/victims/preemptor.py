@@ -6,6 +6,7 @@ from math import inf
 
 import msgspec
 
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.placeholders import placeholder_charges
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
@@ -18,7 +19,7 @@ from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, LONE_POD,
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import NODE_RESOURCES
+from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 from dra_scheduling.state.assignments import Outcome, OutOfBudget, Refused, Unschedulable
 from dra_scheduling.state.kubelet_rejections import SUSPECT
 from dra_scheduling.victims.eviction_backoff import has_yielded
@@ -59,6 +60,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether it was evicted for an overrun. If it evicted in turn, such jobs would restart each other for ever."""
     gone_by: float = inf
     """Pods that may take longer to leave are no victims."""
+    displaces: Amounts = {}
+    """What its queue is charged for the nominees whose promises it ends in any case."""
 
     @property
     def is_preemptible(self) -> bool:
@@ -75,12 +78,12 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         return priority < self.job.priority + self.outranks_equals
 
     def is_within_quota(self, cluster: Cluster) -> bool:
-        """Whether its queue stays within its quota with it."""
+        """Whether its queue stays within its quota with it, once the placeholders and what it `displaces` are gone."""
         if not cluster.queues or self.job.manager:
             return False
         queue, demand = self.job.queue, cluster.charges.preferred_demand(self.needed_pods)
         placeholders = placeholder_charges(cluster.charges, self.job.priority).get(queue)
-        return cluster.shares.current().is_within_quota(queue, demand, placeholders)
+        return cluster.shares.current().is_within_quota(queue, demand, plus(placeholders or {}, self.displaces))
 
     @property
     def uid(self) -> str:
