@@ -115,6 +115,12 @@ def was_victim(cluster: Cluster, pod: Pod, now: float) -> bool:
     )
 
 
+def last_eviction(cluster: Cluster, pod: Pod) -> float:
+    """Return when the last eviction was decided of a job that `was_victim`."""
+    spec = cluster.eviction_records[record_key(cluster, pod)].spec
+    return max(seconds_of(one.time) for one in (*spec.evicted_for, spec.under_way) if one)
+
+
 def job_uid(cluster: Cluster, pod: Pod) -> str:
     """Return what distinguishes the pod's job from an earlier one with the same record."""
     # Not the pod's owners where there is a group: a stand-in has none.

@@ -110,8 +110,9 @@ def test_a_job_does_not_preempt_for_a_place_above_its_fair_share_while_another_q
     assert world.victims == ["low"]
 
 
-@pytest.mark.parametrize(("priority", "victims"), [(0, ["large", "guest"]), (1, ["large"])])
-def test_a_victim_does_not_pass_its_eviction_on_through_a_lower_job_of_its_queue(priority, victims):
+@pytest.mark.parametrize(("priority", "later"), [(0, []), (1, ["small"])])
+def test_a_victim_does_not_pass_its_eviction_on_through_a_lower_job_of_its_queue(priority, later):
+    victims = ["large", "guest"]
     large = {"gpus": 4, "queue": "p", "priority": priority, "moves": True, "replaces": "web"}
     pods = {
         "large": large | {"runs": "a"},
@@ -130,8 +131,10 @@ def test_a_victim_does_not_pass_its_eviction_on_through_a_lower_job_of_its_queue
     bind(world)
     world.run(70)
     assert world.victims == victims
+    assert not world.in_vain
+    assert ("Pod default/small has got the quota" in world.says["again"]) == bool(later)
     world.run(3_600)
-    assert world.victims == ["large", "guest"]
+    assert world.victims == victims + later
 
 
 @pytest.mark.parametrize(("priority", "victims"), [(100, ["guest", "own"]), (9, [])])

@@ -2,6 +2,7 @@
 
 That job has no right to the victims, or it would have evicted them itself. It would have one to the evicting job: by a
 higher priority after a reclaim, or by reclaim after a preemption that takes the queue above its fair share.
+A job within its quota never yields. There the higher priority has to wait, if it would pass its own eviction on.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -17,8 +18,9 @@ from dra_scheduling.fit.backfill import ShareRank
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.victims.actions import find_victims, ineligible
-from dra_scheduling.victims.eviction_backoff import was_victim
+from dra_scheduling.victims.eviction_backoff import last_eviction, was_victim
 from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.search.trials import Trials
@@ -48,15 +50,20 @@ class OutrankedReclaims:
         job = preemptor.job
         if not self._cluster.queues or not self._may_yield(preemptor, found):
             return ""
-        if found.reason == PREEMPT and (other := self._reclaimer(occupants, job, found, settings, now)):
-            return f"preemption: {other} would reclaim the place, which is above the queue's fair share"
+        if found.reason == PREEMPT:
+            if other := self._reclaimer(occupants, job, found, settings, now):
+                return f"preemption: {other} would reclaim the place, which is above the queue's fair share"
+            other = self._newcomer(preemptor, found, now)
+            return f"preemption: {other} has got the quota since this job was evicted" if other else ""
+        if self._cluster.reservations.job_rank_of(job, preemptor.pods[0]).is_guaranteed:
+            return ""
         other = self.taker(preemptor, found, now) or self._returning_taker(occupants, job, found)
         return f"reclaim: {other} has a higher priority, and would take the place" if other else ""
 
     def taker(self, preemptor: Preemptor, found: Victims, now: float) -> JobKey | None:
         """Return the job of a higher priority that would fit instead of the reclaiming one, but not beside it.
 
-        Within its quota a job yields only to a recent victim, which would otherwise pass its eviction on.
+        Within an unlimited quota it yields only to a recent victim, which would otherwise pass its eviction on.
         """
         cluster, job = self._cluster, preemptor.job
         if found.reason != RECLAIM or not self._may_yield(preemptor, found):
@@ -77,12 +84,8 @@ class OutrankedReclaims:
         """Return the waiting job of another queue that would reclaim the place which this one gets by preemption."""
         cluster, placed = self._cluster, [one.pod for one in found.assignments]
         table, charges = cluster.shares.current(), cluster.charges
-        change = plus(
-            charges.demand_at(found.assignments), charges.freed_by(one.pod for one in found.pods).get(job.queue, {}), -1
-        )
-        growth = {name: amount for name, amount in change.items() if amount > 0}
         leaf = table.tree.leaf(job.queue)
-        if not table.above_share(leaf, growth, table.entitled(leaf)):
+        if not table.above_share(leaf, self._growth(job, found), table.entitled(leaf)):
             return None
         # The rival's own victims may make room in its share, so only its demand has to fit.
         firsts = (
@@ -100,6 +103,28 @@ class OutrankedReclaims:
             if theirs is not None and any(one.job.key == job.key for one in theirs.pods):
                 return other.job.key
         return None
+
+    def _newcomer(self, preemptor: Preemptor, found: Victims, now: float) -> JobKey | None:
+        """Return a victim that has got quota since the job was evicted, if the job would take its queue above that.
+
+        It would pass its eviction on through that victim's right to reclaim.
+        """
+        cluster, job, pod = self._cluster, preemptor.job, preemptor.pods[0]
+        if not (cluster.eviction_records and was_victim(cluster, pod, now)):
+            return None
+        table, leaf, growth = cluster.shares.current(), cluster.queues.leaf(job.queue), self._growth(job, found)
+        name = table.above_share(leaf, growth, quota := table.deserved(leaf))
+        if not name or cluster.charges.staying(leaf).get(name, 0) > quota[name]:
+            return None
+        since = last_eviction(cluster, pod)
+        paid = (one for one in found.pods if not (one.is_leaving or one.job.is_placeholder))
+        return next((one.job.key for one in paid if not one.pod.spec.node_name or one.started >= since), None)
+
+    def _growth(self, job: Job, found: Victims) -> Amounts:
+        """Return what the job's queue holds more once it has the place of these victims."""
+        charges = self._cluster.charges
+        freed = charges.freed_by(one.pod for one in found.pods).get(job.queue, {})
+        return {name: one for name, one in plus(charges.demand_at(found.assignments), freed, -1).items() if one > 0}
 
     def _may_yield(self, preemptor: Preemptor, found: Victims) -> bool:
         """Whether running pods would go for a job that can be a victim itself, and has no members that wait for it."""
