@@ -18,12 +18,47 @@ def world(nodes, queues, *story, **terms) -> Plan:
 
 
 WORLDS = {
+    "a job within quota gets an idle GPU before a borrower, also behind a large job of its queue": Plan(
+        (NodeSet("n0", 8),),
+        (QueueSet("a", 4), QueueSet("b", 4)),
+        (
+            Wish("own", "Pod", "a", gpus=3),
+            Wish("equal", "Pod", "b", gpus=2),
+            Wish("low", "Job", "b", priority="low"),
+            Wish("large", "Pod", "b", gpus=4),
+            Wish("small", "Job", "b"),
+            Wish("within", "Job", "a"),
+            Wish("borrower", "Job", "a"),
+        ),
+        (
+            *(Step(5 * at, "submit", name) for at, name in enumerate(("own", "equal", "low", "large"), 1)),
+            *(Step(95, "submit", name) for name in ("small", "within", "borrower")),
+        ),
+        rest_seconds=300,
+    ),
+    "a service that displaces a nominee of its queue reclaims before it preempts": Plan(
+        (NodeSet("n0", 8),),
+        (QueueSet("a", 4), QueueSet("b", 4)),
+        (
+            Wish("low", "Gang", "a", priority="low", size=2, surplus=1),
+            Wish("lent", "Job", "default-queue", gpus=2, size=2),
+            Wish("nominee", "Job", "a", gpus=3),
+            Wish("serve", "RayService", "a", priority=""),
+            Wish("other", "Gang", "b", size=2),
+        ),
+        (
+            Step(10, "submit", "low"),
+            Step(25, "submit", "lent"),
+            *(Step(155, "submit", name) for name in ("nominee", "serve", "other")),
+        ),
+        rest_seconds=300,
+    ),
     "a gang whose head is being replaced can be reclaimed": world(
         (NodeSet("n0", 2), NodeSet("n1", 4)),
         (QueueSet("a", 3), QueueSet("b", 0)),
         Wish("whole", "Ray", "b", size=2),
         Wish("headless", "Ray", "b", size=3, surplus=2, linger=250),
-        ("delete", "headless-head-0"),
+        ("delete", "headless"),
         Wish("new", "Ray", "a", size=2),
     ),
     "an executor goes without its driver, though that runs beside another victim": world(

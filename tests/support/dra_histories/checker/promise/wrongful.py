@@ -103,7 +103,9 @@ class Wrongs:
     def _may_be_within(self, pod: Member) -> bool:
         """Whether the pod fits a written quota: that of its queue, or of a queue above it."""
         quotas = self.quotas
-        staying = [one for one in self.books.pods.values() if one.runs and one not in self._all]
+        # A pod that starts at this moment may have borrowed after the decision.
+        running = (one for one in self.books.pods.values() if one.runs and one.bound_at < self.books.now)
+        staying = [one for one in running if one not in self._all]
         pools = {*quotas.pools(pod.gang.workload)} - {REMAINDER}
         return any(quotas.used(one, staying) + pod.made.gpus <= quotas.most[one] for one in pools)
 
@@ -111,9 +113,13 @@ class Wrongs:
     def untold(self) -> dict[Gang, float]:
         """The GPUs of the places that are held from this moment on. The history tells them after the evictions."""
         books, found = self.books, {}
+        evicted = {one for one, _ in books.evictions}
         for gang in books.gangs.values():
             if gang.lost_at == books.now:
                 found[gang] = gang.lost_gpus
+            elif gang.emptied[0] == books.now and gang.members[1:] and evicted.isdisjoint(gang.members):
+                # Its owner may be starting all of it anew.
+                found[gang] = gpus(one for one in gang.members if one.is_leaving)
             elif gang.reached is None and any(one.bound_at == books.now for one in gang.running):
                 found[gang] = sum(each * gang.floor[part] for part, each in gang.needs.later.items())
         return found
