@@ -1,7 +1,7 @@
 """Gives a ready job its attempt ahead of a borrower whose place it would otherwise reclaim at once.
 
 The order of the queues cannot see this: it knows only the first job of each, and guesses the model that this will get.
-Nobody waits for it, since the borrower is tried again right afterwards. Without models, only a job within quota goes ahead.
+Nobody waits for it, since the borrower is tried again right afterwards. Without models, only a quota counts.
 """
 
 from collections.abc import Collection, Container, Iterator, Sequence
