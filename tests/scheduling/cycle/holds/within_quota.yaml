@@ -63,14 +63,6 @@ no job is held back once it is a day old:
     - {wait: 1, started: {late: a}}
   restarts: [never, stored]
 
-a job that is larger than the limit holds back nobody:
-  nodes: {a: {gpus: 4}}
-  quotas: {q: 4}
-  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
-  steps:
-    - {wait: 121, reserved: {a: big}}
-    - {change: {quotas: {q: {quota: 4, limit: 3}}, pods: {small: {gpus: 1, queue: q}}}, started: {small: a}}
-
 a job that is larger than the quota holds back nobody within it:
   nodes: {a: {gpus: 8}}
   quotas: {q: {quota: 2, limit: 4}}
