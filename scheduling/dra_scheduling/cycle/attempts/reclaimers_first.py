@@ -69,11 +69,11 @@ class ReadyReclaimers:
                     raise ReclaimerFirstError(first if job_of(first).priority > job_of(rival).priority else rival)
 
     def _may_have_rivals(self, queue: str, placed: Sequence[Assignment]) -> bool:
-        """Whether the job may borrow while another queue has pods to hand out. Most are spared a trial by this."""
+        """Whether the job may borrow something scarce while another queue has a ready pod. Most need no trial."""
         table = self._table
         if table.tree.models:
             return True
-        if not self._order.has_others_than(queue):
+        if not (table.contended and self._order.has_others_than(queue)):
             return False
         leaf, demand = table.tree.leaf(queue), self._cluster.charges.demand(one.pod for one in placed)
         return bool(table.above_share(leaf, demand, table.deserved(leaf)))
@@ -100,7 +100,8 @@ class ReadyReclaimers:
         share = table.deserved(leaf) if needs_quota else table.fair_share(leaf)
         room = share.get(name, 0) - charges.staying(leaf).get(name, 0)
         line = self._order.first_jobs(queue, MOST_PODS, self._decided) if room > 0 else []
-        for pod in line:
+        # Without models, the order of the queues has judged the first job.
+        for pod in line if table.tree.models else line[1:]:
             if 0 < (charges.demand((pod,)).get(name) or charges.optional_models((pod,)).get(name, 0)) <= room:
                 yield line[0], pod
 
