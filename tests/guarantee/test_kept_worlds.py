@@ -18,6 +18,16 @@ def world(nodes, queues, *story, **terms) -> Plan:
 
 
 WORLDS = {
+    "a service keeps its quota from a later one while its head is replaced": world(
+        (NodeSet("n0", 8),),
+        (QueueSet("a", 1), QueueSet("b", 4)),
+        Wish("first", "RayService", "b", gpus=3, is_semi=True, linger=100),
+        Wish("later", "Deployment", "b", priority="", gpus=2, surge=1),
+        ("misroll", "later"),
+        ("delete", "first"),
+        Wish("small", "Job", "a"),
+        Wish("new", "RayService", "a"),
+    ),
     "a job within quota gets an idle GPU before a borrower, also behind a large job of its queue": Plan(
         (NodeSet("n0", 8),),
         (QueueSet("a", 4), QueueSet("b", 4)),

@@ -391,7 +391,7 @@ class ProtectedPods:
         for subject in subjects:
             _, _, service, now, founded, _, has_head, is_first_only = self.readings.get(subject, _NOTHING)
             if service and self._first[service] == subject:
-                rank = now[0].rank._replace(is_further=False, founded=founded)
+                rank = now[0].rank._replace(is_further=False, is_unready=False, founded=founded)
                 now = (now[0]._replace(rank=rank), *(() if is_first_only else now[1:]))
             elif is_first_only:
                 now = ()

@@ -26,6 +26,7 @@ class ReplicaRank(NamedTuple):
     is_further: bool
     """Whether another replica of its service comes before it."""
     is_unready: bool
+    """Never for a first replica: a service keeps its turn through a restart."""
     founded: tuple[str, ...]
     """Since when the service of a first replica has been running, through replaced pods, and when it was created."""
     created: str
@@ -59,7 +60,7 @@ class PlacedReplica(NamedTuple):
         own = self.rank
         if own.is_further:
             return self.started >= first.founded[0]
-        return own.founded >= first.founded and self.started >= first.created and own.is_unready >= first.is_unready
+        return own.founded >= first.founded and self.started >= first.created
 
 
 class ReplicaQuota:

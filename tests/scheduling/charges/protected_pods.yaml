@@ -50,13 +50,13 @@ each service has one safe replica before another has two:
   steps:
     asks: {pods: {a-high: {priority: 75}}, evicts: a-serve1-*, binds: a-high@n1}
 
-a ready replica has the quota before an older one that is not:
+a service that is not ready keeps the quota from a later one:
   world:
     nodes: {n1: {gpus: 2}}
     quotas: {a: 1}
     pods: {a-serve1: {runs: n1, status: {conditions: [{type: Ready, status: "False"}]}}, a-serve2: {runs: n1, started: 10}}
   steps:
-    asks: {pods: {a-high: {priority: 75}}, evicts: a-serve1, binds: a-high@n1}
+    asks: {pods: {a-high: {priority: 75}}, evicts: a-serve2, binds: a-high@n1}
 
 a gang whose minimum exceeds the quota borrows as a whole:
   world:
