@@ -41,6 +41,10 @@ class Room:
         self._unbound = [*promised, *ahead]
         self._answers: dict[tuple, bool] = {}
 
+    def keep(self, node: str, amount: float) -> None:
+        """Leave so many more GPUs of the node to others."""
+        self._kept[node] = self._kept.get(node, 0) + amount
+
     def fits(self, gone: Collection[Member]) -> bool:
         key = likeness(gone)
         if key not in self._answers:

@@ -223,9 +223,13 @@ class Decision:
             *[self._ask.job.child_gpus] * (not self.gang.running),
         ]
         promised = {one.nomination[1] for one in self._own}
-        reserved = (node for node, gang in books.reserving.items() if gang is not self.gang)
+        reserved = {node: gang for node, gang in books.reserving.items() if gang is not self.gang}
         closed = {*reserved, *troubled_nodes(books)} - promised
-        return Room(books, self._ask._replace(sizes=sizes), self._own, closed, self._others).fits(gone)
+        room = Room(books, self._ask._replace(sizes=sizes), self._own, closed, self._others)
+        for node in () if self.is_within_quota else promised & reserved.keys():
+            # It may share a reserved node only if that leaves the reserving job its room.
+            room.keep(node, gpus(one for one in reserved[node].members if not (one.node or one.is_nominated)))
+        return room.fits(gone)
 
     def _frees_quota(self, unit: list[Member], gone: list[Member]) -> bool:
         """Whether the job would be above a quota beside these pods, which may cost it a right."""
