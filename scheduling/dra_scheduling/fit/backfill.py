@@ -33,7 +33,7 @@ BRIEF_SECONDS = 600.0
 """While nobody knows when the room is free, it is lent to pods with a time limit of at most this."""
 HOLD_BACK_SECONDS = 7_200.0
 """After so long, a job that fits its queue's quota keeps its room from that queue's later jobs within the quota."""
-HELD_BACK_SECONDS = 86_400.0
+HELD_BACK_SECONDS = 3 * 86_400.0
 """A job of this age is held back no longer."""
 
 

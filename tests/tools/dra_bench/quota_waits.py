@@ -10,7 +10,7 @@ from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.pods import Pod
 
-STARVED_SECONDS, HELD_BACK_SECONDS = 7_200.0, 86_400.0
+STARVED_SECONDS, HELD_BACK_SECONDS = 7_200.0, 3 * 86_400.0
 """The ages from which a job may hold back its queue, and until which one may be held back."""
 PATIENCE_SECONDS = 120.0
 

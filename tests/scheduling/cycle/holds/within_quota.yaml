@@ -53,13 +53,13 @@ without a limit it keeps its node from them:
     - {add: {pods: {late: {gpus: 1, queue: q}}}, says: {late: reserved for Pod default/big}}
     - {end: [x, small], started: {big: a}}
 
-no job is held back once it is a day old:
+no job is held back once it is three days old:
   nodes: {a: {gpus: 4}}
   quotas: {q: 4}
-  pods: {x: {gpus: 1, runs: a, queue: q, limit: 3000}, big: {gpus: 4, queue: q}}
+  pods: {x: {gpus: 1, runs: a, queue: q, limit: 6000}, big: {gpus: 4, queue: q}}
   steps:
     - {wait: 121}
-    - {add: {pods: {late: {gpus: 1, queue: q}}}, wait: 1439, says: {late: reserved for Pod default/big}}
+    - {add: {pods: {late: {gpus: 1, queue: q}}}, wait: 4319, says: {late: reserved for Pod default/big}}
     - {wait: 1, started: {late: a}}
   restarts: [never, stored]
 

@@ -14,7 +14,7 @@ from dra_histories.checker.promise.room import Room
 ALLOWANCE_SECONDS = 120.0
 """So long a job may be owed a start, beside the time in which its victims terminate."""
 HOLD_BACK_SECONDS = 7200.0
-HELD_BACK_SECONDS = 86_400.0
+HELD_BACK_SECONDS = 3 * 86_400.0
 
 
 def is_within_quota(books: Books, quotas: Quotas, ask: Ask, own: Collection[Member] = ()) -> bool:
