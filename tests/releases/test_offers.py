@@ -52,7 +52,8 @@ def test_the_operator_takes_its_flags(offers):
     flags = set(offers["flags"]["dra-operator"]) - {"-h", "--help", "--version"}
 
     # An unknown flag is a SystemExit. The value of the last one keeps the operator from starting.
-    assert operator_main([*(f"{one}=x" for one in flags), "--lease-seconds=soon"]) == 2
+    words = (one if one == "--unmark-nodes" else f"{one}=x" for one in flags)
+    assert operator_main([*words, "--lease-seconds=soon"]) == 2
 
 
 @each_release
