@@ -33,7 +33,7 @@ from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.protections import Protections
-from dra_scheduling.victims.reclaim import GUESSED
+from dra_scheduling.victims.reclaim import GUESSED, Reclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.rights import FOREIGN, EvictOverruns, Preempt, Rights, preemption_rights
 from dra_scheduling.victims.search.victim_search import Victims
@@ -337,6 +337,9 @@ def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
         return EvictOverruns(occupants, preemptor)
     if reason == PREEMPT and not (found.moves or found.overruns):
         return preemption_rights(occupants, preemptor)
+    has_own = any(one.job.queue == preemptor.job.queue or one.job.is_placeholder for one in victims)
+    if reason == RECLAIM and not (found.moves or found.overruns or has_own):
+        return Reclaim(occupants, preemptor)
     # A ground counts only if the eviction names it, since the victims' jobs are told why they go.
     grounds = overrun_grounds(occupants, preemptor) if reason == OVERRUN or found.overruns else []
     grounds += [Preempt(occupants, preemptor)] if reason != OVERRUN else []

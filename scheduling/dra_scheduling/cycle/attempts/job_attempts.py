@@ -235,8 +235,10 @@ class JobAttempts:
 
     def _after_reclaimers(self, ready: ReadyReclaimers, pod: Pod, outcomes: dict[str, Outcome], now: float) -> int:
         """Like `_attempt`, but the jobs that would reclaim the pod's place have theirs first."""
-        steps = 0
-        for _ in range(0 if self._pods.queue.is_repair(pod) else MOST_RECLAIMERS):
+        steps, cluster = 0, self.cluster
+        # Only its model can make a promised place a borrowed one that nobody has looked at.
+        is_promised = not cluster.queues.models and cluster.placements.promise_of(pod.metadata.uid) is not None
+        for _ in range(0 if is_promised or self._pods.queue.is_repair(pod) else MOST_RECLAIMERS):
             self._reclaimers = ready
             try:
                 return steps + self._attempt(pod, outcomes, now)
