@@ -98,8 +98,11 @@ class Grants:
         books = self._books
         coming = [one for one in books.pods.values() if not one.runs and (one.node or one.is_nominated)]
         coming = [one for one in coming if self.is_fixed(one.gang.workload) or _may_claim(one.gang.workload)]
-        room = quotas.least[pool] - self._taken(quotas, pool) - quotas.used(pool, coming) - quotas.held(pool)
-        return self._choices(self._claims(quotas).get(pool, []), room)
+        room = quotas.least[pool] - self._taken(quotas, pool) - quotas.held(pool)
+        # A replica that is coming may get quota, or borrow.
+        fixed = [one for one in coming if self.is_fixed(one.gang.workload)]
+        rooms = dict.fromkeys(room - quotas.used(pool, one) for one in (coming, fixed))
+        return [choice for one in rooms for choice in self._choices(self._claims(quotas).get(pool, []), one)]
 
     def _covers(self, quotas: Quotas, raised: Claim) -> bool:
         return all(raised.gpus <= quotas.most[one] for one in quotas.pools(raised.gang.workload))
