@@ -18,6 +18,36 @@ def world(nodes, queues, *story, **terms) -> Plan:
 
 
 WORLDS = {
+    "a head stays if its worker alone makes room for a move": world(
+        TWO_NODES,
+        (QueueSet("a", 5), QueueSet("b", 2)),
+        Wish("large", "RayService", "b", gpus=2),
+        Wish("own", "RayService", "a", size=2),
+        Wish("firm", "Deployment", "b", priority="build", size=2, surge=1),
+        Wish("small", "RayService", "b"),
+        ("misroll", "firm"),
+        Wish("new", "Pod", "a", gpus=3),
+    ),
+    "nobody moves into room that the job could take itself": Plan(
+        TWO_NODES,
+        (QueueSet("a", 3), QueueSet("b", 4)),
+        (
+            Wish("spare", "Deployment", "default-queue", priority="placeholder", source="guest"),
+            Wish("small", "Job", "b"),
+            Wish("low", "Job", "b", priority="low", gpus=2),
+            Wish("pod", "Pod", "b", gpus=2),
+            Wish("large", "Gang", "a", priority="high", gpus=4),
+            Wish("one", "Job", "a"),
+            Wish("two", "Job", "a", gpus=2),
+        ),
+        (
+            *(Step(10 * at, "submit", name) for at, name in enumerate(("spare", "small", "low", "pod", "large"), 1)),
+            Step(1023, "submit", "one"),
+            Step(1026, "submit", "two"),
+        ),
+        optional_classes=("train", "inference", "placeholder"),
+        rest_seconds=300,
+    ),
     "a service keeps its quota from a later one while its head is replaced": world(
         (NodeSet("n0", 8),),
         (QueueSet("a", 1), QueueSet("b", 4)),

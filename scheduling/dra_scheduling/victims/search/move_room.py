@@ -11,12 +11,12 @@ from itertools import islice
 from msgspec.structs import replace
 
 from dra_scheduling.cluster.held_places import is_usable
-from dra_scheduling.victims.eviction_units import Unit, occupants_of, units_of
+from dra_scheduling.victims.eviction_units import Unit, may_have_surplus, occupants_of, units_of
 from dra_scheduling.victims.lost_work import loss_of
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.candidates import COUNT_STEPS
-from dra_scheduling.victims.search.domain_search import Solution
+from dra_scheduling.victims.search.domain_search import FEW_UNITS, Solution
 from dra_scheduling.victims.search.trials import Trials
 
 Offenders = Callable[[Sequence[Unit]], Mapping[Unit, str]]
@@ -40,7 +40,7 @@ class MoveRoom:
             units = [unit for unit in self._units_on(nodes, taken) if set(pods).isdisjoint(unit.occupants)]
             while found := self._fewest(solution, pods, [unit for unit in units if unit.occupants not in refused]):
                 if not (wrong := offenders(found.units)):
-                    return found
+                    return self._without_moves(found, moved, offenders) or found
                 # If the job's own victims are refused, the added ones have used up their queue's excess.
                 added = [unit for unit in found.units if unit not in solution.units]
                 if not added or self._trials.is_spent:
@@ -81,9 +81,28 @@ class MoveRoom:
                 found = Solution(fewer, placed)
         return found
 
+    def _without_moves(self, found: Solution, moved: Sequence[Unit], offenders: Offenders) -> Solution | None:
+        """Return the solution in which the job itself takes the room that was made for the moved units, if it can."""
+        trials, rest = self._trials, [unit for unit in found.units if unit not in moved]
+        nodes, best = {one.node for one in occupants_of(found.units)}, None
+        for unit in (None, *rest[::-1]):
+            fewer = [other for other in (best.units if best else rest) if other is not unit]
+            with trials.undone():
+                trials.evict_only(occupants_of(fewer))
+                placed = trials.place(nodes)
+            if placed and not offenders(fewer):
+                best = Solution(fewer, placed)
+            elif best is None:
+                break
+        return best
+
     def _units_on(self, nodes: Sequence[str], taken: Sequence[Occupant]) -> list[Unit]:
         """Return the units that would add victims. With those `taken`, a job may have to go as a whole."""
         tiers, pods = self._tiers, dict.fromkeys([*taken, *(one for node in nodes for one in self._occupants.on[node])])
+        for job in sorted({one.job.key for one in pods if may_have_surplus(self._occupants, one)}):
+            # A head on these nodes would take its workers along, though those alone might do.
+            members = [one for leaf in self._occupants.groups.get(job, {}).values() for one in leaf]
+            pods |= dict.fromkeys(sorted(members, key=lambda one: one.pod.key) if len(members) <= FEW_UNITS else ())
         self._trials.steps += len(pods)
         candidates = [(one, tiers[one.attributes]) for one in pods if one.attributes in tiers]
         units = units_of(self._occupants, candidates, tiers)
