@@ -62,6 +62,9 @@ class Grants:
         for pool, claims in self._claims(quotas).items():
             if self._taken(quotas, pool) + quotas.held(pool) + sum(one.gpus for one in claims) <= quotas.most[pool]:
                 self._granted.update(claims)
+            # What is non-preemptible in its user's words takes the quota from a replica.
+            room = quotas.most[pool] - self._taken(quotas, pool)
+            self._granted -= {one for one in claims if one.pods and one.gpus > room}
         # A rollout starts from what its service had.
         fixed = (one for one in gangs if one.workload.serves and self.is_fixed(one.workload))
         self._granted.update(claim for one in fixed for claim in _replicas(one))
