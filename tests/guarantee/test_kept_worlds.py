@@ -18,6 +18,16 @@ def world(nodes, queues, *story, **terms) -> Plan:
 
 
 WORLDS = {
+    "no further guest goes to spare a nominee that waits for a slow pod": world(
+        TWO_NODES,
+        (QueueSet("a", 5), QueueSet("b", 3), QueueSet("c", 0)),
+        Wish("guest", "Deployment", "default-queue", size=3, source="guest"),
+        Wish("slow", "Deployment", "b", size=2, linger=5000, surge=1),
+        Wish("gang", "Gang", "c", size=2),
+        ("roll", "slow"),
+        *[("restart", "")] * 2,
+        Wish("new", "Job", "a", gpus=2),
+    ),
     "a head stays if its worker alone makes room for a move": world(
         TWO_NODES,
         (QueueSet("a", 5), QueueSet("b", 2)),

@@ -32,7 +32,7 @@ from dra_scheduling.victims.eviction_units import (
     counted_units,
     occupants_of,
 )
-from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Budgets, Protections
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
@@ -349,7 +349,11 @@ class VictimSearch:
             is_settled = found is not NOT_TOGETHER and self._preemptor.is_monotone
         if is_settled:
             return found
-        return self._cheaper(search, units, found.cost if isinstance(found, Victims) else None) or found
+        if not isinstance(found, Victims):
+            return self._cheaper(search, units, None) or found
+        other = self._cheaper(search, units, found.cost)
+        # No further pod is evicted only to spare a nominee.
+        return found if other is None or _running(found) < _running(other) else other
 
     def _by_budgets(self, units: list[Unit]) -> list[Unit]:
         """Return the units without those that a budget forbids; if it may be violated, with these last."""
@@ -508,6 +512,10 @@ class VictimSearch:
                 stay = f"{STAYING} {place}: {in_short(staying, SHOWN)}"
                 forms = [forms[0], stay, f"{forms[0]}; {stay}", f"{forms[-1]}; {stay}"]
         return NoVictims(message=forms[-1], retry_at=self._protections.retry_at, searched=searched, forms=tuple(forms))
+
+
+def _running(found: Victims) -> set[Occupant]:
+    return {one for one in found.pods if one.attributes.state is OccupantState.RUNNING}
 
 
 def _with_surplus_for(gang: Unit, chosen: Iterable[Unit], units: Sequence[Unit]) -> list[Unit]:
