@@ -29,7 +29,8 @@ def world(**changes: Json) -> str:
 
 
 def placed(example: str, gpus: int) -> int:
-    node = world(nodes={"a": {"cpu": 4, "has": {"nvidia.com/gpu": gpus}}}, groups={}, pods={})
+    in_a_rack = {"cpu": 4, "has": {"nvidia.com/gpu": gpus}, "labels": {"example.com/rack": "1"}}
+    node = world(nodes={"a": in_a_rack}, groups={}, pods={})
     return len(json.loads(dra("simulate", "-", text=f"{node}\n---\n{example}").out)["bindRequests"])
 
 
