@@ -109,7 +109,7 @@ def test_the_readme_rounds_the_figures_of_the_page() -> None:
 
     assert f"{ours:.0f} % of the GPUs, where best fit allocates {best_fit:.0f} %" in readme
     assert f"about {sum(ratios) / 2:.1f} times as fast" in readme
-    assert f"about {seconds / 60:.0f} minutes to its first bind, and {mib / 1024:.0f} GiB" in readme
+    assert f"{seconds:.0f} seconds to its first bind, and {mib / 1024:.0f} GiB" in readme
 
 
 @pytest.fixture

@@ -1,10 +1,11 @@
-"""The tutorial's commands, as they are written, on an empty real API server."""
+"""The commands of the README and the tutorial, as they are written, on an empty real API server."""
 
 import json
 import os
 import re
 import subprocess
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -42,26 +43,61 @@ def as_the_empty_demo(plane: ControlPlane) -> ApiClient:
     return api
 
 
-def test_the_readme_starts_the_scheduler_as_the_tutorial_does() -> None:
-    lines = blocks("README.md", "sh")[1].splitlines()
+def shell_on(plane: ControlPlane, folder: Path, cache: Path) -> Callable[[str], str]:
+    """Return a function that runs a line in the folder, demands that it succeeds quietly, and returns its output."""
+    folders = (Path(program("kubectl")).parent, Path(sys.executable).parent, os.environ["PATH"])
+    variables = {"PATH": os.pathsep.join(map(str, folders)), "KUBECONFIG": str(plane.kubeconfig)}
 
-    assert [line.partition("#")[0].strip() for line in lines] == steps("Start the scheduler")
+    def shell(line: str) -> str:
+        environment = os.environ | variables | {"KUBECACHEDIR": str(cache)}
+        command = ("bash", "-o", "pipefail", "-c", line)
+        ended = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
+        assert ended.returncode == 0, f"{line}\n{ended.stdout}{ended.stderr}"
+        said = [one for one in ended.stderr.splitlines() if not (IS_OLD and "is not served" in one)]
+        assert said == []
+        return ended.stdout
+
+    return shell
+
+
+def test_the_readme_leads_to_a_reclaim_and_its_explanation(tmp_path: Path) -> None:
+    _, _, (*install, start), (*play, queues, events) = (
+        [line.partition("#")[0] for line in block.splitlines()] for block in blocks("README.md", "sh")
+    )
+    setting, *command = start.split()
+    manifests = blocks("README.md", "yaml")
+    for name, text in zip(("team-a.yaml", "team-b.yaml"), manifests, strict=True):
+        (tmp_path / name).write_text(text)
+    assert "".join(manifests).count("\n") < 60
+
+    with ControlPlane() as plane:
+        shell = shell_on(plane, tmp_path, tmp_path)
+        api = as_the_empty_demo(plane)
+        wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace="default"), "the default account")
+        for line in install:
+            shell(line)
+        operator = RunningOperator(
+            "laptop",
+            kubeconfig=plane.kubeconfig,
+            folder=tmp_path,
+            settings=dict([setting.split("=")]),
+            command=(sys.executable, "-m", *command),
+        )
+        with started(operator):
+            operator.wait_ready()
+            for line in play:
+                shell(line)
+
+            held = re.findall(r"^(team-.) +gpu +4 +unlimited +1 +\S+ +(\S+)", shell(f"{queues} -o table"), re.MULTILINE)
+            assert held == [("team-a", "4"), ("team-b", "4")]
+            wait_until(lambda: "Preempted" in str(api.items("v1/events", namespace="default")), "the Event")
+            said = shell(events)
+            assert [word for word in ("pod/train-", "notebook", "Reclaim") if word not in said] == []
 
 
 def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: Path) -> None:
     with ControlPlane() as plane:
-        folders = (Path(program("kubectl")).parent, Path(sys.executable).parent, os.environ["PATH"])
-        variables = {"PATH": os.pathsep.join(map(str, folders)), "KUBECONFIG": str(plane.kubeconfig)}
-
-        def shell(line: str) -> str:
-            environment = os.environ | variables | {"KUBECACHEDIR": str(tmp_path)}
-            command = ("bash", "-o", "pipefail", "-c", line)
-            ended = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
-            assert ended.returncode == 0, f"{line}\n{ended.stdout}{ended.stderr}"
-            said = [one for one in ended.stderr.splitlines() if not (IS_OLD and "is not served" in one)]
-            assert said == []
-            return ended.stdout
-
+        shell = shell_on(plane, ROOT, tmp_path)
         api = as_the_empty_demo(plane)
         shell(steps("Get a cluster")[-1])
         wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace="default"), "the default account")
