@@ -18,6 +18,7 @@ nav:
       - start/tutorial.md
       - start/trial.md
       - start/concepts.md
+      - start/bind-and-gate.md
   - Use:
       - use/web-view.md
       - use/devices.md
