@@ -57,6 +57,9 @@ nav:
       - reference/cli.md
       - reference/input-files.md
       - reference/settings.md
+      - reference/queue-fields.md
+      - reference/node-fields.md
+      - reference/record-fields.md
       - reference/metrics.md
       - reference/labels.md
       - reference/limits.md

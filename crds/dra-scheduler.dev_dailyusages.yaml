@@ -30,23 +30,37 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             status:
+              description: The totals of the day.
               type: object
               properties:
-                since: {type: string, format: date-time}
-                until: {type: string, format: date-time}
+                since:
+                  description: When counting began.
+                  type: string
+                  format: date-time
+                until:
+                  description: The time up to which is counted.
+                  type: string
+                  format: date-time
                 gapSeconds:
                   description: The time of long gaps in counting. Only pods that ran through a gap count for it.
                   type: integer
                   minimum: 0
                 entries:
+                  description: The totals by queue, namespace and model.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
                     type: object
                     properties:
-                      queue: {type: string}
-                      namespace: {type: string}
-                      model: {type: string}
+                      queue:
+                        description: The queue that was charged.
+                        type: string
+                      namespace:
+                        description: The namespace of the pods or claims.
+                        type: string
+                      model:
+                        description: The GPU model.
+                        type: string
                       deviceSeconds:
                         description: GPUs times seconds, between since and until.
                         type: number

@@ -33,19 +33,33 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             status:
+              description: The totals since counting began.
               type: object
               properties:
-                since: {type: string, format: date-time}
-                until: {type: string, format: date-time}
+                since:
+                  description: When counting began.
+                  type: string
+                  format: date-time
+                until:
+                  description: The time up to which is counted.
+                  type: string
+                  format: date-time
                 entries:
+                  description: The totals by queue, namespace and resource.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
                     type: object
                     properties:
-                      queue: {type: string}
-                      namespace: {type: string}
-                      resource: {type: string}
+                      queue:
+                        description: The queue that was charged.
+                        type: string
+                      namespace:
+                        description: The namespace of the pods or claims.
+                        type: string
+                      resource:
+                        description: The device resource, such as gpu.
+                        type: string
                       deviceSeconds:
                         description: Devices times seconds, between since and until.
                         type: number

@@ -31,9 +31,11 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
+              description: The holds of the node.
               type: object
               properties:
                 holds:
+                  description: The holds on this node.
                   type: array
                   items:
                     description: One hold. Its other fields describe the pod's room, its devices and its charge.
@@ -44,14 +46,22 @@ spec:
                       kind:
                         description: cooldown, fresh-node, leader, move, paused-size, queue-spec, quota, replacement or reservation.
                         type: string
-                      id: {type: string}
-                      node: {type: string}
-                      reason: {type: string}
+                      id:
+                        description: Identifies the hold.
+                        type: string
+                      node:
+                        description: The node on which it holds room.
+                        type: string
+                      reason:
+                        description: Why the room is held, for people.
+                        type: string
                       beneficiary:
                         description: Namespace, name and kind of the job or controller that may use it.
                         type: array
                         items: {type: string}
-                      subgroup: {type: string}
+                      subgroup:
+                        description: The subgroup of the beneficiary that may use it.
+                        type: string
                       until:
                         description: When it ends, in seconds since 1970. Without it only an event ends it.
                         type: number

@@ -55,6 +55,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
+              description: The machine, its offerings and its devices.
               type: object
               required: [offerings, capacity]
               x-kubernetes-validations:
@@ -105,6 +106,7 @@ spec:
                         type: string
                         enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt, Gte, Lte]
                       values:
+                        description: The values that the operator compares the label with.
                         type: array
                         x-kubernetes-list-type: atomic
                         items:
@@ -131,6 +133,7 @@ spec:
                     required: [zone, price]
                     properties:
                       zone:
+                        description: The zone, which the node has as topology.kubernetes.io/zone.
                         type: string
                         minLength: 1
                         maxLength: 63
@@ -252,6 +255,7 @@ spec:
                             fieldPath: .bindingFailureConditions
                         properties:
                           driver:
+                            description: The name of the DRA driver.
                             type: string
                             minLength: 1
                             maxLength: 63
@@ -277,23 +281,39 @@ spec:
                               minProperties: 1
                               maxProperties: 1
                               properties:
-                                int: {type: integer, format: int64}
-                                bool: {type: boolean}
-                                string: {type: string, maxLength: 64}
-                                version: {type: string, minLength: 5, maxLength: 64}
+                                int:
+                                  description: A whole number.
+                                  type: integer
+                                  format: int64
+                                bool:
+                                  description: True or false.
+                                  type: boolean
+                                string:
+                                  description: A string.
+                                  type: string
+                                  maxLength: 64
+                                version:
+                                  description: A semantic version.
+                                  type: string
+                                  minLength: 5
+                                  maxLength: 64
                                 ints:
+                                  description: A list of whole numbers.
                                   type: array
                                   maxItems: 48
                                   items: {type: integer, format: int64}
                                 bools:
+                                  description: A list of booleans.
                                   type: array
                                   maxItems: 48
                                   items: {type: boolean}
                                 strings:
+                                  description: A list of strings.
                                   type: array
                                   maxItems: 48
                                   items: {type: string, maxLength: 64}
                                 versions:
+                                  description: A list of semantic versions.
                                   type: array
                                   maxItems: 48
                                   items: {type: string, minLength: 5, maxLength: 64}
@@ -309,27 +329,44 @@ spec:
                                 minProperties: 1
                                 maxProperties: 1
                                 properties:
-                                  int: {type: integer, format: int64}
-                                  bool: {type: boolean}
-                                  string: {type: string, maxLength: 64}
-                                  version: {type: string, minLength: 5, maxLength: 64}
+                                  int:
+                                    description: A whole number.
+                                    type: integer
+                                    format: int64
+                                  bool:
+                                    description: True or false.
+                                    type: boolean
+                                  string:
+                                    description: A string.
+                                    type: string
+                                    maxLength: 64
+                                  version:
+                                    description: A semantic version.
+                                    type: string
+                                    minLength: 5
+                                    maxLength: 64
                                   ints:
+                                    description: A list of whole numbers.
                                     type: array
                                     maxItems: 48
                                     items: {type: integer, format: int64}
                                   bools:
+                                    description: A list of booleans.
                                     type: array
                                     maxItems: 48
                                     items: {type: boolean}
                                   strings:
+                                    description: A list of strings.
                                     type: array
                                     maxItems: 48
                                     items: {type: string, maxLength: 64}
                                   versions:
+                                    description: A list of semantic versions.
                                     type: array
                                     maxItems: 48
                                     items: {type: string, minLength: 5, maxLength: 64}
                           capacity:
+                            description: The capacities of each device by name, such as memory.
                             type: object
                             maxProperties: 32
                             additionalProperties:
@@ -337,6 +374,7 @@ spec:
                               required: [value]
                               properties:
                                 value:
+                                  description: The amount.
                                   anyOf:
                                     - {type: integer}
                                     - {type: string}
@@ -348,6 +386,7 @@ spec:
                                   type: object
                                   properties:
                                     default:
+                                      description: The amount for a request that names none.
                                       anyOf:
                                         - {type: integer}
                                         - {type: string}
@@ -355,6 +394,7 @@ spec:
                                       minimum: 0
                                       pattern: ^\+?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     validValues:
+                                      description: The amounts to which a request is rounded up.
                                       type: array
                                       maxItems: 10
                                       items:
@@ -365,10 +405,12 @@ spec:
                                         minimum: 0
                                         pattern: ^\+?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     validRange:
+                                      description: The range within which a request is rounded up.
                                       type: object
                                       required: [min]
                                       properties:
                                         min:
+                                          description: The smallest amount.
                                           anyOf:
                                             - {type: integer}
                                             - {type: string}
@@ -376,6 +418,7 @@ spec:
                                           minimum: 0
                                           pattern: ^\+?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         max:
+                                          description: The largest amount.
                                           anyOf:
                                             - {type: integer}
                                             - {type: string}
@@ -383,6 +426,7 @@ spec:
                                           minimum: 0
                                           pattern: ^\+?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         step:
+                                          description: The distance between two amounts, counted from min.
                                           anyOf:
                                             - {type: integer}
                                             - {type: string}
@@ -399,6 +443,7 @@ spec:
                               required: [counterSet, counters]
                               properties:
                                 counterSet:
+                                  description: The name of the counter set.
                                   type: string
                                   minLength: 1
                                   maxLength: 63
@@ -411,6 +456,7 @@ spec:
                                   x-kubernetes-list-type: set
                                   items: {type: string, minLength: 1, maxLength: 63}
                                 counters:
+                                  description: The amounts that a device takes, by counter.
                                   type: object
                                   minProperties: 1
                                   maxProperties: 32
@@ -419,6 +465,7 @@ spec:
                                     required: [value]
                                     properties:
                                       value:
+                                        description: The amount.
                                         anyOf:
                                           - {type: integer}
                                           - {type: string}
@@ -429,6 +476,7 @@ spec:
                             description: Whether several requests may share one device.
                             type: boolean
                           taints:
+                            description: The taints that each device is published with.
                             type: array
                             maxItems: 16
                             items:
@@ -436,15 +484,18 @@ spec:
                               required: [key, effect]
                               properties:
                                 key:
+                                  description: The key of the taint.
                                   type: string
                                   minLength: 1
                                   maxLength: 316
                                   pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                                 value:
+                                  description: The value of the taint.
                                   type: string
                                   maxLength: 63
                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 effect:
+                                  description: What happens to pods that do not tolerate it.
                                   type: string
                                   enum: [None, NoSchedule, NoExecute]
                           bindsToNode:
@@ -494,6 +545,7 @@ spec:
                                       minLength: 1
                                       maxLength: 96
                                     capacityMultiplier:
+                                      description: How much one unit of that capacity is.
                                       anyOf:
                                         - {type: integer}
                                         - {type: string}
@@ -514,6 +566,7 @@ spec:
                                   minProperties: 1
                                   properties:
                                     perPod:
+                                      description: The amount for each pod.
                                       anyOf:
                                         - {type: integer}
                                         - {type: string}
@@ -521,6 +574,7 @@ spec:
                                       minimum: 0
                                       pattern: ^\+?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     perContainer:
+                                      description: The amount for each container that uses the claim.
                                       anyOf:
                                         - {type: integer}
                                         - {type: string}
@@ -540,6 +594,7 @@ spec:
                             fieldPath: .name
                         properties:
                           driver:
+                            description: The name of the DRA driver.
                             type: string
                             minLength: 1
                             maxLength: 63
@@ -551,11 +606,13 @@ spec:
                             maxLength: 63
                             pattern: ^([a-z0-9]|\{index\})([-a-z0-9]|\{index\})*$
                           count:
+                            description: How many such sets there are.
                             type: integer
                             default: 1
                             minimum: 1
                             maximum: 512
                           counters:
+                            description: The amounts in each set, by counter.
                             type: object
                             minProperties: 1
                             maxProperties: 32
@@ -564,6 +621,7 @@ spec:
                               required: [value]
                               properties:
                                 value:
+                                  description: The amount.
                                   anyOf:
                                     - {type: integer}
                                     - {type: string}
@@ -585,6 +643,7 @@ spec:
                             maxLength: 96
                             pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*/[A-Za-z_][A-Za-z0-9_]{0,31}$
                           devices:
+                            description: The devices that will have the same value.
                             type: array
                             minItems: 1
                             maxItems: 64
@@ -597,6 +656,7 @@ spec:
                                   fieldPath: .name
                               properties:
                                 driver:
+                                  description: The name of the DRA driver.
                                   type: string
                                   minLength: 1
                                   maxLength: 63
@@ -618,27 +678,44 @@ spec:
                             minProperties: 1
                             maxProperties: 1
                             properties:
-                              int: {type: integer, format: int64}
-                              bool: {type: boolean}
-                              string: {type: string, maxLength: 64}
-                              version: {type: string, minLength: 5, maxLength: 64}
+                              int:
+                                description: A whole number.
+                                type: integer
+                                format: int64
+                              bool:
+                                description: True or false.
+                                type: boolean
+                              string:
+                                description: A string.
+                                type: string
+                                maxLength: 64
+                              version:
+                                description: A semantic version.
+                                type: string
+                                minLength: 5
+                                maxLength: 64
                               ints:
+                                description: A list of whole numbers.
                                 type: array
                                 maxItems: 48
                                 items: {type: integer, format: int64}
                               bools:
+                                description: A list of booleans.
                                 type: array
                                 maxItems: 48
                                 items: {type: boolean}
                               strings:
+                                description: A list of strings.
                                 type: array
                                 maxItems: 48
                                 items: {type: string, maxLength: 64}
                               versions:
+                                description: A list of semantic versions.
                                 type: array
                                 maxItems: 48
                                 items: {type: string, minLength: 5, maxLength: 64}
             status:
+              description: A summary of the type, and its recent failures.
               type: object
               properties:
                 deviceCount:
@@ -653,8 +730,12 @@ spec:
                     type: object
                     required: [driver]
                     properties:
-                      driver: {type: string}
-                      devices: {type: integer}
+                      driver:
+                        description: The name of the DRA driver.
+                        type: string
+                      devices:
+                        description: The number of its devices.
+                        type: integer
                 devices:
                   description: The same in one line.
                   type: string
@@ -685,8 +766,10 @@ spec:
                     required: [zone, capacityType]
                     properties:
                       zone:
+                        description: The zone of the offering.
                         type: string
                       capacityType:
+                        description: The capacity type of the offering.
                         type: string
                 registrationFailedOfferings:
                   description: The offerings that registrationRetryAfter is limited to. Without any it holds for the whole type.
@@ -696,8 +779,10 @@ spec:
                     required: [zone, capacityType]
                     properties:
                       zone:
+                        description: The zone of the offering.
                         type: string
                       capacityType:
+                        description: The capacity type of the offering.
                         type: string
                 launchFailures:
                   description: How often in a row the launch of a machine of the type failed or timed out. Offerings that
@@ -716,13 +801,16 @@ spec:
                     required: [zone, capacityType]
                     properties:
                       zone:
+                        description: The zone of the offering.
                         type: string
                       capacityType:
+                        description: The capacity type of the offering.
                         type: string
                 launchFailureMessage:
                   description: Why the last launch failed, in the provider's words.
                   type: string
                 conditions:
+                  description: Whether the type is valid.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -731,16 +819,29 @@ spec:
                     required: [type, status, lastTransitionTime]
                     properties:
                       type:
+                        description: What the condition is about.
                         type: string
                         maxLength: 316
                         pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                       status:
+                        description: True, False or Unknown.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
+                        description: The cause, as one word for programs.
                         type: string
                         maxLength: 1024
                         pattern: ^([A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?|)$
-                      message: {type: string, maxLength: 32768}
-                      lastTransitionTime: {type: string, format: date-time}
-                      observedGeneration: {type: integer, format: int64, minimum: 0}
+                      message:
+                        description: The cause, as a sentence for people.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
+                      observedGeneration:
+                        description: The generation of the object that the condition is about.
+                        type: integer
+                        format: int64
+                        minimum: 0

@@ -36,6 +36,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
+              description: How past usage counts.
               type: object
               default: {}
               properties:
@@ -58,11 +59,16 @@ spec:
               description: Decayed sums by resource, in cores, bytes or devices times seconds.
               type: object
               properties:
-                lastUpdateTime: {type: string, format: date-time}
+                lastUpdateTime:
+                  description: The time to which the sums are decayed.
+                  type: string
+                  format: date-time
                 capacity:
+                  description: The cluster's capacity, by resource.
                   type: object
                   additionalProperties: {type: number}
                 queues:
+                  description: The usage, by queue and resource.
                   type: object
                   additionalProperties:
                     type: object

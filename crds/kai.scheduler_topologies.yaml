@@ -32,6 +32,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
+              description: The hierarchy.
               type: object
               required: [levels]
               properties:

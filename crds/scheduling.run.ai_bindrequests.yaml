@@ -81,6 +81,7 @@ spec:
                   maxLength: 253
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                 receivedResourceType:
+                  description: The kind of share in KAI's terms. Regular means whole devices.
                   type: string
                   enum: ['', Regular, Fraction, MigInstance]
                 receivedGPU:
@@ -108,8 +109,14 @@ spec:
                   items:
                     type: object
                     properties:
-                      id: {type: string, maxLength: 253}
-                      computeSharingMode: {type: string, enum: [time-slicing, sm-sharing]}
+                      id:
+                        description: The ID of the group.
+                        type: string
+                        maxLength: 253
+                      computeSharingMode:
+                        description: How the pods of the group share the compute of the GPU.
+                        type: string
+                        enum: [time-slicing, sm-sharing]
                 resourceClaimAllocations:
                   description: The allocation of each claim of the pod.
                   type: array
@@ -155,14 +162,17 @@ spec:
                                       maxLength: 127
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?$
                                     driver:
+                                      description: The name of the DRA driver.
                                       type: string
                                       maxLength: 63
                                       pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                                     pool:
+                                      description: The pool of the device.
                                       type: string
                                       maxLength: 253
                                       pattern: ^[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$
                                     device:
+                                      description: The name of the device in its pool.
                                       type: string
                                       maxLength: 63
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -180,7 +190,10 @@ spec:
                                           - {type: string}
                                         x-kubernetes-int-or-string: true
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
-                                    adminAccess: {type: boolean}
+                                    adminAccess:
+                                      description: Whether the device is allocated for administrative access, which does
+                                        not use it up.
+                                      type: boolean
                                     tolerations:
                                       description: Device taints that are tolerated.
                                       type: array
@@ -194,15 +207,22 @@ spec:
                                             type: string
                                             maxLength: 317
                                           operator:
+                                            description: Exists tolerates every value, Equal only the given one.
                                             type: string
                                             default: Equal
                                             enum: [Equal, Exists]
-                                          value: {type: string, maxLength: 63}
+                                          value:
+                                            description: The value of the taint.
+                                            type: string
+                                            maxLength: 63
                                           effect:
                                             description: Empty means every effect.
                                             type: string
                                             enum: ['', None, NoSchedule, NoExecute]
-                                          tolerationSeconds: {type: integer, format: int64}
+                                          tolerationSeconds:
+                                            description: How long a NoExecute taint is tolerated. For ever if omitted.
+                                            type: integer
+                                            format: int64
                                     bindingConditions:
                                       description: Conditions that must hold before the pod is bound.
                                       type: array
@@ -233,6 +253,7 @@ spec:
                                   required: [source]
                                   properties:
                                     source:
+                                      description: Whether it comes from the DeviceClass or from the claim.
                                       type: string
                                       enum: [FromClass, FromClaim]
                                     requests:
@@ -247,10 +268,12 @@ spec:
                                       required: [driver, parameters]
                                       properties:
                                         driver:
+                                          description: The name of the DRA driver.
                                           type: string
                                           maxLength: 63
                                           pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                                         parameters:
+                                          description: The parameters.
                                           type: object
                                           x-kubernetes-preserve-unknown-fields: true
                           nodeSelector:
@@ -260,6 +283,7 @@ spec:
                             x-kubernetes-map-type: atomic
                             properties:
                               nodeSelectorTerms:
+                                description: A node must match one of these terms.
                                 type: array
                                 x-kubernetes-list-type: atomic
                                 items:
@@ -267,32 +291,42 @@ spec:
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
+                                      description: Requirements on the node's labels.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
+                                          key:
+                                            description: The label.
+                                            type: string
                                           operator:
+                                            description: How the label relates to the values.
                                             type: string
                                             enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]
                                           values:
+                                            description: The values to compare with.
                                             type: array
                                             x-kubernetes-list-type: atomic
                                             items: {type: string}
                                     matchFields:
+                                      description: Requirements on the node's fields.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
+                                          key:
+                                            description: The field.
+                                            type: string
                                           operator:
+                                            description: How the field relates to the values.
                                             type: string
                                             enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]
                                           values:
+                                            description: The values to compare with.
                                             type: array
                                             x-kubernetes-list-type: atomic
                                             items: {type: string}
@@ -340,14 +374,17 @@ spec:
                                     maxLength: 127
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?$
                                   driver:
+                                    description: The name of the DRA driver.
                                     type: string
                                     maxLength: 63
                                     pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                                   pool:
+                                    description: The pool of the device.
                                     type: string
                                     maxLength: 253
                                     pattern: ^[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$
                                   device:
+                                    description: The name of the device in its pool.
                                     type: string
                                     maxLength: 63
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -365,7 +402,10 @@ spec:
                                         - {type: string}
                                       x-kubernetes-int-or-string: true
                                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
-                                  adminAccess: {type: boolean}
+                                  adminAccess:
+                                    description: Whether the device is allocated for administrative access, which does
+                                      not use it up.
+                                    type: boolean
                                   tolerations:
                                     description: Device taints that are tolerated.
                                     type: array
@@ -379,15 +419,22 @@ spec:
                                           type: string
                                           maxLength: 317
                                         operator:
+                                          description: Exists tolerates every value, Equal only the given one.
                                           type: string
                                           default: Equal
                                           enum: [Equal, Exists]
-                                        value: {type: string, maxLength: 63}
+                                        value:
+                                          description: The value of the taint.
+                                          type: string
+                                          maxLength: 63
                                         effect:
                                           description: Empty means every effect.
                                           type: string
                                           enum: ['', None, NoSchedule, NoExecute]
-                                        tolerationSeconds: {type: integer, format: int64}
+                                        tolerationSeconds:
+                                          description: How long a NoExecute taint is tolerated. For ever if omitted.
+                                          type: integer
+                                          format: int64
                                   bindingConditions:
                                     description: Conditions that must hold before the pod is bound.
                                     type: array
@@ -418,6 +465,7 @@ spec:
                                 required: [source]
                                 properties:
                                   source:
+                                    description: Whether it comes from the DeviceClass or from the claim.
                                     type: string
                                     enum: [FromClass, FromClaim]
                                   requests:
@@ -432,10 +480,12 @@ spec:
                                     required: [driver, parameters]
                                     properties:
                                       driver:
+                                        description: The name of the DRA driver.
                                         type: string
                                         maxLength: 63
                                         pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                                       parameters:
+                                        description: The parameters.
                                         type: object
                                         x-kubernetes-preserve-unknown-fields: true
                         nodeSelector:
@@ -445,6 +495,7 @@ spec:
                           x-kubernetes-map-type: atomic
                           properties:
                             nodeSelectorTerms:
+                              description: A node must match one of these terms.
                               type: array
                               x-kubernetes-list-type: atomic
                               items:
@@ -452,32 +503,42 @@ spec:
                                 x-kubernetes-map-type: atomic
                                 properties:
                                   matchExpressions:
+                                    description: Requirements on the node's labels.
                                     type: array
                                     x-kubernetes-list-type: atomic
                                     items:
                                       type: object
                                       required: [key, operator]
                                       properties:
-                                        key: {type: string}
+                                        key:
+                                          description: The label.
+                                          type: string
                                         operator:
+                                          description: How the label relates to the values.
                                           type: string
                                           enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]
                                         values:
+                                          description: The values to compare with.
                                           type: array
                                           x-kubernetes-list-type: atomic
                                           items: {type: string}
                                   matchFields:
+                                    description: Requirements on the node's fields.
                                     type: array
                                     x-kubernetes-list-type: atomic
                                     items:
                                       type: object
                                       required: [key, operator]
                                       properties:
-                                        key: {type: string}
+                                        key:
+                                          description: The field.
+                                          type: string
                                         operator:
+                                          description: How the field relates to the values.
                                           type: string
                                           enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]
                                         values:
+                                          description: The values to compare with.
                                           type: array
                                           x-kubernetes-list-type: atomic
                                           items: {type: string}
@@ -500,6 +561,7 @@ spec:
                             message: exactly one of exactly and firstAvailable is needed
                         properties:
                           name:
+                            description: The name of the request.
                             type: string
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -509,6 +571,7 @@ spec:
                             required: [deviceClassName]
                             properties:
                               deviceClassName:
+                                description: The DeviceClass of the devices.
                                 type: string
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -522,15 +585,26 @@ spec:
                                   required: [cel]
                                   properties:
                                     cel:
+                                      description: A selector in CEL.
                                       type: object
                                       required: [expression]
                                       properties:
-                                        expression: {type: string, maxLength: 10240}
+                                        expression:
+                                          description: An expression that is true for the wanted devices.
+                                          type: string
+                                          maxLength: 10240
                               allocationMode:
+                                description: ExactCount asks for count devices, All for all that match.
                                 type: string
                                 enum: [ExactCount, All]
-                              count: {type: integer, format: int64, minimum: 0}
-                              adminAccess: {type: boolean}
+                              count:
+                                description: The number of devices.
+                                type: integer
+                                format: int64
+                                minimum: 0
+                              adminAccess:
+                                description: Whether the request is for administrative access.
+                                type: boolean
                               tolerations:
                                 description: Device taints that are tolerated.
                                 type: array
@@ -544,15 +618,22 @@ spec:
                                       type: string
                                       maxLength: 317
                                     operator:
+                                      description: Exists tolerates every value, Equal only the given one.
                                       type: string
                                       default: Equal
                                       enum: [Equal, Exists]
-                                    value: {type: string, maxLength: 63}
+                                    value:
+                                      description: The value of the taint.
+                                      type: string
+                                      maxLength: 63
                                     effect:
                                       description: Empty means every effect.
                                       type: string
                                       enum: ['', None, NoSchedule, NoExecute]
-                                    tolerationSeconds: {type: integer, format: int64}
+                                    tolerationSeconds:
+                                      description: How long a NoExecute taint is tolerated. For ever if omitted.
+                                      type: integer
+                                      format: int64
                               derivedAttributes:
                                 description: Attributes that an expression gives to each device.
                                 type: array
@@ -562,8 +643,14 @@ spec:
                                   type: object
                                   required: [name, expression]
                                   properties:
-                                    name: {type: string, maxLength: 317}
-                                    expression: {type: string, maxLength: 10240}
+                                    name:
+                                      description: The name of the attribute.
+                                      type: string
+                                      maxLength: 317
+                                    expression:
+                                      description: The CEL expression that computes it.
+                                      type: string
+                                      maxLength: 10240
                               capacity:
                                 description: What is wanted of a device that can be allocated several times.
                                 type: object
@@ -589,10 +676,12 @@ spec:
                               required: [name, deviceClassName]
                               properties:
                                 name:
+                                  description: The name of the alternative.
                                   type: string
                                   maxLength: 63
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 deviceClassName:
+                                  description: The DeviceClass of the devices.
                                   type: string
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -606,14 +695,23 @@ spec:
                                     required: [cel]
                                     properties:
                                       cel:
+                                        description: A selector in CEL.
                                         type: object
                                         required: [expression]
                                         properties:
-                                          expression: {type: string, maxLength: 10240}
+                                          expression:
+                                            description: An expression that is true for the wanted devices.
+                                            type: string
+                                            maxLength: 10240
                                 allocationMode:
+                                  description: ExactCount asks for count devices, All for all that match.
                                   type: string
                                   enum: [ExactCount, All]
-                                count: {type: integer, format: int64, minimum: 0}
+                                count:
+                                  description: The number of devices.
+                                  type: integer
+                                  format: int64
+                                  minimum: 0
                                 tolerations:
                                   description: Device taints that are tolerated.
                                   type: array
@@ -627,15 +725,22 @@ spec:
                                         type: string
                                         maxLength: 317
                                       operator:
+                                        description: Exists tolerates every value, Equal only the given one.
                                         type: string
                                         default: Equal
                                         enum: [Equal, Exists]
-                                      value: {type: string, maxLength: 63}
+                                      value:
+                                        description: The value of the taint.
+                                        type: string
+                                        maxLength: 63
                                       effect:
                                         description: Empty means every effect.
                                         type: string
                                         enum: ['', None, NoSchedule, NoExecute]
-                                      tolerationSeconds: {type: integer, format: int64}
+                                      tolerationSeconds:
+                                        description: How long a NoExecute taint is tolerated. For ever if omitted.
+                                        type: integer
+                                        format: int64
                                 derivedAttributes:
                                   description: Attributes that an expression gives to each device.
                                   type: array
@@ -645,8 +750,14 @@ spec:
                                     type: object
                                     required: [name, expression]
                                     properties:
-                                      name: {type: string, maxLength: 317}
-                                      expression: {type: string, maxLength: 10240}
+                                      name:
+                                        description: The name of the attribute.
+                                        type: string
+                                        maxLength: 317
+                                      expression:
+                                        description: The CEL expression that computes it.
+                                        type: string
+                                        maxLength: 10240
                                 capacity:
                                   description: What is wanted of a device that can be allocated several times.
                                   type: object
@@ -673,14 +784,17 @@ spec:
                         required: [containerName, resourceName, requestName]
                         properties:
                           containerName:
+                            description: The container.
                             type: string
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           resourceName:
+                            description: The extended resource that it asks for.
                             type: string
                             maxLength: 317
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?/[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                           requestName:
+                            description: The entry of deviceRequests that serves it.
                             type: string
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -694,7 +808,10 @@ spec:
                     type: object
                     required: [resourceClaimName]
                     properties:
-                      resourceClaimName: {type: string, maxLength: 253}
+                      resourceClaimName:
+                        description: The name of the ResourceClaim.
+                        type: string
+                        maxLength: 253
                       containers:
                         description: The containers that use the claim.
                         type: array
@@ -711,8 +828,12 @@ spec:
                           type: object
                           required: [name, quantity]
                           properties:
-                            name: {type: string, maxLength: 317}
+                            name:
+                              description: The resource of the node, such as cpu.
+                              type: string
+                              maxLength: 317
                             quantity:
+                              description: The amount.
                               anyOf:
                                 - {type: integer}
                                 - {type: string}
@@ -728,14 +849,19 @@ spec:
                           type: object
                           required: [name]
                           properties:
-                            name: {type: string, maxLength: 317}
+                            name:
+                              description: The resource of the node, such as cpu.
+                              type: string
+                              maxLength: 317
                             perPod:
+                              description: The amount for each pod.
                               anyOf:
                                 - {type: integer}
                                 - {type: string}
                               x-kubernetes-int-or-string: true
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             perContainer:
+                              description: The amount for each container that uses the claim.
                               anyOf:
                                 - {type: integer}
                                 - {type: string}
@@ -775,7 +901,10 @@ spec:
                     type: object
                     required: [zone, amount]
                     properties:
-                      zone: {type: string, maxLength: 253}
+                      zone:
+                        description: The name of the zone.
+                        type: string
+                        maxLength: 253
                       amount:
                         description: By name of the resource.
                         type: object
@@ -809,10 +938,13 @@ spec:
                         required: [namespace, name, uid]
                         properties:
                           namespace:
+                            description: The namespace of the pod.
                             type: string
                           name:
+                            description: The name of the pod.
                             type: string
                           uid:
+                            description: The UID of the pod. Another pod of that name is not evicted.
                             type: string
                           reason:
                             description: Why this pod has to go, if not for the reason of the promise.

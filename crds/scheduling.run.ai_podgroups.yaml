@@ -41,6 +41,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
+              description: The minimum, queue and placement of the group.
               type: object
               x-kubernetes-validations:
                 - &one-minimum
@@ -97,6 +98,7 @@ spec:
                         message: a subgroup cannot be its own parent
                     properties:
                       name:
+                        description: The name of the subgroup.
                         type: string
                         maxLength: 253
                         pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'
@@ -124,6 +126,7 @@ spec:
                   format: int32
                   enum: [-1, 1]
             status:
+              description: Whether the group runs, and why not.
               type: object
               properties:
                 conditions:
@@ -132,38 +135,77 @@ spec:
                   items:
                     type: object
                     properties:
-                      type: {type: string}
-                      status: {type: string}
-                      reason: {type: string}
-                      message: {type: string}
-                      transitionID: {type: string}
-                      lastTransitionTime: {type: string, format: date-time}
+                      type:
+                        description: What the condition is about.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      reason:
+                        description: The cause, as one word for programs.
+                        type: string
+                      message:
+                        description: The cause, as a sentence for people.
+                        type: string
+                      transitionID:
+                        description: KAI's counter of the changes of conditions.
+                        type: string
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
                 schedulingConditions:
                   description: Why the group waits, in the form that tools for KAI read.
                   type: array
                   items:
                     type: object
                     properties:
-                      type: {type: string}
-                      status: {type: string}
-                      nodePool: {type: string}
-                      reason: {type: string}
-                      message: {type: string}
-                      transitionID: {type: string}
-                      lastTransitionTime: {type: string, format: date-time}
+                      type:
+                        description: What the condition is about.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      nodePool:
+                        description: The node pool, in the sense of KAI, in which the group was tried.
+                        type: string
+                      reason:
+                        description: The cause, as one word for programs.
+                        type: string
+                      message:
+                        description: The cause, as a sentence for people.
+                        type: string
+                      transitionID:
+                        description: KAI's counter of the changes of conditions.
+                        type: string
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
                       reasons:
+                        description: The causes one by one.
                         type: array
                         items:
                           type: object
                           properties:
-                            reason: {type: string}
-                            message: {type: string}
-                            details: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                            reason:
+                              description: The cause, as one word for programs.
+                              type: string
+                            message:
+                              description: The cause, as a sentence for people.
+                              type: string
+                            details:
+                              description: Figures that KAI adds to the cause.
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
                 schedulingState:
                   description: The pods of a semi-preemptible group that KAI protects. Only KAI writes and reads it.
                   type: object
                   properties:
-                    corePods: {type: array, items: {type: string}}
+                    corePods:
+                      description: The names of the pods.
+                      type: array
+                      items: {type: string}
                 line:
                   description: Its place while it waits. Small changes are not written.
                   type: object
@@ -183,11 +225,18 @@ spec:
                   description: The group's part of its queue's figures.
                   type: object
                   properties:
-                    requested: &amounts
+                    requested:
+                      description: The allocation plus what pending pods ask for.
                       type: object
-                      additionalProperties:
+                      additionalProperties: &quantity
                         x-kubernetes-int-or-string: true
                         anyOf: [{type: integer}, {type: string}]
                         pattern: '^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$'
-                    allocated: *amounts
-                    allocatedNonPreemptible: *amounts
+                    allocated:
+                      description: What the group is charged for.
+                      type: object
+                      additionalProperties: *quantity
+                    allocatedNonPreemptible:
+                      description: The part of the allocation that may not be evicted.
+                      type: object
+                      additionalProperties: *quantity

@@ -9,6 +9,7 @@ from typing import Any
 
 import yaml
 
+from dra_operating.crd_pages import crd_pages, definitions
 from dra_operator.__main__ import DEFAULTS
 from dra_operator.alerts import ALERTS, Alert
 from dra_operator.metrics import METRICS, PREFIX, Metric
@@ -134,8 +135,7 @@ def rules() -> str:
 def crd_schemas() -> str:
     """The schemas of our own kinds as `dra` carries them, by `apiVersion Kind`, without what only people read."""
     found = {}
-    for path in sorted((ROOT / "crds").glob("*.yaml")):
-        spec = yaml.load(path.read_text(), yaml.CSafeLoader)["spec"]
+    for spec in definitions().values():
         for version in spec["versions"]:
             kind = f"{spec['group']}/{version['name']} {spec['names']['kind']}"
             found[kind] = _undescribed(version["schema"]["openAPIV3Schema"])
@@ -158,6 +158,7 @@ def generated() -> Mapping[Path, str]:
         SCRAPING: scraping(),
         RULES: rules(),
         CRD_SCHEMAS: crd_schemas(),
+        **crd_pages(),
     }
 
 

@@ -31,16 +31,25 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
+              description: The job and its evictions.
               type: object
               properties:
                 job:
                   description: The group, else the controller of the pods, else the pod.
                   type: object
                   properties:
-                    apiVersion: {type: string}
-                    kind: {type: string}
-                    name: {type: string}
-                    uid: {type: string}
+                    apiVersion:
+                      description: Its API version.
+                      type: string
+                    kind:
+                      description: Its kind.
+                      type: string
+                    name:
+                      description: Its name.
+                      type: string
+                    uid:
+                      description: Its UID.
+                      type: string
                 evictions:
                   description: When the job was evicted in what may be a loop, within an hour of the last time.
                   type: array
@@ -75,7 +84,9 @@ spec:
                   description: The job has outrun its queue's maxRunTime.
                   type: object
                   properties:
-                    uid: {type: string}
+                    uid:
+                      description: The UID of the job that has overrun.
+                      type: string
                     time:
                       description: When an Event last reported that.
                       type: string
@@ -92,7 +103,10 @@ spec:
                       record:
                         description: The namespace and name of that job's EvictionRecord.
                         type: string
-                      time: {type: string, format: date-time}
+                      time:
+                        description: When the job was evicted for that one.
+                        type: string
+                        format: date-time
                       isInTurn:
                         description: Whether that job had been evicted for this one before.
                         type: boolean
@@ -104,9 +118,16 @@ spec:
                       description: That job, as in evictedFor.
                       type: object
                       properties:
-                        record: {type: string}
-                        time: {type: string, format: date-time}
-                        isInTurn: {type: boolean}
+                        record:
+                          description: The namespace and name of that job's EvictionRecord.
+                          type: string
+                        time:
+                          description: When the job was evicted for that one.
+                          type: string
+                          format: date-time
+                        isInTurn:
+                          description: Whether that job had been evicted for this one before.
+                          type: boolean
                     pods:
                       description: The namespace and name of some of its pods.
                       type: array
@@ -135,9 +156,15 @@ spec:
                   description: Whether a gang has been ready, or else how often it was freed. See DRA_READY_SECONDS.
                   type: object
                   properties:
-                    kind: {type: string}
-                    name: {type: string}
-                    uid: {type: string}
+                    kind:
+                      description: The kind of the gang.
+                      type: string
+                    name:
+                      description: The name of the gang.
+                      type: string
+                    uid:
+                      description: The UID of the gang.
+                      type: string
                     wasReady:
                       description: Such a gang is never freed.
                       type: boolean

@@ -91,11 +91,18 @@ spec:
                   required: [group, kind, name]
                   properties:
                     group:
+                      description: The API group of the node class.
                       type: string
                       minLength: 1
                       pattern: ^[^/]*$
-                    kind: {type: string, minLength: 1}
-                    name: {type: string, minLength: 1}
+                    kind:
+                      description: The kind of the node class.
+                      type: string
+                      minLength: 1
+                    name:
+                      description: The name of the node class.
+                      type: string
+                      minLength: 1
                 requirements:
                   description: What the labels of the node may be.
                   type: array
@@ -123,6 +130,7 @@ spec:
                         type: string
                         enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt, Gte, Lte]
                       values:
+                        description: The values that the operator compares the label with.
                         type: array
                         x-kubernetes-list-type: atomic
                         items:
@@ -152,16 +160,22 @@ spec:
                     required: [key, effect]
                     properties:
                       key:
+                        description: The key of the taint.
                         type: string
                         minLength: 1
                         pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                       value:
+                        description: The value of the taint.
                         type: string
                         pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                       effect:
+                        description: What happens to pods that do not tolerate it.
                         type: string
                         enum: [NoSchedule, PreferNoSchedule, NoExecute]
-                      timeAdded: {type: string, format: date-time}
+                      timeAdded:
+                        description: When the taint was added.
+                        type: string
+                        format: date-time
                 startupTaints:
                   description: Taints that the node has at first and that somebody takes away; pods need not tolerate
                     them.
@@ -171,16 +185,22 @@ spec:
                     required: [key, effect]
                     properties:
                       key:
+                        description: The key of the taint.
                         type: string
                         minLength: 1
                         pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                       value:
+                        description: The value of the taint.
                         type: string
                         pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                       effect:
+                        description: What happens to pods that do not tolerate it.
                         type: string
                         enum: [NoSchedule, PreferNoSchedule, NoExecute]
-                      timeAdded: {type: string, format: date-time}
+                      timeAdded:
+                        description: When the taint was added.
+                        type: string
+                        format: date-time
                 expireAfter:
                   description: How long a node lives, counted from its creation, or Never.
                   type: string
@@ -192,6 +212,7 @@ spec:
                   type: string
                   pattern: ^([0-9]+(s|m|h))+$
                 resources:
+                  description: The resources that the pods planned for the node need.
                   type: object
                   properties:
                     requests:
@@ -207,10 +228,17 @@ spec:
               description: What has become of it.
               type: object
               properties:
-                nodeName: {type: string}
-                providerID: {type: string}
-                imageID: {type: string}
+                nodeName:
+                  description: The name of the node, once it has registered.
+                  type: string
+                providerID:
+                  description: The provider's ID of the machine, which the node has as spec.providerID.
+                  type: string
+                imageID:
+                  description: The image that the machine was launched from.
+                  type: string
                 capacity:
+                  description: The resources that the node is expected to have in all.
                   type: object
                   additionalProperties:
                     anyOf:
@@ -219,6 +247,7 @@ spec:
                     x-kubernetes-int-or-string: true
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 allocatable:
+                  description: The resources that the node is expected to offer to pods.
                   type: object
                   additionalProperties:
                     anyOf:
@@ -231,6 +260,7 @@ spec:
                   type: string
                   format: date-time
                 conditions:
+                  description: Ready, the conditions that it depends on, and any faults.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -239,16 +269,29 @@ spec:
                     required: [type, status, lastTransitionTime]
                     properties:
                       type:
+                        description: What the condition is about.
                         type: string
                         maxLength: 316
                         pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                       status:
+                        description: True, False or Unknown.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
+                        description: The cause, as one word for programs.
                         type: string
                         maxLength: 1024
                         pattern: ^([A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?|)$
-                      message: {type: string, maxLength: 32768}
-                      lastTransitionTime: {type: string, format: date-time}
-                      observedGeneration: {type: integer, format: int64, minimum: 0}
+                      message:
+                        description: The cause, as a sentence for people.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
+                      observedGeneration:
+                        description: The generation of the object that the condition is about.
+                        type: integer
+                        format: int64
+                        minimum: 0

@@ -57,6 +57,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
+              description: The nodes that the pool may have.
               type: object
               required: [template]
               x-kubernetes-validations:
@@ -73,12 +74,15 @@ spec:
                   required: [spec]
                   properties:
                     metadata:
+                      description: The labels and annotations of each NodeClaim.
                       type: object
                       properties:
                         annotations:
+                          description: The annotations of each NodeClaim.
                           type: object
                           additionalProperties: {type: string}
                         labels:
+                          description: The labels of each NodeClaim and its node.
                           type: object
                           maxProperties: 100
                           additionalProperties:
@@ -97,6 +101,7 @@ spec:
                               rule: >-
                                 self.all(x, x != "kubernetes.io/hostname")
                     spec:
+                      description: The spec that each NodeClaim starts from.
                       type: object
                       required: [nodeClassRef, requirements]
                       properties:
@@ -108,11 +113,18 @@ spec:
                           required: [group, kind, name]
                           properties:
                             group:
+                              description: The API group of the node class.
                               type: string
                               minLength: 1
                               pattern: ^[^/]*$
-                            kind: {type: string, minLength: 1}
-                            name: {type: string, minLength: 1}
+                            kind:
+                              description: The kind of the node class.
+                              type: string
+                              minLength: 1
+                            name:
+                              description: The name of the node class.
+                              type: string
+                              minLength: 1
                           x-kubernetes-validations:
                             - message: nodeClassRef.group is immutable
                               rule: self.group == oldSelf.group
@@ -148,6 +160,7 @@ spec:
                                 type: string
                                 enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt, Gte, Lte]
                               values:
+                                description: The values that the operator compares the label with.
                                 type: array
                                 x-kubernetes-list-type: atomic
                                 items:
@@ -178,16 +191,22 @@ spec:
                             required: [key, effect]
                             properties:
                               key:
+                                description: The key of the taint.
                                 type: string
                                 minLength: 1
                                 pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                               value:
+                                description: The value of the taint.
                                 type: string
                                 pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                               effect:
+                                description: What happens to pods that do not tolerate it.
                                 type: string
                                 enum: [NoSchedule, PreferNoSchedule, NoExecute]
-                              timeAdded: {type: string, format: date-time}
+                              timeAdded:
+                                description: When the taint was added.
+                                type: string
+                                format: date-time
                         startupTaints:
                           description: Taints that the node has at first and that somebody takes away; pods need not
                             tolerate them.
@@ -197,16 +216,22 @@ spec:
                             required: [key, effect]
                             properties:
                               key:
+                                description: The key of the taint.
                                 type: string
                                 minLength: 1
                                 pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                               value:
+                                description: The value of the taint.
                                 type: string
                                 pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
                               effect:
+                                description: What happens to pods that do not tolerate it.
                                 type: string
                                 enum: [NoSchedule, PreferNoSchedule, NoExecute]
-                              timeAdded: {type: string, format: date-time}
+                              timeAdded:
+                                description: When the taint was added.
+                                type: string
+                                format: date-time
                         expireAfter:
                           description: How long a node lives, counted from its creation, or Never.
                           type: string
@@ -229,6 +254,7 @@ spec:
                       default: 0s
                       pattern: ^(([0-9]+(s|m|h))+|Never)$
                     consolidationPolicy:
+                      description: Whether only empty nodes are removed, or underutilized ones too.
                       type: string
                       default: WhenEmptyOrUnderutilized
                       enum: [WhenEmpty, WhenEmptyOrUnderutilized, Balanced]
@@ -285,6 +311,7 @@ spec:
                   format: int64
                   minimum: 0
             status:
+              description: The nodes that the pool has.
               type: object
               properties:
                 resources:
@@ -301,9 +328,11 @@ spec:
                   type: integer
                   format: int64
                 nodeClassObservedGeneration:
+                  description: The generation of the node class that Karpenter last saw.
                   type: integer
                   format: int64
                 conditions:
+                  description: Ready, the conditions that it depends on, and any faults.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -312,16 +341,29 @@ spec:
                     required: [type, status, lastTransitionTime]
                     properties:
                       type:
+                        description: What the condition is about.
                         type: string
                         maxLength: 316
                         pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                       status:
+                        description: True, False or Unknown.
                         type: string
                         enum: ['True', 'False', Unknown]
                       reason:
+                        description: The cause, as one word for programs.
                         type: string
                         maxLength: 1024
                         pattern: ^([A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?|)$
-                      message: {type: string, maxLength: 32768}
-                      lastTransitionTime: {type: string, format: date-time}
-                      observedGeneration: {type: integer, format: int64, minimum: 0}
+                      message:
+                        description: The cause, as a sentence for people.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
+                      observedGeneration:
+                        description: The generation of the object that the condition is about.
+                        type: integer
+                        format: int64
+                        minimum: 0

@@ -46,6 +46,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
+              description: The quotas and policies of the queue.
               type: object
               properties:
                 displayName:
@@ -100,6 +101,8 @@ spec:
                   maxLength: 32
                   x-kubernetes-validations: *runTime
                 resources:
+                  description: The quotas of GPUs, CPU and memory. If omitted, the queue has no quota, no limit and a
+                    weight of 1.
                   type: object
                   properties:
                     gpu:
@@ -174,7 +177,11 @@ spec:
                               type: object
                               required: [expression]
                               properties:
-                                expression: {type: string, minLength: 1, maxLength: 10240}
+                                expression:
+                                  description: An expression that is true for the wanted devices.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 10240
                       capacity:
                         description: A share of a device counts the part of this capacity that it consumes.
                         type: string
@@ -201,6 +208,7 @@ spec:
               type: object
               properties:
                 childQueues:
+                  description: The queues that name this one as their parent.
                   type: array
                   items: {type: string}
                 allocated:
@@ -226,9 +234,15 @@ spec:
                   description: The figures for GPUs as rounded decimals, for people. Programs read the quantities.
                   type: object
                   properties:
-                    fairShare: {type: string}
-                    allocated: {type: string}
-                    requested: {type: string}
+                    fairShare:
+                      description: The fair share.
+                      type: string
+                    allocated:
+                      description: What the queue is charged for.
+                      type: string
+                    requested:
+                      description: The allocation plus what pending pods ask for.
+                      type: string
                     setting:
                       description: The scheduler's DRA_GPU, unless that is the default. The command line counts by it.
                       type: string
@@ -237,7 +251,10 @@ spec:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
-                    lastUpdateTime: {type: string, format: date-time}
+                    lastUpdateTime:
+                      description: The time to which the averages are decayed.
+                      type: string
+                      format: date-time
                     average:
                       description: A decaying average by user and resource.
                       type: object
@@ -251,9 +268,23 @@ spec:
                     type: object
                     required: [type, status]
                     properties:
-                      type: {type: string}
-                      status: {type: string}
-                      reason: {type: string}
-                      message: {type: string}
-                      lastProbeTime: {type: string, format: date-time}
-                      lastTransitionTime: {type: string, format: date-time}
+                      type:
+                        description: What the condition is about.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      reason:
+                        description: The cause, as one word for programs.
+                        type: string
+                      message:
+                        description: The cause, as a sentence for people.
+                        type: string
+                      lastProbeTime:
+                        description: When the condition was last checked.
+                        type: string
+                        format: date-time
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
