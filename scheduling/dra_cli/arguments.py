@@ -68,6 +68,17 @@ LATER_FLAGS = (
 )
 """Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
 _RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}
+DESCRIPTION = """\
+Simulates dra-scheduler on files, checks manifests, and inspects a live cluster.
+
+start with these:
+  %(prog)s simulate FILE      try the scheduler on manifests, without a cluster
+  %(prog)s install            print the manifests that install it
+  %(prog)s doctor             check the cluster
+  %(prog)s queues             see each team's quota and use
+  %(prog)s explain job NAME   learn why a job waits
+  %(prog)s ui                 see devices, queues and jobs in the browser
+"""
 EPILOG = """\
 Flags may also stand before the command, as in `%(prog)s --context prod -n team-a claims`.
 `%(prog)s COMMAND --help` describes a command, with examples.
@@ -141,7 +152,7 @@ def parser(program: str) -> _ProgramParser:
     """Return the parser of the whole command line."""
     top = _ProgramParser(
         prog=program,
-        description="Simulates dra-scheduler on files, checks manifests, and inspects a live cluster.",
+        description=DESCRIPTION,
         epilog=EPILOG,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
@@ -149,7 +160,9 @@ def parser(program: str) -> _ProgramParser:
     add_connection(top)
     top.set_defaults(program=program)
     top.commands = {}
-    commands = top.add_subparsers(dest="command", required=True, metavar="COMMAND", parser_class=_CommandParser)
+    commands = top.add_subparsers(
+        title="all commands", dest="command", required=True, metavar="COMMAND", parser_class=_CommandParser
+    )
     for command in ALL_COMMANDS:
         examples = "\n".join(f"  # {comment}\n  {line}" for comment, line in command.examples)
         top.commands[command.name] = own = commands.add_parser(

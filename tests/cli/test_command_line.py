@@ -13,6 +13,7 @@ import yaml
 
 from dra_builders import manifests
 from dra_cases.command import dra
+from dra_cli.arguments import ALL_COMMANDS, parser
 
 pytestmark = pytest.mark.slow
 
@@ -138,6 +139,15 @@ def test_help_has_examples_and_exit_codes() -> None:
         assert ended.code == 0
         assert f"\n  dra {command} -f " in ended.out
         assert "exit codes: 0 " in ended.out
+
+
+def test_help_begins_with_a_few_commands_that_parse_as_shown() -> None:
+    first, rest = dra("--help").out.split("\nall commands:\n")
+    shown = [line.split("  ")[1].split()[1:] for line in first.splitlines() if line.startswith("  dra ")]
+
+    assert 3 <= len(shown) <= 6
+    assert [parser("dra").parse_args(words).command for words in shown] == [words[0] for words in shown]
+    assert [one.name for one in ALL_COMMANDS if f"\n    {one.name} " not in rest] == []
 
 
 def test_the_version_is_that_of_the_distribution() -> None:
