@@ -3,6 +3,9 @@
 A pod whose Node is deleted stays charged, because a node that the scheduler does not see may still exist. A pod that
 terminates on a node that is not Ready is not, since it may stay until the node is deleted. If that node comes back, the
 queue can be above its limit until the pod has ended. A pending pod requests in full even if no node could hold it.
+
+Admin access is not charged. `allocationMode: All` and `firstAvailable` are charged what they get. While pending, they
+request the smallest matching pool and the first alternative.
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence

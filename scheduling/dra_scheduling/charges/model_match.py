@@ -1,4 +1,9 @@
-"""Which nodes and devices are of a model, and which models a pod's node selector and affinity leave open."""
+"""Which nodes and devices are of a model, and which models a pod's node selector and affinity leave open.
+
+A planned node that may still become either of two models counts for both. A device whose ResourceSlice is missing keeps
+its model. After a restart it counts for every model with `selectors` until the slice is back, and nothing is reclaimed
+for that.
+"""
 
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple

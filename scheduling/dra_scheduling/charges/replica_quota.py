@@ -4,6 +4,9 @@ A service's first replica can also get the quota of later non-preemptible replic
 
 The result depends only on the replicas and on the room. Most changes show by themselves that nobody else's answer
 changes; after the others, all replicas below the same top queue are judged again.
+
+Each service's first replica comes before any second, and the service that ran first before the others, ready or not. A
+waiting replica within quota that names no priority passes the reservations of its queue's training.
 """
 
 from collections import Counter

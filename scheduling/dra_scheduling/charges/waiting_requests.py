@@ -2,6 +2,8 @@
 
 A pod can never start if no node would hold it, its queues never have room for it, or a PersistentVolumeClaim is
 missing. A gang cannot if that is so of its minimum.
+
+Nor can a gang whose minimum exceeds the devices, those of each required topology domain, or its queue's limit.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping

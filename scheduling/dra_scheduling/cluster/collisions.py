@@ -2,6 +2,9 @@
 
 Only the API counts: no plan, hold or BindRequest, no pod that terminates, and no claim that is not reserved for its
 pod. An amount was raced for only if it suffices without the latest pods of either scheduler.
+
+Admin access does not count. Amounts count only if both pods were bound within ten minutes. A node is not judged for a
+minute after it has shrunk, or after a pod on it was resized.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -1,4 +1,8 @@
-"""What evictions do to services, for the removal of nodes and for victims alike. All of it is read from the cluster."""
+"""What evictions do to services, for the removal of nodes and for victims alike. All of it is read from the cluster.
+
+Two spare replicas may together be the last, and one whose eviction is decided counts as gone. Moves, and preemption by
+a guest, ignore the order of victims by harm.
+"""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import TypeVar

@@ -1,4 +1,8 @@
-"""The choice between models: among nodes by a rank, and on a node with several by hiding some from the allocator."""
+"""The choice between models: among nodes by a rank, and on a node with several by hiding some from the allocator.
+
+On a node with two models, a request that would exceed a limit gets all its devices from the other model, or none. A
+reservation keeps room in the limits of the models on which the job can start first.
+"""
 
 from collections.abc import Iterable, Sequence
 

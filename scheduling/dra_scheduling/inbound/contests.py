@@ -1,6 +1,8 @@
 """Whether a pod of another scheduler may be on its way to the room that one of ours is about to take.
 
 A device is contested if such a pod could be given it. An amount is if it would not last for all such pods and ours.
+
+A partition is contested if such a pod could be given any partition of its pool.
 """
 
 from collections import Counter

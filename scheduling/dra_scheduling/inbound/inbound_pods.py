@@ -2,6 +2,9 @@
 
 The loop has one for its decisions. Each writing process has another for the moment before a write, since such pods also
 appear after a decision.
+
+While equal pods are being created, as many again are expected before they are seen. That ends when none has come for
+`SIBLING_SECONDS`, or they have been coming for `DRA_YIELD_SECONDS` (with devices, `LONGEST_DEVICE_BATCH`).
 """
 
 from collections import Counter, OrderedDict, deque

@@ -3,6 +3,12 @@
 A pod sets out when it appears, and again when a node comes to have room for it. Its way ends when it is bound or
 refused. kube-scheduler does not write the same refusal twice, and may be dead, so a way also ends after a time without
 progress. Progress with the pods that came before it counts, since a throttled scheduler writes in order.
+
+A pod also sets out when it loses its gates, gets its claims or fails to bind, and after a restart of this scheduler.
+When it sets out again, a first refusal within `DRA_YIELD_SECONDS` only restarts that time, since it may have been
+decided before. Writes for pods that set out up to that time later count as progress too, and for ten minutes so do
+writes for equal pods that were waiting then. A nominated pod is on its way to that node until it is bound or loses the
+nomination, for `NOMINATED_SECONDS` at most.
 """
 
 from bisect import bisect_right, insort

@@ -7,6 +7,15 @@ already losing pods does not pay for them twice.
 Work without a written quota gives way only to a job within quota, and only as far as all of it exceeds the remainder.
 
 Each right is judged by itself. The loop looks ahead for a second job that would take the place (`outranked_reclaims`).
+
+An excess counts only in a resource that the job asks for and the victim holds. For a job with devices, `cpu` and
+`memory` count only while queues ask for more than there is, or to evict a pod without devices. A written quota of them
+protects such a pod, even -1 outside of the default queue; an ancestor's does so against jobs outside of it. While a
+ResourceSlice is missing, a share or partition may be charged as a whole GPU, and nothing is evicted for that excess.
+
+A quota of -1 is as large as the limit, unless that is 0. Quota that a lower limit keeps idle does not count against the
+parent's. Under a lowered limit, a parent's own pods have what its children's quotas leave of it. A preemptible job that
+preempts to stay within its share takes only pods that are in its way.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping

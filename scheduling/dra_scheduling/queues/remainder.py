@@ -2,6 +2,10 @@
 
 The two have it together, so each has what the other does not hold. Of a resource of which nobody has written a quota,
 the remainder is unlimited. Any other unlimited quota is no amount, and takes nothing from it.
+
+Borrowers of it are reclaimed after other borrowers, and before the job's own queue's work. A pod starts only within it
+if it is non-preemptible by its label, or in the default queue by a named priority of 100 or more. What this scheduler's
+NodePools can still launch counts for that. An unused pool behind a taint counts only for pods that tolerate it.
 """
 
 from collections.abc import Mapping, Sequence

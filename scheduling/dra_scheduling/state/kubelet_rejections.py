@@ -5,6 +5,10 @@ controller. A lack of some resource and a failed device plugin concern all pods 
 namespaces follow once two were hit: by `spec.nodeName`, any tenant can have its own pods rejected anywhere.
 
 A rejection outlasts its pod, which a StatefulSet deletes at once, but then not a restart.
+
+Pods without a controller count together in their namespace. DaemonSets avoid no node. A pod evicts nobody and gets no
+new node while its controller's pods keep being rejected on two nodes. One node is enough for that, unless the reason is
+a lacking resource, a failed device plugin, node pressure or a shutdown.
 """
 
 from collections.abc import Iterable, Iterator

@@ -2,6 +2,8 @@
 
 The order of the queues cannot see this: it knows only the first job of each, and guesses the model that this will get.
 Nobody waits for it, since the borrower is tried again right afterwards. Without models, only a quota counts.
+
+A borrower can still lose its place to the replacement of a pod that was evicted from another model.
 """
 
 from collections.abc import Collection, Container, Iterator, Sequence

@@ -3,6 +3,9 @@
 That job has no right to the victims, or it would have evicted them itself. It would have one to the evicting job: by a
 higher priority after a reclaim, or by reclaim after a preemption that takes the queue above its fair share.
 A job within its quota never yields. There the higher priority has to wait, if it would pass its own eviction on.
+
+For an hour after its own eviction, a job does not go above the quota by preempting one that has started within it
+since.
 """
 
 from collections.abc import Callable, Iterable, Iterator

@@ -2,6 +2,10 @@
 
 The clock runs from the creation of the last later pod, and the pause before the next lone start is in the gang's
 EvictionRecord, so a restart changes neither.
+
+The pause also holds for gangs of its namespace that are no smaller and want the same nodes. A leader keeps its devices
+if it would not be replaced, if that would take its Job's last retry, or if its gang is protected from eviction as
+stale. So does the first pod of an exclusive Job that ran alone for five minutes before the Job grew.
 """
 
 import math

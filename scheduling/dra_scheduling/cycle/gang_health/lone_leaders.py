@@ -5,6 +5,12 @@ needs: leaders would otherwise fill the last nodes, and no gang could ever becom
 
 An idle Cluster Autoscaler leaves no trace that this scheduler may read, but it needs a `providerID` on its nodes. On
 such nodes a leader also starts without any sign, if its gang would otherwise never start.
+
+A sign is a NodePool of Karpenter that admits a later pod, or any Event of Cluster Autoscaler. For a leader with
+devices, a node that suits the gang must also be fresh or belong to a NodePool, unless the gang would wait in vain. If
+the gang requires a topology level, the leader's own node must be such a node. A gang waits in vain if it would not fit
+today's nodes after their jobs have ended; services and other pods that are not expected to end stay. The queue's room
+for the later pods is checked, but not held.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping

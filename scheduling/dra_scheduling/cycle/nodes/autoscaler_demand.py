@@ -1,6 +1,14 @@
 """Decides which refused pods ask cluster-autoscaler and Karpenter for a node.
 
 Both buy nodes for every pod whose condition says `Unschedulable`, and neither knows of queues.
+
+Pods that get no node take turns. Those with other requests, node selectors or priorities get the next turn before more
+of the same kind do. A gang's turn lasts up to 20 minutes longer while it has triggered a scale-up, or its first nodes
+are held. The missing members of a running gang ask in the place of others. After a restart the same pods go on asking,
+and their turn begins anew.
+
+Pods count with their expected charge. That is a guess for `firstAvailable`, and for partitions while no node has GPUs,
+so the last job to ask may then exceed the limit.
 """
 
 from collections import Counter, OrderedDict

@@ -1,6 +1,9 @@
 """The order within a queue that has `fairSharing`: priority, then the user's share, then the usual sort key.
 
 Each user has a heap, and only their first pods are compared. So a placement moves one user, and none of the backlog.
+
+A pod for which a node was launched has had its turn, and stays ahead until it starts. Reservations go by turns too,
+even to a new job, but a job that needs several devices, or none, keeps its reservation until it starts.
 """
 
 from collections.abc import Container, Iterator, Sequence

@@ -1,4 +1,9 @@
-"""Gangs that ask another program for nodes: whether it is launching any, and which of the new nodes they can use."""
+"""Gangs that ask another program for nodes: whether it is launching any, and which of the new nodes they can use.
+
+Within one priority, gangs with running members get fresh nodes first, then the oldest. The first gang gets all that it
+needs before the next gets any. A restart does not prolong a gang's holds, but ends the hour in which it gets none.
+While members wait for devices, no node is held for those without, such as a launcher.
+"""
 
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterable, Sequence

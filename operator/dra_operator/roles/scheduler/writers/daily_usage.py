@@ -1,4 +1,9 @@
-"""Keeps a DailyUsage for each day, and deletes the old ones. They are not watched."""
+"""Keeps a DailyUsage for each day, and deletes the old ones. They are not watched.
+
+A shard that returns after over 15 minutes fills the gap only for queues and namespaces that no other shard has counted
+on those days. A scheduler whose clock is over 15 minutes ahead of the API server's logs a warning, and neither writes
+nor deletes days.
+"""
 
 import asyncio
 from collections.abc import Callable
