@@ -2,6 +2,10 @@
 
 A window *restricts* its nodes from the lead time before its start until its end. Until the start, they still take pods
 that are known to end by then, and those without which a running gang would be evicted. Agents pass at any time.
+
+A job evicts or reserves there only if the node will still take it once the room is free. One that needs a closed node
+reserves nothing meanwhile, and has its place in the line back as the node opens. No pod is moved there from an hour
+before the lead time.
 """
 
 from collections.abc import Iterable, Iterator

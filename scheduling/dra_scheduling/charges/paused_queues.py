@@ -3,6 +3,9 @@
 Under `Hold` a workload keeps the size that it had: a pod may start for each one that it loses. The loop stores that
 size in a hold, since no object shows it once a pod is gone. A gang that runs gets its minimum, and a driver its
 executors, or they would keep their devices and never end. A trial changes no verdict.
+
+The minimum includes later stages, and may be raised during the pause. A drain that only an earlier spec asks for, after
+a deletion, a move or an invalid edit, counts as `Hold`.
 """
 
 from collections.abc import Callable, Iterable, Iterator

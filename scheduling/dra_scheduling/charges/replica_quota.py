@@ -7,6 +7,8 @@ changes; after the others, all replicas below the same top queue are judged agai
 
 Each service's first replica comes before any second, and the service that ran first before the others, ready or not. A
 waiting replica within quota that names no priority passes the reservations of its queue's training.
+
+A service whose last pod is replaced within 5 minutes keeps its turn, unless the scheduler restarts in between.
 """
 
 from collections import Counter

@@ -2,6 +2,9 @@
 
 Two spare replicas may together be the last, and one whose eviction is decided counts as gone. Moves, and preemption by
 a guest, ignore the order of victims by harm.
+
+A drain is out of turn if it moves the only replica, or so many that several, and over a quarter, are not ready. Drift
+waits only before the last ready replica, while another is being moved or is under 30 minutes old.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence

@@ -6,6 +6,10 @@ Lost members whose replacements do not exist yet take part as stand-ins. `repair
 The innermost subgroups with a loss are tried first, then ever larger parts, so that as few pods move as possible. One
 that can be repaired where it runs stays, even if that takes victims (`combined_moves`). Pods move only onto free room,
 and only if their workload survives that.
+
+A gang does not move if it is never stale, or its minimum was raised since it was last whole; if a pod to move has no
+known controller, or is a head or launcher; if its Job has fewer retries left than pods to move; if the replacement will
+fit once the lost member has ended; or if a PodDisruptionBudget or the eviction back-off protects it.
 """
 
 import math

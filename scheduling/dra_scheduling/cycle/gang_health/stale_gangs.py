@@ -4,6 +4,12 @@ Each subgroup has its own period. It does not run while the owner is replacing t
 beyond it if members that are being bound, or that wait for victims, a new node or a delay, will complete it.
 
 The scheduler evicts these itself. There is no pod to bind, and the permission adds nothing: a promise can name any pod.
+
+A gang is not evicted because its minimum was raised after its later members, if any, were placed, or because its
+Deployment, ReplicaSet or StatefulSet was scaled down. It is spared while the lost member is within its termination
+grace period, and while an unknown field refuses the replacement or closes a pool that it could use. A Job's back-off, a
+scheduling gate and a new node, planned here or by an autoscaler, spare it for up to 20 minutes. A cool-down, a
+preemption delay, and the victims' minimum runtime or eviction back-off do so for up to an hour.
 """
 
 import math

@@ -2,6 +2,9 @@
 
 One kind of obstacle after the other is taken away by trial, those that pass by themselves first. The cause is the one
 after which there is room, free or by victims. So it is really in the way, although earlier ones may be too.
+
+A job does not count as waiting within quota while it waits for its own gates, claims or members, or if all the quotas
+that it needs are unlimited or only the remainder.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence

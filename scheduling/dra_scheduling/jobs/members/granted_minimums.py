@@ -2,6 +2,10 @@
 
 A pod that was bound as part of the minimum had quota, and stays protected. Any other one that is part of it now has
 moved up, after an edit or a member's failure, and is protected only if the quota covers it.
+
+A member that succeeds keeps its place in the minimum, unless its Job has more completions than it runs at once. Pods
+without the annotation of their grant go by their present fields, but such a gang is protected only as far as the quota
+goes, in the order of binding.
 """
 
 from collections import Counter

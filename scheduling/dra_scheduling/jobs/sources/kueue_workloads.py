@@ -2,6 +2,10 @@
 
 A Workload does not say in which order its pod sets are created. Where the pods' owner does, as a JobSet, the job stays
 the owner's PodGroup with its stages, and the admission is laid over it. Any other Workload is a job by itself.
+
+Kueue counts a Ray group's `replicas` as written. The gang has only those that KubeRay creates: none of a suspended
+group, and at most `maxReplicas`. KubeRay's Redis cleanup pod outlives the Workload, so it is placed and charged like a
+pod outside Kueue.
 """
 
 from collections import Counter
