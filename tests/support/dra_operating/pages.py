@@ -71,7 +71,16 @@ def metrics_page() -> str:
 
         ## Prometheus
 
-        The [chart](../operate/install.md) can add a PodMonitor and the alerts. Without the Prometheus Operator, name
+        With the Prometheus Operator, let the [chart](../operate/install.md) add a PodMonitor and the alerts. Give both
+        the label by which your Prometheus selects them:
+
+        ```sh
+        helm upgrade dra-scheduler manifests/chart -n dra-scheduler-system --reuse-values \\
+          --set monitoring.podMonitor.enabled=true,monitoring.podMonitor.labels.release=prometheus \\
+          --set monitoring.alerts.enabled=true,monitoring.alerts.labels.release=prometheus
+        ```
+
+        Without the Prometheus Operator, name
         `manifests/monitoring/prometheus.yml` under `scrape_config_files`, and `manifests/monitoring/alerts.yml` under
         `rule_files`. The chart's `DraSchedulerNoLeader` expects every installed role and shard, and the file's expects
         the four default roles: add an `absent` for each shard and provider, and remove those that you do not run.
