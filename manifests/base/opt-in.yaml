@@ -51,6 +51,11 @@ spec:
     - name: tolerations
       expression: >-
         []
+    # allDevices waits until a scheduler has marked the binding. The binding of a release before 0.20.0 needs no mark:
+    # it has no params, and a later generation once it has got them.
+    - name: ready
+      expression: >-
+        false
     - name: named
       expression: >-
         object.spec.schedulerName in ["dra-scheduler"]
@@ -69,7 +74,7 @@ spec:
       expression: >-
         object.spec.schedulerName != 'default-scheduler' ? '' :
         namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ? 'opted-in' :
-        !variables.allDevices || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
+        !variables.allDevices || !variables.ready || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
         namespaceObject.metadata.?labels[variables.tenantLabel].hasValue() ||
         object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
     - name: ours
@@ -109,3 +114,5 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
 spec:
   policyName: dra-scheduler-opt-in
+  # The same with all options: a change of this spec would count as the scheduler's mark.
+  paramRef: {name: dra-scheduler-opt-in, parameterNotFoundAction: Allow}

@@ -398,6 +398,11 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
+  # The mark that a scheduler has been ready, which optIn.allDevices waits for.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingadmissionpolicybindings]
+    resourceNames: [dra-scheduler-opt-in]
+    verbs: [get, patch]
   # The condition PodScheduled.
   - apiGroups: [""]
     resources: [pods/status]
@@ -1238,6 +1243,11 @@ spec:
     - name: tolerations
       expression: >-
         []
+    # allDevices waits until a scheduler has marked the binding. The binding of a release before 0.20.0 needs no mark:
+    # it has no params, and a later generation once it has got them.
+    - name: ready
+      expression: >-
+        false
     - name: named
       expression: >-
         object.spec.schedulerName in ["dra-scheduler"]
@@ -1256,7 +1266,7 @@ spec:
       expression: >-
         object.spec.schedulerName != 'default-scheduler' ? '' :
         namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ? 'opted-in' :
-        !variables.allDevices || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
+        !variables.allDevices || !variables.ready || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
         namespaceObject.metadata.?labels[variables.tenantLabel].hasValue() ||
         object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
     - name: ours
@@ -1305,6 +1315,8 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
 spec:
   policyName: dra-scheduler-opt-in
+  # The same with all options: a change of this spec would count as the scheduler's mark.
+  paramRef: {name: dra-scheduler-opt-in, parameterNotFoundAction: Allow}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

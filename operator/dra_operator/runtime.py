@@ -21,6 +21,7 @@ from dra_operator.api.discovery import optional, server_version, unserved, versi
 from dra_operator.api.events import Recorder
 from dra_operator.api.leader_election import Election, Leadership, has_work, leader_name, provider_role
 from dra_operator.api.permissions import Permission
+from dra_operator.api.ready_mark import keep_marked
 from dra_operator.api_resources import LAUNCHER_KINDS, WatchedKinds
 from dra_operator.host import HOST, OperatorHost, monotonic
 from dra_operator.logs import announce, log
@@ -51,6 +52,7 @@ from dra_operator.watch.session import open_session
 from dra_operator.watch.shard_intake import ShardIntake
 from dra_operator.watch.watches import Watches
 from dra_scheduling.basics.server_versions import ServerVersion
+from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -387,6 +389,8 @@ class Runtime:
             election = Election(self._lease_api, leadership, self.settings, self._clock)
             self._elections.append(election)
             self._spawn(election.run())
+        if Role.SCHEDULER in self._roles and opt_in_terms_of(self.settings.opt_in).all_devices:
+            self._spawn(keep_marked(api, lambda: Role.SCHEDULER in self.leading() and not self.problems()))
 
     def _permission_checks(self, api: HttpApi) -> Iterator[Coroutine[None, None, None]]:
         wanted = permissions.needed(self.settings, self.watches.resources)

@@ -59,7 +59,9 @@ def admin(tmp_path_factory):
     with ControlPlane(apiserver_flags=[f"--admission-control-config-file={config}"], profile=profile) as plane:
         administrator = Administrator(plane)
         apply_crds(administrator.api)
-        install(administrator, "--all-devices")
+        administrator.run("dra install --no-crds --all-devices | kubectl apply -f -")
+        with administrator.replicas("scheduler"):
+            wait_until(lambda: scheduler_of_a_gpu_pod(administrator) != KUBE, "the policy to apply")
         yield administrator
 
 

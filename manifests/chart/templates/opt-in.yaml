@@ -20,6 +20,10 @@ spec:
   failurePolicy: Fail
   # A webhook may add a device later.
   reinvocationPolicy: IfNeeded
+  {{- if $terms.allDevices }}
+  # Its own binding, which goes with the installation, and which the API server watches anyway.
+  paramKind: {apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicyBinding}
+  {{- end }}
   matchConstraints:
     namespaceSelector:
       matchExpressions:
@@ -54,6 +58,15 @@ spec:
       expression: >-
         {{ get $terms $name | default $default | toJson }}
     {{- end }}
+    # allDevices waits until a scheduler has marked the binding. The binding of a release before 0.20.0 needs no mark:
+    # it has no params, and a later generation once it has got them.
+    - name: ready
+      expression: >-
+        {{- if $terms.allDevices }}
+        params == null || params.metadata.generation > 1 || params.metadata.?annotations['dra-scheduler.dev/scheduler-ready'].hasValue()
+        {{- else }}
+        false
+        {{- end }}
     - name: named
       expression: >-
         object.spec.schedulerName in {{ without $names "default-scheduler" | toJson }}
@@ -72,7 +85,7 @@ spec:
       expression: >-
         object.spec.schedulerName != 'default-scheduler' ? '' :
         namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ? 'opted-in' :
-        !variables.allDevices || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
+        !variables.allDevices || !variables.ready || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
         namespaceObject.metadata.?labels[variables.tenantLabel].hasValue() ||
         object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
     - name: ours
@@ -109,4 +122,6 @@ kind: MutatingAdmissionPolicyBinding
 {{ include "dra.metadata" (dict "name" "dra-scheduler-opt-in") }}
 spec:
   policyName: dra-scheduler-opt-in
+  # The same with all options: a change of this spec would count as the scheduler's mark.
+  paramRef: {name: dra-scheduler-opt-in, parameterNotFoundAction: Allow}
 {{- end }}

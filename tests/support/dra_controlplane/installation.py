@@ -89,7 +89,10 @@ def opt_in_policy(api: ApiClient, namespace: str, objects: Iterable[Json] = ()) 
         return bool(trial_pod(api, namespace)["spec"]["schedulerName"] == "dra-scheduler")
 
     given = objects or documents(BASE / "opt-in.yaml")
-    policies = [api.apply(one) for one in given if one["metadata"]["name"] == "dra-scheduler-opt-in"]
+    # As if a scheduler had been ready.
+    mark = {"annotations": {"dra-scheduler.dev/scheduler-ready": "true"}}
+    ours = (one for one in given if one["metadata"]["name"] == "dra-scheduler-opt-in")
+    policies = [api.apply(one | {"metadata": one["metadata"] | mark}) for one in ours]
     try:
         wait_until(is_in_force, "the opt-in to apply")
         yield

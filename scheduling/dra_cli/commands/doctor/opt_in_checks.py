@@ -7,6 +7,7 @@ from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, POLICIES, setting_for, terms_in_force
 from dra_cli.terminal.output import some_of
+from dra_operator.api.ready_mark import BINDING, is_marked
 from dra_operator.settings import Role
 from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION, OptIn
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms, opt_in_terms_of
@@ -41,7 +42,17 @@ async def check_opt_in(cluster: ExaminedCluster, installation: Installation) -> 
         found.append(Diagnosis(Health.WARNING, message, remedy, ignored))
     if names:
         found.append(await _of_policy(cluster, installation, opt_in, names))
-    return found + _of_terms(terms_in_force(cluster.live), installation)
+    terms = terms_in_force(cluster.live)
+    return found + _of_terms(terms, installation) + await _of_mark(cluster, terms)
+
+
+async def _of_mark(cluster: ExaminedCluster, terms: OptInTerms | None) -> list[Diagnosis]:
+    """Return whether `allDevices` still waits for a scheduler."""
+    if terms is None or not terms.all_devices or (binding := await cluster.find(BINDING)) is None or is_marked(binding):
+        return []
+    message = "allDevices is not in effect until a scheduler has been ready: new pods with devices go to kube-scheduler"
+    remedy = f"get a scheduler of this release ready, with DRA_OPT_IN='{setting_for(terms)}'"
+    return [Diagnosis(Health.WARNING, message, remedy)]
 
 
 def _of_terms(terms: OptInTerms | None, installation: Installation) -> list[Diagnosis]:

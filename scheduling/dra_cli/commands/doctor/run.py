@@ -27,6 +27,7 @@ from dra_cli.commands.doctor.race_checks import check_races
 from dra_cli.commands.doctor.rights_checks import check_rights
 from dra_cli.commands.doctor.server_checks import check_gates, check_version
 from dra_cli.commands.doctor.shard_checks import check_shards
+from dra_cli.commands.doctor.stranded_checks import check_stranded
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, installation_in
 from dra_cli.sources.live_cluster import LiveCluster
@@ -43,6 +44,7 @@ CHECKS: Mapping[str, Check] = {
     "operator": check_operator,
     "rights": check_rights,
     "leaders": check_leaders,
+    "stranded": check_stranded,
     "shards": check_shards,
     "devices": check_devices,
     "fields": check_fields,

@@ -20,6 +20,7 @@ from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, compact_json, set_optio
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
 from dra_operator.api.permissions import needed
+from dra_operator.api.ready_mark import IS_MARKED
 from dra_operator.api_resources import BY_KIND
 from dra_operator.settings import DEFAULT_NAMESPACE, Settings, unknown_variables
 from dra_scheduling import __version__
@@ -89,10 +90,18 @@ def _with_options(objects: list[Json], options: Json) -> list[Json]:
     for one in objects if options else ():
         if (one["kind"], one["metadata"]["name"]) == (MUTATING_POLICY, OPT_IN_POLICY):
             set_options(one, options)
+            if options.get("allDevices"):
+                _wait_for_scheduler(one)
         elif (one["kind"], one["metadata"]["name"]) == ("Deployment", SCHEDULER):
             container = one["spec"]["template"]["spec"]["containers"][0]
             container["env"].append({"name": "DRA_OPT_IN", "value": compact_json(options)})
     return objects
+
+
+def _wait_for_scheduler(policy: Json) -> None:
+    """Let the policy read the scheduler's mark on its binding."""
+    policy["spec"]["paramKind"] = {"apiVersion": policy["apiVersion"], "kind": f"{MUTATING_POLICY}Binding"}
+    next(one for one in policy["spec"]["variables"] if one["name"] == "ready")["expression"] = IS_MARKED
 
 
 def _check_options(arguments: argparse.Namespace, *, is_served: bool) -> None:
@@ -104,7 +113,9 @@ def _check_options(arguments: argparse.Namespace, *, is_served: bool) -> None:
         )
         raise UnusableInputError(InputProblem("cluster", "", "", message))
     if arguments.policy_options and arguments.no_operator:
-        _note(f"policy {OPT_IN_POLICY}", f"run `dra-operator --opt-in '{compact_json(arguments.policy_options)}'`")
+        options = compact_json(arguments.policy_options)
+        how = f"run `dra-operator --opt-in '{options}'`, or give `kopf run` the same in DRA_OPT_IN"
+        _note(f"policy {OPT_IN_POLICY}", how)
 
 
 def _note_dropped_options(installed: OptInTerms, options: Json) -> None:
