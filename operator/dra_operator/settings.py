@@ -45,7 +45,7 @@ CLONED_KIND = r"^[A-Z][A-Za-z0-9]*(?<!Template)(\.[-a-z0-9.]+)?$"
 RENAMED: Mapping[str, str] = {"DRA_SCORE_PROFILE": "DRA_SCORING"}
 """Variables of earlier versions, and what stands in their place (empty: nothing does); they are refused."""
 PROGRAM_DEFAULTS: Mapping[str, str] = {"DRA_LEADER_ELECT": "true"}
-"""What differs under `dra-operator` from `kopf run`, where a laptop has one replica."""
+"""What differs under `dra-operator` and `kopf run` from an operator that another program builds."""
 # kubelet gives a container such variables for each Service of its namespace, and ours begin with `dra-`.
 SERVICE_LINK = re.compile(r"_SERVICE_(HOST|PORT(_\w+)?)$|_PORT(_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)?$")
 
@@ -123,7 +123,7 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
         str, described("The label that divides a cluster into shards.", "the key of a label", pattern=TAINT_KEY)
     ] = SHARD_LABEL
     leader_elect: Annotated[
-        bool, described("Elect one active replica per role by Lease (dra-operator: true, kopf run: false).")
+        bool, described("Elect one active replica per role by Lease, so that a second one waits.")
     ] = False
     http_address: Annotated[
         str,

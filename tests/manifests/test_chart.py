@@ -364,6 +364,16 @@ def test_dra_install_gives_policy_and_scheduler_the_same_options_as_the_chart() 
     assert settings_of(printed[scheduler]).opt_in == settings_of(charted[scheduler]).opt_in != ""
 
 
+def test_the_values_for_kind_leave_most_of_four_cores() -> None:
+    found = objects(WITHOUT_CRDS | yaml.safe_load((CHART / "values-kind.yaml").read_text()))
+    deployments = [one for one in found.values() if one["kind"] == "Deployment"]
+    requests = [container_of(one)["resources"]["requests"] for one in deployments]
+
+    assert [one["spec"]["replicas"] for one in deployments] == [1] * 4
+    assert sum(int(one["cpu"].removesuffix("m")) for one in requests if one["cpu"].endswith("m")) == 450
+    assert all("memory" in one for one in requests)
+
+
 def test_a_quota_covers_the_system_classes_that_are_used() -> None:
     name, plain = "ResourceQuota/dra-scheduler-critical-pods", WITHOUT_CRDS | {"pod": {"priorityClassName": ""}}
     found = objects(plain | {"roles": {"binder": {"pod": {"priorityClassName": "system-node-critical"}}}})

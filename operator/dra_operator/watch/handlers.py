@@ -1,6 +1,7 @@
 """What Kopf calls: handlers of three lines, which pass everything on to the operator in the memo."""
 
 import asyncio
+import os
 import sys
 from collections.abc import Callable, Mapping
 from functools import partial
@@ -12,7 +13,7 @@ from dra_kube.resources import Kind, Resource
 from dra_operator.api.credentials import Access, NoAccessError
 from dra_operator.logs import configure, log
 from dra_operator.probes import AddressInUseError
-from dra_operator.settings import Settings
+from dra_operator.settings import PROGRAM_DEFAULTS, Settings
 from dra_operator.watch.kopf_settings import tune
 from dra_operator.watch.watches import Watches
 from dra_scheduling.settings.setting import SettingsError
@@ -62,7 +63,8 @@ async def start(
     Where that is not possible the process ends with one line: Kopf's own way to fail is a page of tracebacks.
     """
     try:
-        operator: Operator = memo.setdefault("runtime", None) or build(Settings.from_environment())
+        environment = {**PROGRAM_DEFAULTS, **os.environ}
+        operator: Operator = memo.setdefault("runtime", None) or build(Settings.from_environment(environment))
         memo["runtime"] = operator
         configure(operator.settings)
         tune(settings)

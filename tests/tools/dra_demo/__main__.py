@@ -50,11 +50,9 @@ from dra_demo.show import Screen
 from dra_operator.roles.kwok.behaviour import RUNS_FOR
 
 INTERRUPTED = 130
-# `dra doctor` knows an operator outside the cluster by its Leases.
-ELECTED = {"DRA_LEADER_ELECT": "true"}
 # Nodes that are empty go sooner than people would have it in a cluster.
-SETTINGS = {**ELECTED, "DRA_DISRUPTION_INTERVAL_SECONDS": "1"}
-PROVIDER_SETTINGS = {**ELECTED, "DRA_ROLES": "kwok"}
+SETTINGS = {"DRA_DISRUPTION_INTERVAL_SECONDS": "1"}
+PROVIDER_SETTINGS = {"DRA_ROLES": "kwok"}
 PROGRAMS = ((SCHEDULER_ACCOUNT, SETTINGS), (KWOK_ACCOUNT, PROVIDER_SETTINGS))
 LOOKS = (
     f"{DRA} ui    # opens the web view",

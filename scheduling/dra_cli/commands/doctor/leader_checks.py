@@ -35,7 +35,23 @@ async def check_leaders(cluster: ExaminedCluster, installation: Installation) ->
     leaders = [
         (role, shard) for role in working for shard in (sorted(shards) if role is Role.SCHEDULER and shards else [""])
     ]
-    return list(await asyncio.gather(*(_of_role(cluster, installation, *one) for one in leaders)))
+    found = await asyncio.gather(*(_of_role(cluster, installation, *one) for one in leaders))
+    return [*found, *await _in_other_namespaces(cluster)]
+
+
+async def _in_other_namespaces(cluster: ExaminedCluster) -> list[Diagnosis]:
+    """Return whether schedulers lead side by side, since each has its Lease in another namespace."""
+    name = lease_name(Role.SCHEDULER)
+    try:
+        leases = await cluster.items("/apis/coordination.k8s.io/v1/leases", fieldSelector=f"metadata.name={name}")
+    except ApiError as error:
+        if error.code != HTTPStatus.FORBIDDEN:
+            raise
+        return []
+    places = sorted(one["metadata"]["namespace"] for one in leases) if len(leases) > 1 else []
+    live = [f"{holder} in {place}" for place in places if (holder := await live_holder(cluster, place, name))]
+    message = f"{len(live)} schedulers act at once, with Leases in different namespaces: {', '.join(live)}"
+    return [Diagnosis(Health.ERROR, message, "stop one, or give both the same DRA_NAMESPACE")] if len(live) > 1 else []
 
 
 async def leading_shards(cluster: ExaminedCluster, namespace: str) -> set[str]:

@@ -1,0 +1,46 @@
+"""`kopf run` with no setting, as `dra doctor` and a second operator see it."""
+
+import json
+
+import pytest
+
+from dra_cases.command import dra
+from dra_cluster.operators import BY_KOPF, PRELOADED, RunningOperator
+from dra_controlplane.installation import apply_crds
+from dra_controlplane.server import ControlPlane
+from dra_controlplane.waiting import wait_until
+from dra_operating.processes import started
+
+pytestmark = pytest.mark.controlplane
+
+LEADS = 'dra_scheduler_leading{role="scheduler"} 1'
+
+
+def test_it_is_recognised_and_a_second_operator_waits(tmp_path):
+    def operator(name, command, **settings):
+        settings["DRA_IDENTITY"] = name
+        return RunningOperator(name, kubeconfig=plane.kubeconfig, folder=tmp_path, settings=settings, command=command)
+
+    def leaders():
+        found = json.loads(dra("doctor", f"--kubeconfig={plane.kubeconfig}", "-o", "json").out)
+        return [(one["status"], one["message"]) for one in found if one["check"] == "leaders"]
+
+    def leads(one):
+        return LEADS in one.ask("/metrics")[1]
+
+    with ControlPlane() as plane:
+        apply_crds(plane.client())
+        kopf, second = operator("kopf", BY_KOPF), operator("second", PRELOADED)
+        apart = operator("apart", PRELOADED, DRA_NAMESPACE="default", DRA_ROLES="scheduler")
+        with started(kopf, second, apart):
+            kopf.run()
+            wait_until(lambda: [status for status, _ in leaders()] == ["ok"] * 4, "a leader of each role")
+            second.run()
+
+            assert ("ok", "scheduler is led by kopf") in leaders()
+            assert (leads(kopf), leads(second)) == (True, False)
+
+            assert kopf.terminate()[0] == 0
+            wait_until(lambda: leads(second), "the second to take over")
+            apart.run()
+            wait_until(lambda: "apart in default, second in" in str(leaders()), "the doctor to see both")
