@@ -69,10 +69,16 @@ spec:
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
         asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    # A tenant cannot leave its quota by a label of its own.
+    - name: exempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' ||
+        object.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' &&
+        !namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
     # The server fills in default-scheduler before admission. Pods of a tenant or a queue stay under its quota.
     - name: mark
       expression: >-
-        object.spec.schedulerName != 'default-scheduler' ? '' :
+        object.spec.schedulerName != 'default-scheduler' || variables.exempt ? '' :
         namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ? 'opted-in' :
         !variables.allDevices || !variables.ready || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
         namespaceObject.metadata.?labels[variables.tenantLabel].hasValue() ||

@@ -18,7 +18,7 @@ from dra_manifests.chart import WITHOUT_CRDS, render
 from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION, OptIn
 from dra_scheduling.jobs.opt_in_terms import TENANT_LABEL, opt_in_terms_of
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, is_guest
-from dra_scheduling.model.namespaces import OPT_IN_LABEL, Namespace
+from dra_scheduling.model.namespaces import EXEMPT_LABEL, OPT_IN_LABEL, Namespace
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES, Pod
 from dra_scheduling.wire import read_as
 
@@ -27,7 +27,9 @@ pytestmark = pytest.mark.since("1.36", "MutatingAdmissionPolicy")
 ADMISSION = "admissionregistration.k8s.io/v1"
 OWNER = {"apiVersion": "apps/v1", "name": "owner", "uid": "1"}
 MIRROR = {"kubernetes.io/config.mirror": "x"}
+EXEMPT = {"metadata": {"labels": {EXEMPT_LABEL: "true"}}}
 TAKEN = (
+    {"metadata": {"labels": {EXEMPT_LABEL: "false"}}},
     {},
     {"metadata": {"annotations": {"note": "stays"}}},
     {"spec": {"schedulerName": "default-scheduler"}},
@@ -41,6 +43,7 @@ LEFT = (
     {"metadata": {"annotations": MIRROR}, "spec": {"nodeName": "n"}},
     {"metadata": {"ownerReferences": [OWNER | {"kind": "DaemonSet", "controller": True}]}},
     {"metadata": {"labels": {"app.kubernetes.io/part-of": "dra-scheduler"}}},
+    EXEMPT,
 )
 
 
@@ -133,6 +136,24 @@ def test_they_agree_on_guests_and_own_nodes(api, namespace, options, guests):
         assert all(OPTED_IN_ANNOTATION in admitted(tenant, one).metadata.annotations for one in guests)
         assert admitted(namespace, {}).spec.node_selector == options.get("nodeSelector", {})
         assert admitted("default", GPU).spec.node_selector == {}
+
+
+def test_an_exempt_namespace_keeps_its_pods_and_a_tenant_cannot_exempt_its_own(api, namespace):
+    def schedulers(labels, patch):
+        name = f"{len(labels)}-{namespace}"[:63].rstrip("-")
+        created = api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}})
+        wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace=name), "the account of trial pods")
+        given = merged({"metadata": {"namespace": name, "name": "p"}, "spec": {"schedulerName": kube}}, patch)
+        rule = OptIn({name: read_as(Namespace, created)}, DEFAULT_SCHEDULER_NAMES, opt_in_terms_of(json.dumps(options)))
+        expected = rule.admitted(read_as(Pod, given)).spec.scheduler_name
+        return {trial_pod(api, name, given)["spec"]["schedulerName"], expected}
+
+    kube, options = "default-scheduler", {"allDevices": True}
+    label(api, namespace, "true")
+    with policy_with(api, namespace, options):
+        assert schedulers({TENANT_LABEL: "q"}, merged(GPU, EXEMPT)) == {"dra-scheduler"}
+        assert schedulers({EXEMPT_LABEL: "true", TENANT_LABEL: "q"}, GPU) == {kube}
+        assert schedulers({EXEMPT_LABEL: "true", OPT_IN_LABEL: "true", "third": "label"}, GPU) == {kube}
 
 
 def test_the_annotations_of_a_guest_ask_for_no_fraction(api, namespace):

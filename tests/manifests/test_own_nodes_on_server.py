@@ -1,5 +1,7 @@
 """What the commands say of a half-finished set-up, of which only the admission policy knows."""
 
+import json
+
 import pytest
 
 from dra_builders import manifests
@@ -86,3 +88,24 @@ def test_explain_advises_removing_only_a_selector_that_the_owner_wrote(admin):
     assert "label and taint nodes for this scheduler: admission keeps its pods to example.com/pool=dra" in opted
     assert "remove" not in opted
     assert "remove example.com/pool from its nodeSelector" in guest
+
+
+def test_the_doctor_warns_of_a_webhook_that_chooses_a_scheduler(admin):
+    def webhook(name, resource):
+        return {
+            "name": name,
+            "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": [resource]}],
+            "objectSelector": {"matchLabels": {"no-object": "has-this"}},
+            "clientConfig": {"service": {"namespace": "default", "name": "none"}},
+            "admissionReviewVersions": ["v1"],
+            "sideEffects": "None",
+        }
+
+    hooks = [webhook("vgpu.hami.io", "pods"), webhook("a.volcano.sh", "secrets"), webhook("a.istio.io", "pods")]
+    kind = {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingWebhookConfiguration"}
+    admin.api.create(kind | {"metadata": {"name": "others"}, "webhooks": hooks})
+
+    (found,) = (one for one in json.loads(run(admin, "doctor -o json").out) if one["check"] == "webhooks")
+
+    assert (found["status"], found["message"].split()[0]) == ("warning", "HAMi")
+    assert "dra-scheduler.dev/exempt=true" in found["remedy"]

@@ -181,6 +181,7 @@ def test_a_user_who_may_read_nothing_is_told_what_was_not_checked(plane) -> None
         "devices",
         "fields",
         "maintenance",
+        "webhooks",
         "competitors",
         "descheduler",
         "karpenter",

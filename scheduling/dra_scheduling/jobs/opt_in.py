@@ -15,7 +15,7 @@ from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES, SYSTEM_NAMESPAC
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, is_guest
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
-from dra_scheduling.model.namespaces import Namespace
+from dra_scheduling.model.namespaces import EXEMPT_LABEL, Namespace
 from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME, Pod
 from dra_scheduling.state.node_state import DAEMON_SET
 
@@ -74,6 +74,11 @@ class OptIn:
     def _mark_for(self, pod: Pod) -> str:
         """Return the annotation with which a pod of kube-scheduler becomes ours, empty if it does not."""
         namespace, spec = self._namespaces.get(pod.metadata.namespace), pod.spec
+        is_tenant = namespace is not None and self.terms.tenant_label in namespace.metadata.labels
+        # A tenant cannot leave its quota by a label of its own.
+        is_exempt = not is_tenant and pod.metadata.labels.get(EXEMPT_LABEL) == "true"
+        if is_exempt or (namespace is not None and namespace.is_exempt):
+            return ""
         if namespace is not None and namespace.has_opted_in:
             return OPTED_IN_ANNOTATION
         if not self.terms.all_devices or spec.priority_class_name in BUILT_IN_PRIORITIES:
@@ -81,7 +86,6 @@ class OptIn:
         # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
         if not (asks_for_devices(pod, self.terms) or spec.scheduling_group.pod_group_name):
             return ""
-        is_tenant = namespace is not None and self.terms.tenant_label in namespace.metadata.labels
         return OPTED_IN_ANNOTATION if is_tenant or pod.metadata.labels.get(QUEUE_LABEL) else GUEST_ANNOTATION
 
     def _on_own_nodes(self, pod: Pod) -> Pod:

@@ -4,6 +4,8 @@ from dra_scheduling.model.base import ClusterScopedObject
 
 ADMIN_ACCESS_LABEL = "resource.kubernetes.io/admin-access"
 OPT_IN_LABEL = "dra-scheduler.dev/opt-in"
+EXEMPT_LABEL = "dra-scheduler.dev/exempt"
+"""On a namespace or a pod whose scheduler admission is not to change."""
 
 
 class Namespace(ClusterScopedObject, frozen=True):
@@ -17,4 +19,9 @@ class Namespace(ClusterScopedObject, frozen=True):
     @property
     def has_opted_in(self) -> bool:
         """Whether admission gives its new pods to this scheduler."""
-        return self.metadata.labels.get(OPT_IN_LABEL) == "true"
+        return self.metadata.labels.get(OPT_IN_LABEL) == "true" and not self.is_exempt
+
+    @property
+    def is_exempt(self) -> bool:
+        """Whether admission gives none of its pods to this scheduler."""
+        return self.metadata.labels.get(EXEMPT_LABEL) == "true"

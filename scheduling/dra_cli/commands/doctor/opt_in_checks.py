@@ -38,7 +38,7 @@ async def check_opt_in(cluster: ExaminedCluster, installation: Installation) -> 
     found: list[Diagnosis] = []
     if ignored := tuple(name for name in trials if name not in names):
         message = f"the label {OPT_IN_LABEL} has no effect on namespace {some_of(ignored)}"
-        remedy = f"give it the value true, or remove it; {SYSTEM_NAMESPACE} cannot opt in"
+        remedy = f"give it the value true, or remove it; {SYSTEM_NAMESPACE} and exempt namespaces cannot opt in"
         found.append(Diagnosis(Health.WARNING, message, remedy, ignored))
     if names:
         found.append(await _of_policy(cluster, installation, opt_in, names))

@@ -9,6 +9,7 @@ from http import HTTPStatus
 
 import msgspec
 
+from dra_cli.commands.doctor.admission_checks import check_webhooks
 from dra_cli.commands.doctor.cluster_api_checks import check_cluster_api
 from dra_cli.commands.doctor.competitor_checks import check_rivals
 from dra_cli.commands.doctor.crd_checks import check_crds
@@ -55,6 +56,7 @@ CHECKS: Mapping[str, Check] = {
     "gangs": check_gangs,
     "fractions": check_fractions,
     "opt-in": check_opt_in,
+    "webhooks": check_webhooks,
     "competitors": check_rivals,
     "descheduler": check_descheduler,
     "races": check_races,

@@ -1,0 +1,37 @@
+"""Admission beyond opting in: the webhooks that choose a scheduler."""
+
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
+from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation
+from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
+from dra_kube.api import Json
+from dra_scheduling.model.namespaces import EXEMPT_LABEL
+
+CHOOSERS = {
+    "hami.io": "HAMi",
+    "sparkoperator.k8s.io": "the Spark operator",
+    "yunikorn": "YuniKorn",
+    "volcano.sh": "Volcano",
+    "koordinator.sh": "Koordinator",
+}
+"""Programs that may set a pod's scheduler, by a part of their webhook's name."""
+
+
+async def check_webhooks(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:  # noqa: ARG001
+    """Return the webhooks that `allDevices` gets ahead of, or would."""
+    configurations = await cluster.items(f"{POLICIES}/mutatingwebhookconfigurations")
+    hooks = [hook["name"] for one in configurations for hook in one.get("webhooks") or () if _sees_pods(hook)]
+    found = sorted({f"{name} (webhook {hook})" for hook in hooks for part, name in CHOOSERS.items() if part in hook})
+    if not found:
+        return []
+    is_on = (terms := terms_in_force(cluster.live)) is not None and terms.all_devices
+    message = (
+        f"may choose a pod's scheduler, but allDevices {'takes' if is_on else 'would take'} pods with devices first, "
+        "which may then never start"
+    )
+    remedy = f"label the namespaces or pods that are meant for another scheduler with {EXEMPT_LABEL}=true"
+    return [Diagnosis(Health.WARNING if is_on else Health.NOTE, f"{one} {message}", remedy) for one in found]
+
+
+def _sees_pods(webhook: Json) -> bool:
+    return any({"pods", "*", "*/*"}.intersection(rule.get("resources") or ()) for rule in webhook.get("rules") or ())
