@@ -65,6 +65,7 @@ LATER_FLAGS = (
     | {"--own-taint"},
     {"--reclaim-delay-seconds"},
     {"--maintenance-lead-seconds"},
+    {"--tenants"},
 )
 """Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
 _RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}

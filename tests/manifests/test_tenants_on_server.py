@@ -1,5 +1,7 @@
 """The chart's policy and roles for tenants, tried by a user who has the role `edit` in one namespace."""
 
+import json
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import count
@@ -9,12 +11,13 @@ import pytest
 from dra_builders import manifests
 from dra_builders.foreign_jobs import VOLCANO_API, other_group
 from dra_builders.shorthand import merged
+from dra_cases.command import dra
 from dra_cluster.apart import group_api
 from dra_cluster.job_sets import definition
 from dra_controlplane.build import is_at_least
 from dra_controlplane.client import ApiClient, ApiError, Json, path_of
 from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
-from dra_controlplane.installation import await_crds
+from dra_controlplane.installation import ROOT, apply_crds, await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import OPERATOR_NAMESPACE, Administrator, documented
@@ -69,6 +72,19 @@ def tenant(admin: Administrator) -> ApiClient:
     return client
 
 
+@pytest.fixture(scope="module")
+def writer(admin: Administrator, tenant: ApiClient) -> ApiClient:  # noqa: ARG001  the policy is in force
+    """Somebody who may write PodGroups, and no Queue."""
+    admin.run("""
+        kubectl create role groups --verb=get,list,create,patch --resource=podgroups.scheduling.run.ai
+        kubectl create rolebinding groups --role=groups --user=writer
+    """)
+    client = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_user("writer"))
+    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "first"}}
+    wait_until(lambda: not refusal(client, group | {"spec": {"queue": "own"}}), "the rights to apply")
+    return client
+
+
 def new(kind: str, labels: Json) -> Json:
     return merged(OBJECTS[kind], {"metadata": {"name": next(NAMES), "labels": labels}})
 
@@ -109,15 +125,13 @@ def test_a_tenant_cannot_leave_its_queue_as_a_guest(tenant: ApiClient) -> None:
     assert "cannot be guests" in refusal(tenant, guest)
 
 
-def test_the_policy_holds_for_those_who_may_write_pod_groups(admin: Administrator, tenant: ApiClient) -> None:
+def test_the_policy_holds_for_those_who_may_write_pod_groups(writer: ApiClient, tenant: ApiClient) -> None:
     group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "group"}}
 
     assert "403" in refusal(tenant, group | {"spec": {"queue": "own"}})
-    assert "may not use" in refusal(admin.api, group | {"spec": {"queue": "other"}})
-    assert not refusal(admin.api, group | {"spec": {"queue": "own"}})
-    assert "cannot be changed" in refusal(
-        admin.api, group | {"spec": {"queue": "own", "preemptibility": "preemptible"}}
-    )
+    assert "may not use" in refusal(writer, group | {"spec": {"queue": "other"}})
+    assert not refusal(writer, group | {"spec": {"queue": "own"}})
+    assert "cannot be changed" in refusal(writer, group | {"spec": {"queue": "own", "preemptibility": "preemptible"}})
 
 
 @pytest.mark.parametrize("where", ["job", "template", "nowhere"])
@@ -134,8 +148,7 @@ def test_the_minimum_of_a_semi_preemptible_job_can_only_fall(tenant: ApiClient, 
         assert "cannot be raised" in edit(raised) if where != "nowhere" else not edit(raised)
 
 
-@pytest.mark.usefixtures("tenant")
-def test_only_the_operator_raises_the_minimum_of_a_semi_preemptible_group(admin: Administrator) -> None:
+def test_a_tenant_cannot_raise_the_minimum_of_a_semi_preemptible_group(admin: Administrator, writer: ApiClient) -> None:
     role = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_service_account(OPERATOR_NAMESPACE, "dra-podgroups"))
 
     def group(name: str, **spec: object) -> Json:
@@ -143,13 +156,13 @@ def test_only_the_operator_raises_the_minimum_of_a_semi_preemptible_group(admin:
         return kind | {"metadata": {"name": name}, "spec": {"queue": "own", "preemptibility": name, **spec}}
 
     for minimum in (3, 3, 2):
-        assert not refusal(admin.api, group("semi-preemptible", minMember=minimum))
-    assert "cannot be raised" in refusal(admin.api, group("semi-preemptible", minMember=4))
+        assert not refusal(writer, group("semi-preemptible", minMember=minimum))
+    assert "cannot be raised" in refusal(writer, group("semi-preemptible", minMember=4))
     parts = [{"name": "workers", "minMember": 4}]
-    assert "cannot be raised" in refusal(admin.api, group("semi-preemptible", minMember=2, subGroups=parts))
+    assert "cannot be raised" in refusal(writer, group("semi-preemptible", minMember=2, subGroups=parts))
     assert not refusal(role, group("semi-preemptible", minMember=4))
     for minimum in (2, 4):
-        assert not refusal(admin.api, group("preemptible", minMember=minimum))
+        assert not refusal(writer, group("preemptible", minMember=minimum))
 
 
 @pytest.mark.usefixtures("tenant")
@@ -159,6 +172,55 @@ def test_only_a_group_of_volcano_may_have_the_queue_that_volcano_fills_in(admin:
     assert not refusal(admin.api, other_group(VOLCANO_API, "filled-in", queue="default"))
     assert "may not use" in refusal(admin.api, other_group(VOLCANO_API, "chosen", queue="other"))
     assert "may not use" in refusal(admin.api, other_group("scheduling.run.ai/v2alpha2", "ours", queue="default"))
+
+
+def test_an_administrator_lets_an_urgent_job_pass_and_its_group_follows(
+    admin: Administrator, tenant: ApiClient, writer: ApiClient
+) -> None:
+    role = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_service_account(OPERATOR_NAMESPACE, "dra-podgroups"))
+    job = manifests.workload("Job", "hot", 0, containers=CONTAINERS, restartPolicy="Never")
+    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "hot"}}
+    urgent = group | {"spec": {"queue": "own", "priorityClassName": "urgent", "preemptibility": "preemptible"}}
+    recipes = re.findall(r"kubectl label job hot .*", (ROOT / "docs/operate/recipes.md").read_text())
+    assert not refusal(tenant, job)
+    assert not refusal(role, group | {"spec": {"queue": "own"}})
+
+    assert recipes
+    for line in (one.replace("-n vision", "-n default") for one in recipes):
+        assert "cannot be changed" in admin.attempt(f"{line} --as=tenant").stderr
+        admin.run(line)
+
+    assert "cannot be changed" in refusal(writer, urgent)
+    assert not refusal(role, urgent)
+    assert "cannot be changed" in refusal(role, merged(urgent, {"spec": {"queue": "default-queue"}}))
+
+
+def test_the_doctor_advises_the_policy_and_dra_install_has_it() -> None:
+    def advice() -> list[str]:
+        found = json.loads(dra("doctor", f"--kubeconfig={plane.kubeconfig}", "-o", "json").out)
+        return [f"{one['status']} {one['remedy']}" for one in found if one["check"] == "tenants"]
+
+    def add_queue(name: str, **spec: str) -> None:
+        api.create({"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": name}, "spec": spec})
+
+    with ControlPlane() as plane:
+        admin = Administrator(plane)
+        api = admin.api
+        apply_crds(api)
+        add_queue("department")
+        add_queue("own", parentQueue="department")
+        assert advice() == []
+        add_queue("other")
+        assert "`dra install --tenants`" in advice()[0]
+
+        admin.run("""
+            dra install --no-operator --tenants | kubectl apply -f -
+            kubectl label namespace default dra-scheduler.dev/queue=own
+        """)
+
+        wait_until(lambda: "may not use" in refusal(api, new("Pod", {QUEUE: "other"})), "the policy to apply")
+        assert not refusal(api, new("Pod", {QUEUE: "own"}))
+        assert advice() == ["ok "]
 
 
 def test_a_tenant_reads_queues_and_writes_none(tenant: ApiClient) -> None:

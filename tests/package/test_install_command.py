@@ -86,6 +86,15 @@ def test_the_policies_for_fractions_follow_the_scheduler_names_as_in_the_chart()
     assert printed("--no-crds", "--without=fractions") == [one for one in usual if one not in policies(usual)]
 
 
+@pytest.mark.tools
+def test_the_policy_for_tenants_is_the_charts_in_any_namespace() -> None:
+    charted = render(WITHOUT_CRDS | {"tenants": {"enabled": True}}, "y")
+
+    added = printed("--no-crds", "--tenants", "-n", "y")[len(printed("--no-crds", "-n", "y")) :]
+
+    assert added == [one.body for one in charted if one.template == "tenants"] != []
+
+
 def test_another_namespace_is_named_everywhere_but_not_created() -> None:
     text = dra("install", "--offline", "--no-crds", "-n", "y").out
 
@@ -107,6 +116,7 @@ def test_another_namespace_is_named_everywhere_but_not_created() -> None:
         ('--set DRA_DEFAULT_QUEUE={"gpus":{}}', "expected a Queue's spec.resources as JSON"),
         ("--crds --image x", "apply to the operator"),
         ("--no-operator --set DRA_EVICTION=off", "give dra-operator the rest"),
+        ("--crds --tenants", "--tenants adds a policy"),
         ("--replace kai --without kai", "contradicts"),
         ("--offline", "CRDs of KAI or Karpenter might be replaced"),
         ("--offline --crds --without kai", "`--without karpenter` to leave ours out, or `--replace karpenter`"),

@@ -94,6 +94,14 @@ spec:
         oldObject != null && (oldObject.?spec.preemptibility.orValue('') == 'semi-preemptible' ||
         oldObject.metadata.?labels['kai.scheduler/preemptibility'].orValue('') == 'semi-preemptible' ||
         oldObject.?spec.?template.?metadata.?labels[?'kai.scheduler/preemptibility'].orValue('') == 'semi-preemptible')
+    # Whoever may edit Queues decides on the terms anyway. It is asked last, so only for an edit that would be refused.
+    - name: isAdministrator
+      expression: >-
+        authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
+    # The role podgroups only follows a workload.
+    - name: isGrouper
+      expression: >-
+        request.userInfo.username == 'system:serviceaccount:dra-scheduler-system:dra-podgroups'
   validations:
     # Volcano fills in the queue `default`, which names none of ours.
     - message: this namespace may not use that queue
@@ -106,31 +114,36 @@ spec:
     - message: queue, priority and preemptibility cannot be changed
       expression: >-
         oldObject == null ||
-        ['kai.scheduler/queue', 'project', 'kai.scheduler/preemptibility', 'priorityClassName', 'ray.io/priority-class-name'].all(key,
-        object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        ['kai.scheduler/queue', 'project'].all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
-        ['queue', 'priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])
+        object.?spec.queue == oldObject.?spec.queue && (variables.isGrouper ||
+        ['kai.scheduler/preemptibility', 'priorityClassName', 'ray.io/priority-class-name'].all(key,
+        object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        ['priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])) ||
+        variables.isAdministrator
     - message: the annotation dra-scheduler.dev/max-run-time cannot be changed
       expression: >-
         oldObject == null ||
-        object.metadata.?annotations['dra-scheduler.dev/max-run-time'] == oldObject.metadata.?annotations['dra-scheduler.dev/max-run-time']
+        object.metadata.?annotations['dra-scheduler.dev/max-run-time'] == oldObject.metadata.?annotations['dra-scheduler.dev/max-run-time'] ||
+        variables.isAdministrator
     - message: the label dra-scheduler.dev/serves and the annotation dra-scheduler.dev/granted cannot be changed
       expression: >-
         oldObject == null ||
         object.metadata.?labels['dra-scheduler.dev/serves'] == oldObject.metadata.?labels['dra-scheduler.dev/serves'] &&
-        object.metadata.?annotations['dra-scheduler.dev/granted'] == oldObject.metadata.?annotations['dra-scheduler.dev/granted']
+        object.metadata.?annotations['dra-scheduler.dev/granted'] == oldObject.metadata.?annotations['dra-scheduler.dev/granted'] ||
+        variables.isAdministrator
     - message: the minimum of a semi-preemptible job cannot be raised (annotation kai.scheduler/batch-min-member)
       expression: >-
         !variables.isSemiPreemptible ||
         [[object, oldObject].map(one, one.metadata.?annotations['kai.scheduler/batch-min-member'].orValue('1'))].all(pair,
-        pair[0] == pair[1] || pair.all(text, text.matches('^[0-9]{1,9}$')) && int(pair[0]) < int(pair[1]))
-    # The role podgroups only follows a workload's own size.
+        pair[0] == pair[1] || pair.all(text, text.matches('^[0-9]{1,9}$')) && int(pair[0]) < int(pair[1])) ||
+        variables.isAdministrator
     - message: the minimum of a semi-preemptible PodGroup cannot be raised, nor its subgroups changed
       expression: >-
-        !variables.isSemiPreemptible || request.resource.group != 'scheduling.run.ai' ||
-        request.userInfo.username == 'system:serviceaccount:dra-scheduler-system:dra-podgroups' ||
+        !variables.isSemiPreemptible || request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
         object.?spec.subGroups == oldObject.?spec.subGroups && ['minMember', 'minSubGroup'].all(key,
-        object.?spec[key] == oldObject.?spec[key] || object.?spec[key].orValue(2147483647) < oldObject.?spec[key].orValue(0))
+        object.?spec[key] == oldObject.?spec[key] || object.?spec[key].orValue(2147483647) < oldObject.?spec[key].orValue(0)) ||
+        variables.isAdministrator
     # A guest is charged to no queue.
     - message: pods in this namespace cannot be guests (annotation dra-scheduler.dev/guest)
       expression: >-

@@ -9,6 +9,7 @@ from dra_manifests.chart import MANIFESTS, WITHOUT_CRDS, Rendered, render
 
 HEAD = "# Generated from manifests/chart by `python -m dra_manifests`.\n"
 OPERATOR = MANIFESTS / "rendered/operator.yaml"
+TENANTS = MANIFESTS / "rendered/tenants.yaml"
 OVERLAYS: dict[str, Json] = {
     "all-devices": {"optIn": {"allDevices": True}},
     "kwok": {"roles": {"kwok": {"enabled": True}}},
@@ -36,6 +37,7 @@ def rendered_files() -> dict[Path, str]:
     return {
         **{path: _joined(one.text for one in objects) for path, objects in files.items()},
         OPERATOR: _joined([namespace, *(one.text for one in base)]),
+        TENANTS: _joined(one.text for one in files[MANIFESTS / "overlays/tenants/tenants.yaml"]),
     }
 
 

@@ -1,12 +1,17 @@
-"""Admission beyond opting in: the webhooks that choose a scheduler."""
+"""Admission beyond opting in: the webhooks that choose a scheduler, and the policy for tenants."""
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
+from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
+from dra_scheduling.jobs.opt_in_terms import TENANT_LABEL
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.namespaces import EXEMPT_LABEL
 
+TENANTS_BINDING = f"{POLICIES}/validatingadmissionpolicybindings/dra-scheduler-tenants"
 CHOOSERS = {
     "hami.io": "HAMi",
     "sparkoperator.k8s.io": "the Spark operator",
@@ -35,3 +40,22 @@ async def check_webhooks(cluster: ExaminedCluster, installation: Installation) -
 
 def _sees_pods(webhook: Json) -> bool:
     return any({"pods", "*", "*/*"}.intersection(rule.get("resources") or ()) for rule in webhook.get("rules") or ())
+
+
+async def check_tenants(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+    """Return whether anything keeps teams in their queues, where there are several; nothing before installing."""
+    if not installation.is_expected:
+        return []
+    queues = [one for one in cluster.objects(Queue) if isinstance(one, Queue)]
+    parents = {one.spec.parent_queue for one in queues}
+    teams = tuple(sorted({one.metadata.name for one in queues} - parents - {DEFAULT_QUEUE}))
+    if len(teams) <= 1:
+        return []
+    if await cluster.find(TENANTS_BINDING) is not None:
+        return [Diagnosis(Health.OK, "the policy for tenants keeps the labelled namespaces in their queues")]
+    message = f"nothing checks who uses which queue, so a team can preempt in another's: {some_of(teams)}"
+    remedy = (
+        "install again with the policy for tenants (Helm: tenants.enabled=true; `dra install --tenants`), and label "
+        f"each team's namespace with {TENANT_LABEL}=QUEUE: docs/operate/tenants.md"
+    )
+    return [Diagnosis(Health.NOTE, message, remedy, teams)]

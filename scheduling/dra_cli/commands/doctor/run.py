@@ -9,7 +9,7 @@ from http import HTTPStatus
 
 import msgspec
 
-from dra_cli.commands.doctor.admission_checks import check_webhooks
+from dra_cli.commands.doctor.admission_checks import check_tenants, check_webhooks
 from dra_cli.commands.doctor.cluster_api_checks import check_cluster_api
 from dra_cli.commands.doctor.competitor_checks import check_rivals
 from dra_cli.commands.doctor.crd_checks import check_crds
@@ -53,6 +53,7 @@ CHECKS: Mapping[str, Check] = {
     "resources": check_resources,
     "queues": check_queues,
     "quotas": check_quotas,
+    "tenants": check_tenants,
     "gangs": check_gangs,
     "fractions": check_fractions,
     "opt-in": check_opt_in,

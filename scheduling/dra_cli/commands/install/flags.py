@@ -42,6 +42,8 @@ def _add_install(install: argparse.ArgumentParser) -> None:
     meaning = "add a scheduler for the nodes, queues and pods with this value of kai.scheduler/node-pool"
     add_repeated(install, "--shard", dest="shards", metavar="NAME", type=_shard, help=f"{meaning} (may be repeated)")
     add_namespace(install, "an existing namespace for the operator (default: dra-scheduler-system, which is included)")
+    meaning = "keep each namespace with the label dra-scheduler.dev/queue in that queue, by an admission policy"
+    install.add_argument("--tenants", action="store_true", help=meaning)
     beside = install.add_argument_group("beside kube-scheduler (Kubernetes 1.36 or newer)")
     meaning = "one scheduler for the devices: take every new pod that asks for a GPU or a claim (recommended)"
     beside.add_argument("--all-devices", action="store_true", help=meaning)
@@ -104,6 +106,8 @@ def _settle_install(arguments: argparse.Namespace) -> None:
     arguments.shards = list(dict.fromkeys(arguments.shards))
     if (arguments.crds or arguments.samples) and arguments.shards:
         raise ValueError("--shard applies to the operator, which --crds and --sample leave out")
+    if (arguments.crds or arguments.samples) and arguments.tenants:
+        raise ValueError("--tenants adds a policy, which --crds and --sample leave out")
     if (arguments.crds or arguments.samples) and (arguments.image or arguments.settings):
         raise ValueError("--image and --set apply to the operator, which --crds and --sample leave out")
     unused = {name for name, _ in arguments.settings} - {"DRA_SCHEDULER_NAME"}
@@ -139,7 +143,7 @@ INSTALL = Command(
         ("a first GPU pod", "dra install --sample device-class --sample extended-resource | kubectl apply -f -"),
         ("remove the operator, and keep Queues and NodeClaims", "dra install --no-crds | kubectl delete -f -"),
     ),
-    notes="The Helm chart has more options: replicas, resources, monitoring, tenants.",
+    notes="The Helm chart has more options: replicas, resources, monitoring.",
     run="dra_cli.commands.install.run:run_install",
     add_arguments=_add_install,
     settle=_settle_install,

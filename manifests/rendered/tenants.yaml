@@ -1,0 +1,161 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: dra-scheduler-tenants
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: dra-scheduler.dev/queue
+          operator: Exists
+    # Every kind that the scheduler takes a queue from.
+    resourceRules:
+      - apiGroups: [""]
+        resources: [pods, replicationcontrollers]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["apps"]
+        resources: [deployments, replicasets, statefulsets, daemonsets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["argoproj.io"]
+        resources: [workflows]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["batch"]
+        resources: [jobs, cronjobs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["grove.io"]
+        resources: [podcliquesets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["jobset.x-k8s.io"]
+        resources: [jobsets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["kubeflow.org"]
+        resources: [pytorchjobs, mpijobs, tfjobs, xgboostjobs, jaxjobs, paddlejobs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["leaderworkerset.x-k8s.io"]
+        resources: [leaderworkersets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["ray.io"]
+        resources: [rayclusters, rayjobs, rayservices]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["resource.k8s.io"]
+        resources: [resourceclaims]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduler.grove.io"]
+        resources: [podgangs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduling.k8s.io"]
+        resources: [workloads, podgroups, compositepodgroups]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduling.run.ai"]
+        resources: [podgroups]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduling.volcano.sh"]
+        resources: [podgroups]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduling.x-k8s.io"]
+        resources: [podgroups]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["serving.knative.dev"]
+        resources: [services]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["serving.kserve.io"]
+        resources: [llminferenceservices]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["trainer.kubeflow.org"]
+        resources: [trainjobs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+  variables:
+    - name: allowed
+      expression: >-
+        ["","default-queue"] + [string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])]
+    - name: isSemiPreemptible
+      expression: >-
+        oldObject != null && (oldObject.?spec.preemptibility.orValue('') == 'semi-preemptible' ||
+        oldObject.metadata.?labels['kai.scheduler/preemptibility'].orValue('') == 'semi-preemptible' ||
+        oldObject.?spec.?template.?metadata.?labels[?'kai.scheduler/preemptibility'].orValue('') == 'semi-preemptible')
+    # Whoever may edit Queues decides on the terms anyway. It is asked last, so only for an edit that would be refused.
+    - name: isAdministrator
+      expression: >-
+        authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
+    # The role podgroups only follows a workload.
+    - name: isGrouper
+      expression: >-
+        request.userInfo.username == 'system:serviceaccount:dra-scheduler-system:dra-podgroups'
+  validations:
+    # Volcano fills in the queue `default`, which names none of ours.
+    - message: this namespace may not use that queue
+      expression: >-
+        oldObject != null ||
+        [object.metadata.?labels['kai.scheduler/queue'], object.metadata.?labels['project'],
+        object.metadata.?annotations['dra-scheduler.dev/queue']].all(queue, queue.orValue('') in variables.allowed) &&
+        (object.?spec.queue.orValue('') in variables.allowed ||
+        request.resource.group == 'scheduling.volcano.sh' && object.spec.queue == 'default')
+    - message: queue, priority and preemptibility cannot be changed
+      expression: >-
+        oldObject == null ||
+        ['kai.scheduler/queue', 'project'].all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
+        object.?spec.queue == oldObject.?spec.queue && (variables.isGrouper ||
+        ['kai.scheduler/preemptibility', 'priorityClassName', 'ray.io/priority-class-name'].all(key,
+        object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        ['priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])) ||
+        variables.isAdministrator
+    - message: the annotation dra-scheduler.dev/max-run-time cannot be changed
+      expression: >-
+        oldObject == null ||
+        object.metadata.?annotations['dra-scheduler.dev/max-run-time'] == oldObject.metadata.?annotations['dra-scheduler.dev/max-run-time'] ||
+        variables.isAdministrator
+    - message: the label dra-scheduler.dev/serves and the annotation dra-scheduler.dev/granted cannot be changed
+      expression: >-
+        oldObject == null ||
+        object.metadata.?labels['dra-scheduler.dev/serves'] == oldObject.metadata.?labels['dra-scheduler.dev/serves'] &&
+        object.metadata.?annotations['dra-scheduler.dev/granted'] == oldObject.metadata.?annotations['dra-scheduler.dev/granted'] ||
+        variables.isAdministrator
+    - message: the minimum of a semi-preemptible job cannot be raised (annotation kai.scheduler/batch-min-member)
+      expression: >-
+        !variables.isSemiPreemptible ||
+        [[object, oldObject].map(one, one.metadata.?annotations['kai.scheduler/batch-min-member'].orValue('1'))].all(pair,
+        pair[0] == pair[1] || pair.all(text, text.matches('^[0-9]{1,9}$')) && int(pair[0]) < int(pair[1])) ||
+        variables.isAdministrator
+    - message: the minimum of a semi-preemptible PodGroup cannot be raised, nor its subgroups changed
+      expression: >-
+        !variables.isSemiPreemptible || request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
+        object.?spec.subGroups == oldObject.?spec.subGroups && ['minMember', 'minSubGroup'].all(key,
+        object.?spec[key] == oldObject.?spec[key] || object.?spec[key].orValue(2147483647) < oldObject.?spec[key].orValue(0)) ||
+        variables.isAdministrator
+    # A guest is charged to no queue.
+    - message: pods in this namespace cannot be guests (annotation dra-scheduler.dev/guest)
+      expression: >-
+        request.resource.resource != 'pods' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
+        (oldObject == null ? '' : oldObject.metadata.?annotations['dra-scheduler.dev/guest'].orValue(''))
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: dra-scheduler-tenants
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  policyName: dra-scheduler-tenants
+  validationActions: [Deny]
