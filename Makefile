@@ -183,9 +183,9 @@ check-tag: ## fail unless TAG is v and the version
 publish: check-tag ## for the workflow of a tag: push image, chart and manual, and create the GitHub release
 	@: "$${REGISTRY:?}" "$${GITHUB_REPOSITORY:?}" "$${GITHUB_ACTOR:?}" "$${GH_TOKEN:?}"
 	$(MAKE) sbom docs IMAGE=$(published) CHART_IMAGE=$(published)
-	docker build --tag $(published):$(version) .
+	docker buildx build --platform linux/amd64,linux/arm64 --tag $(published):$(version) .
 	printenv GH_TOKEN | docker login $(REGISTRY) --username "$$GITHUB_ACTOR" --password-stdin
-	docker push $(published):$(version)
+	docker buildx build --platform linux/amd64,linux/arm64 --tag $(published):$(version) --push .
 	$(call tool,helm) push $(DIST)/dra-scheduler-$(version).tgz oci://$(published)/charts
 	$(BIN)/ghp-import --no-jekyll --no-history --push --message "Publish the manual of $(version)" build/site
 	gh release create v$(version) --verify-tag --notes "See CHANGELOG.md." $(DIST)/*

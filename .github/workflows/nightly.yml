@@ -18,7 +18,12 @@ jobs:
         with:
           path: ~/.cache/dra-scheduler
           key: verify-${{ hashFiles('tests/**/go.sum', 'tests/**/*.go') }}
-      - run: make verify
+      # Ubuntu's AppArmor forbids the user namespaces in which some suites run.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      # All but e2e, which needs root.
+      - run: >-
+          make verify ONLY="full brute-force docs nvidia workloads machines oracle guarantee histories upstream smoke
+          fuzz soak neighbours guests models services day-two"
         # A job has six hours, and the logs are still to be saved.
         timeout-minutes: 340
       - uses: actions/upload-artifact@v4

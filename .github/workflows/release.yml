@@ -26,6 +26,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/setup
+      # The image is also built for arm64.
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
       - run: make publish
         env:
           REGISTRY: ${{ vars.REGISTRY }}

@@ -1,5 +1,6 @@
 """Finds a program on PATH, or installs it from conda-forge into the project's cache."""
 
+import re
 import shutil
 import subprocess
 from functools import cache
@@ -17,6 +18,17 @@ PACKAGES = {
     "syft": "syft=1",
     "uv": "uv=0.12",
 }
+OLDEST = {
+    "actionlint": ("--version", (1, 7)),
+    "helm": ("version --short", (4, 0)),
+    "kubectl": ("version --client", (1, 32)),
+    "kustomize": ("version", (5, 0)),
+    "python3.11": ("--version", (3, 11)),
+    "python3.13": ("--version", (3, 13)),
+    "syft": ("--version", (1, 0)),
+    "uv": ("--version", (0, 12)),
+}
+"""How to ask a program on PATH for its version, and the oldest that will do. GitHub's runners have Helm 3."""
 
 
 class MissingProgramError(Exception):
@@ -27,13 +39,20 @@ class MissingProgramError(Exception):
 def find(name: str) -> Path:
     """The path of one of `PACKAGES`. Raises `MissingProgramError`."""
     found = shutil.which(name)
-    # pyenv leaves a shim on PATH for a Python that is not selected, and it fails when run.
-    if found and subprocess.run([found, "--help"], capture_output=True, check=False).returncode == 0:
+    words, oldest = OLDEST[name]
+    if found and _version(found, words) >= oldest:
         return Path(found)
     try:
         return install_package(PACKAGES[name]) / name
     except NotInstalledError as error:
-        raise MissingProgramError(f"{name} is not on PATH, and {error}") from error
+        raise MissingProgramError(f"{name} {oldest[0]}.{oldest[1]} or newer is not on PATH, and {error}") from error
+
+
+def _version(path: str, words: str) -> tuple[int, ...]:
+    """Empty if it fails, as the shim does that pyenv leaves on PATH for a Python that is not selected."""
+    ended = subprocess.run([path, *words.split()], capture_output=True, text=True, check=False)
+    found = re.search(r"(\d+)\.(\d+)", ended.stdout) if ended.returncode == 0 else None
+    return tuple(map(int, found.groups())) if found else ()
 
 
 def program(name: str) -> str:
