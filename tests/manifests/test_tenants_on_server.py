@@ -73,7 +73,7 @@ def tenant(admin: Administrator) -> ApiClient:
 
 
 @pytest.fixture(scope="module")
-def writer(admin: Administrator, tenant: ApiClient) -> ApiClient:  # noqa: ARG001  the policy is in force
+def writer(admin: Administrator, tenant: ApiClient) -> ApiClient:
     """Somebody who may write PodGroups, and no Queue."""
     admin.run("""
         kubectl create role groups --verb=get,list,create,patch --resource=podgroups.scheduling.run.ai
@@ -181,7 +181,7 @@ def test_an_administrator_lets_an_urgent_job_pass_and_its_group_follows(
     job = manifests.workload("Job", "hot", 0, containers=CONTAINERS, restartPolicy="Never")
     group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "hot"}}
     urgent = group | {"spec": {"queue": "own", "priorityClassName": "urgent", "preemptibility": "preemptible"}}
-    recipes = re.findall(r"kubectl label job hot .*", (ROOT / "docs/operate/recipes.md").read_text())
+    recipes = re.findall(r"(?m)^kubectl label job hot .*", (ROOT / "docs/operate/recipes.md").read_text())
     assert not refusal(tenant, job)
     assert not refusal(role, group | {"spec": {"queue": "own"}})
 

@@ -32,15 +32,18 @@ def test_it_is_recognised_and_a_second_operator_waits(tmp_path):
         apply_crds(plane.client())
         kopf, second = operator("kopf", BY_KOPF), operator("second", PRELOADED)
         apart = operator("apart", PRELOADED, DRA_NAMESPACE="default", DRA_ROLES="scheduler")
-        with started(kopf, second, apart):
-            kopf.run()
+        with started(kopf):
+            kopf.wait_ready()
             wait_until(lambda: [status for status, _ in leaders()] == ["ok"] * 4, "a leader of each role")
-            second.run()
+            with started(second):
+                second.wait_ready()
 
-            assert ("ok", "scheduler is led by kopf") in leaders()
-            assert (leads(kopf), leads(second)) == (True, False)
+                assert ("ok", "scheduler is led by kopf") in leaders()
+                assert (leads(kopf), leads(second)) == (True, False)
 
-            assert kopf.terminate()[0] == 0
-            wait_until(lambda: leads(second), "the second to take over")
-            apart.run()
-            wait_until(lambda: "apart in default, second in" in str(leaders()), "the doctor to see both")
+                assert kopf.terminate()[0] == 0
+                wait_until(lambda: leads(second), "the second to take over")
+                with started(apart):
+                    apart.wait_ready()
+                    wait_until(lambda: leads(apart), "a leader in another namespace")
+                    assert "apart in default, second in" in str(leaders())

@@ -97,9 +97,10 @@ def opt_in_policy(api: ApiClient, namespace: str, objects: Iterable[Json] = ()) 
         wait_until(is_in_force, "the opt-in to apply")
         yield
     finally:
-        _delete_policies(api, policies)
-        # A later test would take it for its own policy.
+        # A later test would take it for its own policy. Without its binding it would seem to end before it has.
+        _delete_policies(api, (one for one in policies if not one["kind"].endswith("Binding")))
         wait_until(lambda: not is_in_force(), "the opt-in to end")
+        _delete_policies(api, (one for one in policies if one["kind"].endswith("Binding")))
 
 
 def trial_pod(api: ApiClient, namespace: str, given: Json | None = None) -> Json:
