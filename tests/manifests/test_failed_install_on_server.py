@@ -11,7 +11,7 @@ from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator
 from dra_manifests.chart import WITHOUT_CRDS, render
-from dra_operator.api.ready_mark import BINDING, is_marked
+from dra_scheduling.model.metadata.ready_mark import BINDING, is_marked
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.since("1.36", "MutatingAdmissionPolicy")]
 

@@ -10,7 +10,7 @@ from dra_controlplane.installation import await_crds, trial_pod
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator
-from dra_operator.api.ready_mark import READY_ANNOTATION
+from dra_scheduling.model.metadata.ready_mark import READY_ANNOTATION
 from dra_scheduling.model.namespaces import OPT_IN_LABEL
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.since("1.36", "MutatingAdmissionPolicy")]

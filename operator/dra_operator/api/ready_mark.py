@@ -1,33 +1,18 @@
-"""The mark on the binding of the policy for opting in, without which `allDevices` takes no pod.
-
-A pod's scheduler cannot be changed, so an installation that never starts must not be given other people's pods.
-"""
+"""Writes the mark that a scheduler has been ready, which `allDevices` waits for."""
 
 import asyncio
 from collections.abc import Callable
 
-from dra_kube.api import Api, Json
+from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_operator.api.object_requests import get_or_none
 from dra_operator.logs import log
+from dra_scheduling.model.metadata.ready_mark import BINDING, READY_ANNOTATION, is_marked
 
-BINDING = "/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicybindings/dra-scheduler-opt-in"
-READY_ANNOTATION = "dra-scheduler.dev/scheduler-ready"
-IS_MARKED = (
-    f"params == null || params.metadata.generation > 1 || params.metadata.?annotations['{READY_ANNOTATION}'].hasValue()"
-)
-"""`is_marked` in CEL, as the chart has it."""
 POLL_SECONDS = 0.5
 RECHECK_SECONDS = 10.0
 
 _log = log("opt-in")
-
-
-def is_marked(binding: Json) -> bool:
-    """Whether `allDevices` is in effect. A binding that a release before 0.20.0 has created needs no mark."""
-    metadata = binding["metadata"]
-    is_older = "paramRef" not in binding["spec"] or metadata.get("generation", 1) > 1
-    return is_older or READY_ANNOTATION in (metadata.get("annotations") or {})
 
 
 async def keep_marked(api: Api, is_ready: Callable[[], bool]) -> None:

@@ -7,12 +7,12 @@ from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, POLICIES, setting_for, terms_in_force
 from dra_cli.terminal.output import some_of
-from dra_operator.api.ready_mark import BINDING, is_marked
 from dra_operator.settings import Role
 from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION, OptIn
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms, opt_in_terms_of
 from dra_scheduling.jobs.system_pods import SYSTEM_NAMESPACE
 from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.metadata.ready_mark import BINDING, is_marked
 from dra_scheduling.model.namespaces import OPT_IN_LABEL, Namespace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read_as

@@ -20,12 +20,12 @@ from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, compact_json, set_optio
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
 from dra_operator.api.permissions import needed
-from dra_operator.api.ready_mark import IS_MARKED
 from dra_operator.api_resources import BY_KIND
 from dra_operator.settings import DEFAULT_NAMESPACE, Settings, unknown_variables
 from dra_scheduling import __version__
 from dra_scheduling.jobs.opt_in import opt_in_name
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
+from dra_scheduling.model.metadata.ready_mark import IS_MARKED
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.settings.setting import SettingsError
 
