@@ -705,7 +705,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.20.0
+          image: dra-scheduler:0.21.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -805,7 +805,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.20.0
+          image: dra-scheduler:0.21.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -905,7 +905,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.20.0
+          image: dra-scheduler:0.21.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -1005,7 +1005,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.20.0
+          image: dra-scheduler:0.21.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -1243,7 +1243,7 @@ spec:
     - name: tolerations
       expression: >-
         []
-    # allDevices waits until a scheduler has marked the binding. The binding of a release before 0.20.0 needs no mark:
+    # allDevices waits until a scheduler has marked the binding. The binding of a release before 0.21.0 needs no mark:
     # it has no params, and a later generation once it has got them.
     - name: ready
       expression: >-

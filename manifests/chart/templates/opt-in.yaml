@@ -58,7 +58,7 @@ spec:
       expression: >-
         {{ get $terms $name | default $default | toJson }}
     {{- end }}
-    # allDevices waits until a scheduler has marked the binding. The binding of a release before 0.20.0 needs no mark:
+    # allDevices waits until a scheduler has marked the binding. The binding of a release before 0.21.0 needs no mark:
     # it has no params, and a later generation once it has got them.
     - name: ready
       expression: >-

@@ -15,7 +15,7 @@ IS_MARKED = (
 
 
 def is_marked(binding: Mapping[str, Any]) -> bool:
-    """Whether `allDevices` is in effect. A binding that a release before 0.20.0 has created needs no mark."""
+    """Whether `allDevices` is in effect. A binding that a release before 0.21.0 has created needs no mark."""
     metadata = binding["metadata"]
     is_older = "paramRef" not in binding["spec"] or metadata.get("generation", 1) > 1
     return is_older or READY_ANNOTATION in (metadata.get("annotations") or {})
