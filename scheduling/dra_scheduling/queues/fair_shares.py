@@ -93,12 +93,14 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
     def moved_since(self, earlier: "ShareTable", queues: Collection[str]) -> set[str]:
         """Return those of the queues that had another share in an earlier table of the same tree.
 
-        All have if a shortage of cpu or memory began or ended, since that changes what `counts`.
+        So have all with a share of devices if a shortage of cpu or memory began or ended: that changes what `counts`.
         """
-        if not (self.contended ^ earlier.contended).isdisjoint(NODE_RESOURCES):
-            return set(queues)
         pairs = ((now, earlier.shares[resource]) for resource, now in self.shares.items())
-        return {name for now, old in pairs if now is not old for name in queues if now.get(name) != old.get(name)}
+        found = {name for now, old in pairs if now is not old for name in queues if now.get(name) != old.get(name)}
+        if not (self.contended ^ earlier.contended).isdisjoint(NODE_RESOURCES):
+            of_devices = (shares for resource, shares in self.shares.items() if resource not in NODE_RESOURCES)
+            found.update(name for shares in of_devices for name, share in shares.items() if share and name in queues)
+        return found
 
     def dominant_share(self, held: Amounts, entitled: Amounts) -> float:
         """Return the largest part of its entitlement that a queue holds; an unlimited one counts as the cluster."""
