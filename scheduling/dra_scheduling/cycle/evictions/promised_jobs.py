@@ -117,8 +117,10 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             self.moves.rebuild()
             promises = self._placements.promised()
             self._wasted.promised(one.assignment for one in promises)
-            # No object says any more which of them await a place that they were moved to, so all keep theirs.
-            self._awaiting_others.update(one.assignment.pod.metadata.uid for one in promises)
+            self._touched = {one.assignment.pod.metadata.uid for one in promises}
+            # No object says which of them await a place that they were moved to, so all that still wait keep theirs.
+            waiting = filter(self._placements.awaits_victims, promises)
+            self._awaiting_others.update(one.assignment.pod.metadata.uid for one in waiting)
 
     def observe(self, value: KubernetesObject, now: float) -> None:
         """Retry at once the pods whose last victim, claim or attachment is gone, or whose node is lost."""
