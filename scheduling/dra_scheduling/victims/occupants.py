@@ -222,10 +222,10 @@ class Occupant:
     @cached_property
     def weight(self) -> int:
         """Its `size` in thousandths of a device, where a share or a partition counts as its part."""
-        if not self.devices:
+        results = [result for one in self.allocations() for result in one.devices.results if not result.admin_access]
+        if not results:
             return sum(part_of_resource(name) * amount for name, amount in self.gain.items() if is_extended_name(name))
         pools, weight = self._cluster.pools, 0
-        results = (result for one in self.allocations() for result in one.devices.results if not result.admin_access)
         for (name, _), result in {(one.device_id, one.share_id): one for one in results}.items():
             device = pools.device(name)
             # Its slice may come back.
