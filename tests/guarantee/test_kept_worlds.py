@@ -166,6 +166,22 @@ WORLDS = {
         ),
         rest_seconds=300,
     ),
+    "a borrower goes instead of a quota, though a lower priority of its queue was in the first choice": world(
+        TWO_NODES,
+        (QueueSet("a", 5), QueueSet("b", 0), QueueSet("c", 3)),
+        Wish("cpu", "Job", "b", priority="low", gpus=0, size=2, cpus=60),
+        Wish("lent", "Deployment", "b", cpus=40),
+        Wish("gang", "Gang", "c", gpus=2, size=2),
+        Wish("new", "Gang", "a", size=2, cpus=30),
+    ),
+    "a nominee that loses its place a moment later makes no victim needless": world(
+        (NodeSet("n0", 4),),
+        (QueueSet("a", 3), QueueSet("b", 1)),
+        Wish("slow", "Deployment", "b", size=2, linger=250),
+        Wish("lent", "StatefulSet", "b", size=2),
+        Wish("low", "Job", "a", priority="low", gpus=2),
+        Wish("new", "StatefulSet", "a", size=2),
+    ),
 }
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))

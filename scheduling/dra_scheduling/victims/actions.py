@@ -15,7 +15,7 @@ from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import Consolidate, is_queue_full, may_move
-from dra_scheduling.victims.eviction_units import Cost
+from dra_scheduling.victims.eviction_units import Cost, Unit
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
@@ -323,7 +323,7 @@ class _Searches(msgspec.Struct):
         spare = [EvictPlaceholders(occupants, job)] if EvictPlaceholders.may_apply(occupants, job.job) else []
         if not isinstance(rights, CombinedRights) and (grounds := [*spare, *overrun_grounds(occupants, job)]):
             rights = CombinedRights(occupants, job, grounds=grounds)
-        keeping, limit = rights.keeping_quotas(first.pods), SPARING_STEPS + 3 * self.steps
+        keeping, limit = rights.keeping_quotas(_lost(first)), SPARING_STEPS + 3 * self.steps
 
         def in_turn() -> Iterator[Rights]:
             yield keeping
@@ -401,8 +401,11 @@ class _Searches(msgspec.Struct):
 
 
 def _leaves_short(rights: Reclaim, found: Victims) -> bool:
-    lost = [unit for unit in found.units if unit.occupants[0].uid not in found.moves]
-    return found.reason == RECLAIM and rights.leaves_short(lost)
+    return found.reason == RECLAIM and rights.leaves_short(_lost(found))
+
+
+def _lost(found: Victims) -> list[Unit]:
+    return [unit for unit in found.units if unit.occupants[0].uid not in found.moves]
 
 
 def rights_of(

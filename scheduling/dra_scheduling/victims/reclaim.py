@@ -1,6 +1,6 @@
 """The rights to reclaim from other queues, applied to units of victims."""
 
-from collections.abc import Collection, Hashable, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from copy import copy
 from typing import Self
 
@@ -152,8 +152,11 @@ class Reclaim(Rights):
 
     def leaves_short(self, units: Sequence[Unit]) -> bool:
         """Whether these victims take a queue below its quota."""
-        tally = self._tally(self._rights, units)
-        return any(tally.take_above_quota(charge) for charge, _ in self._charges(self._reclaimed(units)))
+        return any(self._left_short(units))
+
+    def _left_short(self, units: Sequence[Unit]) -> Iterator[str]:
+        tally, charges = self._tally(self._rights, units), self._charges(self._reclaimed(units))
+        return (charge.queue for charge, _ in charges if tally.take_above_quota(charge))
 
     def would_undo_move(self, units: Sequence[Unit], moved: Collection[str]) -> bool:
         """Whether a pod moves whose queue is above its fair share, while a victim fits into its own again."""
@@ -171,13 +174,14 @@ class Reclaim(Rights):
 
         return any(map(fits_again, self._reclaimed(lost)))
 
-    def keeping_quotas(self, instead_of: Sequence[Occupant]) -> Self:
+    def keeping_quotas(self, instead_of: Sequence[Unit]) -> Self:
         """Return the rights to only those victims that leave each queue its quota.
 
-        No higher priority goes `instead_of` a pod of its queue: its replacement would preempt that pod.
+        Of a queue that `instead_of` leaves short, no higher priority goes: its replacement would preempt them.
         """
-        lost = sorted((one.attributes.priority, one.job.queue) for one in instead_of if not one.is_leaving)
-        highest = {queue: priority for priority, queue in lost}
+        short = set(self._left_short(instead_of))
+        lost = sorted((one.attributes.priority, one.job.queue) for one in occupants_of(self._reclaimed(instead_of)))
+        highest = {queue: priority for priority, queue in lost if queue in short}
         above = (one for one in self.victim_attributes if one.priority > highest.get(one.queue, one.priority))
         keeping = self.without({one: f"{RANKED_ABOVE} priority" for one in above if not one.is_overrun})
         keeping._keeps_quotas, keeping._protections = True, {}  # noqa: SLF001 - its own copy

@@ -202,8 +202,10 @@ class Decision:
     def _units(self) -> Iterator[list[Member]]:
         """Yield the victims that could have stayed without the others: a gang's all, its minimum, or a surplus."""
         for gang in dict.fromkeys(one.gang for one in self._victims):
-            gone, minimum = [one for one in self._victims if one.gang is gang], gang.floor
+            gone = [one for one in self._victims if one.gang is gang]
             left = [one for one in gang.running if one not in self._wrongs.taken_by]
+            # Below the minimum that its owner has written, a gang is one indivisible job.
+            minimum = gang.floor if left else gang.needs.minimum
             candidates = [*map(list, pieces_of(gone)), core_of(gone, minimum), gone]
             for unit in filter(None, candidates):
                 staying = {one.made.pod for one in (*left, *unit)}
@@ -226,10 +228,22 @@ class Decision:
         reserved = {node: gang for node, gang in books.reserving.items() if gang is not self.gang}
         closed = {*reserved, *troubled_nodes(books)} - promised
         room = Room(books, self._ask._replace(sizes=sizes), self._own, closed, self._others)
+        for pod in self._displaced_by_others():
+            room.keep(pod.nomination[1], max(pod.made.gpus - self._promised_to_others(pod.nomination[1]), 0))
         for node in () if self.is_within_quota else promised & reserved.keys():
             # It may share a reserved node only if that leaves the reserving job its room.
             room.keep(node, gpus(one for one in reserved[node].members if not (one.node or one.is_nominated)))
         return room.fits(gone)
+
+    def _displaced_by_others(self) -> list[Member]:
+        """Return the nominees whose place may have gone to another pod only after this decision."""
+        pods = self._books.pods.values()
+        withdrawn = (one for one in pods if not (one.node or one.is_nominated) and one.nomination[0] == self._books.now)
+        return [one for one in withdrawn if self._promised_to_others(one.nomination[1])]
+
+    def _promised_to_others(self, node: str) -> float:
+        new = self._books.now, node
+        return gpus(one for one in self._books.promised if one.nomination == new and one not in self._own)
 
     def _frees_quota(self, unit: list[Member], gone: list[Member]) -> bool:
         """Whether the job would be above a quota beside these pods, which may cost it a right."""
