@@ -117,6 +117,8 @@ class ReasonFacts(OldFacts, frozen=True, kw_only=True):
     """A message about volumes in parts: each is a text and the name of the pod's volume that follows it, if any."""
     awaits_deletions: bool = False
     """Whether the pod only waits for the terminating pods of the node that it is nominated to."""
+    lacks_remainder: bool = False
+    """Whether the quota that refuses the pod is one that new nodes enlarge."""
 
 
 NO_FACTS = ReasonFacts()

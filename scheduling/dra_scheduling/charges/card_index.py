@@ -4,7 +4,7 @@ A card is one unit of a device resource. A mask may have too many cards, never t
 selectors that are dear to evaluate. Nodes are grouped by each property that pods ask about, from the first question on.
 """
 
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property, reduce
 from operator import or_
@@ -14,7 +14,7 @@ from dra_scheduling.basics.mappings import exchange, keep_bounded
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.basics.unknown_fields import class_fields, field_problem
 from dra_scheduling.charges.capacity import criteria_of
-from dra_scheduling.charges.device_measure import DeviceMeasure, counts_for, drawn_from_cards
+from dra_scheduling.charges.device_measure import DeviceMeasure, classes_of, counts_for, drawn_from_cards
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.model_match import expressions_of, has_labels, selects
 from dra_scheduling.charges.restricted_nodes import (
@@ -30,6 +30,7 @@ from dra_scheduling.devices.bits import mask_of, members
 from dra_scheduling.devices.cel_views import DRIVER_ONLY, device_view, marks
 from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.free_devices import NO_PROFILE
+from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm
 from dra_scheduling.model.slices import Device
 from dra_scheduling.queues.amounts import GPU, INFINITE, DeviceResource
@@ -42,6 +43,8 @@ MOST_PLUGIN_CARDS = 256
 MOST_DEVICE_KINDS = 64
 MOST_SELECTOR_COST = 10_000
 KEPT_GROUPINGS, KEPT_ANSWERS = 128, 4096
+_OF_PARTITIONS = ("nvidia.com/mig-", implicit_name("mig.nvidia.com"))
+"""How the names begin by which pods ask for a partition in place of a GPU."""
 
 
 class Wish(NamedTuple):
@@ -147,6 +150,30 @@ class CardIndex:
         cards = reduce(or_, self._by_plugin().values(), 0) & self.of(GPU)
         return cards & self._on_nodes_for(Wish(model.node_selector, tolerations=ANYWHERE))
 
+    def partitions(self, apart: Collection[NodeBarrier] = ()) -> int:
+        """Return how many GPUs can be had only as partitions, on nodes that are neither closed nor set `apart`."""
+
+        def found() -> int:
+            classes = classes_of(self._measure.resources[0], self._sources.classes)
+            by_class = {implicit_name(one.name): one.name for one in classes}
+            cards = {True: 0, False: 0}
+            for name, some in self._by_plugin().items():
+                cards[name.startswith(_OF_PARTITIONS)] |= some
+            if not (cards[True] or any(name.startswith(_OF_PARTITIONS) for name in by_class)):
+                return 0
+            for name, class_name in by_class.items():
+                cards[name.startswith(_OF_PARTITIONS)] |= self._of_request(class_name, ())
+            counted = self._behind(lambda one: not (one.is_closed or one in apart)) & ~self._uncounted()
+            return (cards[True] & ~cards[False] & counted & self.of(GPU)).bit_count()
+
+        return self._kept(("partitions", *apart), found)
+
+    def asks_for_partitions(self, wish: Wish) -> bool:
+        """Whether a pod asks for partitions, and for no other GPUs."""
+        names = [*(name for name, _ in wish.resources), *(implicit_name(one[0]) for one in wish.requests if one)]
+        gpu = self._measure.resources[0]
+        return {name.startswith(_OF_PARTITIONS) for name in names if counts_for(gpu, name)} == {True}
+
     def uncordoned(self) -> Cards:
         """Return the cards of the nodes that neither a cordon nor a maintenance closes."""
         return self._kept("uncordoned", lambda: self._behind(lambda one: not one.is_closed))
@@ -159,8 +186,10 @@ class CardIndex:
 
     def count(self, cards: Cards) -> int:
         """Return how many units the cards are, `INFINITE` if that is not known."""
-        uncounted = self._grouped("uncounted", lambda node: ((0, node.uncounted),)).get(0, 0)
-        return INFINITE if cards & uncounted else cards.bit_count()
+        return INFINITE if cards & self._uncounted() else cards.bit_count()
+
+    def _uncounted(self) -> Cards:
+        return self._grouped("uncounted", lambda node: ((0, node.uncounted),)).get(0, 0)
 
     def most_in_domain(self, cards: Cards, level: str) -> int:
         """Return the highest `count` of the cards on nodes that share a value of the label `level`, if any."""

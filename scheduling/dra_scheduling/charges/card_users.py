@@ -46,8 +46,9 @@ class CardUser(msgspec.Struct, frozen=True, cache_hash=True):
 
     def bound(self, tree: QueueTree, resource: str) -> int:
         """Return the most that its queues ever let such pods have."""
-        terms = [tree.terms(one).allowance(resource) for one in tree.path(self.queue)]
-        return min(min(one.limit, INFINITE if self.is_preemptible else one.quota) for one in terms)
+        path = tree.path(self.queue)
+        limit = min(tree.terms(one).allowance(resource).limit for one in path)
+        return limit if self.is_preemptible else min(limit, *(tree.quota_to_keep(one, resource) for one in path))
 
     def cards(self, need: DeviceNeed, index: CardIndex, tree: QueueTree) -> Cards:
         """Return the cards that it could use, without those of models that its queues never have room for."""

@@ -10,11 +10,11 @@ from dra_scheduling.charges.capacity import Capacity, ResourceView
 from dra_scheduling.charges.card_index import CardIndex
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
-from dra_scheduling.charges.device_measure import DeviceMeasure
+from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure
 from dra_scheduling.charges.entries import ChargeSources, ClaimEntry, EntryReader, LastCharge, PodEntry
 from dra_scheduling.charges.models_in_use import ModelsInUse
 from dra_scheduling.charges.paused_queues import PausedQueues
-from dra_scheduling.charges.protected_pods import ProtectedPods
+from dra_scheduling.charges.protected_pods import ProtectedPods, WholeGpus
 from dra_scheduling.charges.protection import Protection
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
 from dra_scheduling.charges.restricted_nodes import DOWN, NodeBarrier, barrier_of, is_down
@@ -30,13 +30,16 @@ from dra_scheduling.model.metadata.grant import Grant
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts, DeviceResource
+from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, OWN_PODS, Amounts, DeviceResource
 from dra_scheduling.queues.bottlenecks import Bottleneck
 from dra_scheduling.queues.daily_hours import ModelSample
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.queues.models import ModelGap
+from dra_scheduling.queues.remainder import Partitions, Pool
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.maintenance_window import window_of
+
+_WITHOUT_QUOTA = GUEST_QUEUE, DEFAULT_QUEUE
 
 
 class ClusterCharges:
@@ -58,6 +61,9 @@ class ClusterCharges:
         self._measured_at, self._measured = -1, tuple[object, ...]()
         self.set_apart: dict[str, dict[NodeBarrier, int]] = {}
         """By resource, the idle devices behind taints that the remainder leaves out."""
+        self.partitions: Partitions | None = None
+        """The remainder of GPUs in its kinds, while it is less for whole ones."""
+        self._kept_at, self._kept_by_unnamed, self._free = tuple[object, ...](), dict[Pool, int](), dict[Pool, int]()
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
         self.pauses = PausedQueues(sources, journal)
@@ -207,7 +213,8 @@ class ClusterCharges:
             return False
         if pods[0].key in self.protection.in_quota and not self.demand(pods):
             return True
-        return self.protection.has_room(book, job, _taken_at(book, placed) if placed else self.demand(pods))
+        amounts = _taken_at(book, placed) if placed else self.demand(pods)
+        return self.protection.has_room(book, job, amounts, [pod.key for pod in pods])
 
     def may_become_protected(self, pod: Pod, job: Job) -> bool:
         """Whether a preemptible pod could be protected once other pods have ended."""
@@ -294,6 +301,10 @@ class ClusterCharges:
             if name in models and not is_only:
                 found[name] = min(amount, found.get(name, amount))
         return found
+
+    def takes_partitions(self, pod: Pod) -> bool:
+        """Whether the pod asks for partitions, and for no other GPUs."""
+        return self.book() is not None and self._is_partition(pod.key)
 
     def nodes_with(self, resources: Collection[str], nodes: Iterable[str]) -> list[str]:
         """Return those of the nodes that have devices of one of these resources, or none that queues count."""
@@ -434,15 +445,19 @@ class ClusterCharges:
         return book if self._journal.is_open else self._settled(book, self._capacity)
 
     def _settled(self, book: ChargeBook, capacity: Capacity) -> ChargeBook | None:
-        if self._measured_at != self._revision + book.changes and self._measure_remainder(book, capacity):
-            return self.book()
+        if self._measured_at != self._revision + book.changes:
+            before, is_outdated = self.partitions, self._measure_remainder(book, capacity)
+            if before or self.partitions:
+                self._follow_partitions(book, before)
+            if is_outdated:
+                return self.book()
         self.protection.settle(book)
         return book
 
     def _measure_remainder(self, book: ChargeBook, capacity: Capacity) -> bool:
         """Bring the remainder up to date; return whether all that was derived from the tree's terms is outdated."""
         tree, sums, barriers = self.sources.tree, book.sums, book.barriers
-        self._measured_at = self._revision + book.changes
+        self._measured_at, self.partitions = self._revision + book.changes, None
         if not (names := tree.remainder.written):
             return False
         total, foreign = capacity.total, sums.get(OTHER_SCHEDULERS, Figure.CHARGED)
@@ -459,9 +474,18 @@ class ClusterCharges:
         for name, idle in self.set_apart.items():
             found[name] = max(found[name] - sum(idle.values()), barriers.held_in_all.get(name, 0))
         kept = sums.get(GUEST_QUEUE, Figure.NON_PREEMPTIBLE)
-        before, self._measured = self._measured, (tree.remainder, found, kept)
+        if parts := self._measure_partitions(found.get(GPU, 0)):
+            self.partitions = parts
+            found[GPU] -= parts.all - parts.counted
+        kept_at, self._kept_at = self._kept_at, (tree.remainder, sums, sums.kept_changes)
+        if kept_at != self._kept_at:
+            self._kept_by_unnamed = tree.remainder.kept_by_unnamed(sums.kept)
+        before, self._measured = self._measured, (tree.remainder, found, kept, self._kept_by_unnamed)
         terms = tree.terms(DEFAULT_QUEUE)
-        if before == self._measured or not (changed := tree.set_capacity(found, kept)):
+        changed = () if before == self._measured else tree.set_capacity(found, kept, self._kept_by_unnamed)
+        if self._kept_by_unnamed and (before != self._measured or kept_at != self._kept_at):
+            self._follow_pools(book)
+        if not changed:
             return False
         self._revision += 1
         book.touched_queues.add(DEFAULT_QUEUE)
@@ -473,6 +497,50 @@ class ClusterCharges:
             return True
         self._tree_revision = tree.revision
         return False
+
+    def _measure_partitions(self, capacity: int) -> Partitions | None:
+        """Return the remainder of so many GPUs in its kinds; None if there is only one."""
+        remainder = self.sources.tree.remainder
+        if self._requests is None or (left := capacity - remainder.written.get(GPU, capacity)) <= 0:
+            return None
+        if not (size := self._requests.index.partitions(self.set_apart.get(GPU, ())) * ONE_DEVICE):
+            return None
+        held = self._requests.held_partitions()
+        size -= sum(held.get((OTHER_SCHEDULERS, may_go), 0) for may_go in (False, True))
+        takers = _WITHOUT_QUOTA if GPU in remainder.shared else (GUEST_QUEUE,)
+        kept, lent = (sum(held.get((queue, may_go), 0) for queue in takers) for may_go in (False, True))
+        return Partitions(left, max(left - size, 0), size, kept, lent) if 0 < size < capacity else None
+
+    def _follow_partitions(self, book: ChargeBook, before: Partitions | None) -> None:
+        """Let the replicas of the default queue have only the whole GPUs of the remainder, unless they take others."""
+        is_bounded = self.partitions is not None and GPU in self.sources.tree.remainder.shared
+        if is_bounded != bool(self.protection.whole_gpus):
+            self.protection.whole_gpus = WholeGpus(self._is_partition, self._whole_gpus_left) if is_bounded else None
+            self.protection.touch_all()
+        elif before != self.partitions:
+            book.touched_queues.add(DEFAULT_QUEUE)
+
+    def _is_partition(self, key: ObjectKey) -> bool:
+        return self._requests is not None and self._requests.takes_partitions(key)
+
+    def _whole_gpus_left(self) -> int:
+        if self._book is None or self._requests is None or self.partitions is None:
+            return 0
+        held, sums = self._requests.held_partitions(), self._book.sums
+        kept = sum(sums.kept(one + OWN_PODS).get(GPU, 0) - held.get((one, False), 0) for one in _WITHOUT_QUOTA)
+        return self.partitions.whole - kept
+
+    def _follow_pools(self, book: ChargeBook) -> None:
+        """Touch the queues that share a pool of a model, if more or less of it is free."""
+        remainder = self.sources.tree.remainder
+        before, self._free = self._free, {pool: remainder.free(pool, book.sums.kept) for pool in self._kept_by_unnamed}
+        if before == self._free or self._requests is None:
+            return
+        self._revision += 1
+        self._requests.is_outdated = True
+        for (queue, _), pool in remainder.unnamed.items():
+            if before.get(pool) != self._free[pool] and GPU in book.sums.get(queue, Figure.REQUESTED):
+                book.touched_queues.add(queue)
 
     def _figure(self, queue: str, figure: Figure) -> Amounts:
         book = self.book()

@@ -34,7 +34,7 @@ from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import Grant
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import INFINITE, Amounts, has_devices
+from dra_scheduling.queues.amounts import GPU, INFINITE, Amounts, has_devices
 from dra_scheduling.queues.queue_spec import QueueTerms
 
 Subject = JobKey | ObjectKey
@@ -77,7 +77,16 @@ class _Minimum(NamedTuple):
     exchangeable: dict[ObjectKey, Needs]
 
 
+class WholeGpus(NamedTuple):
+    """Where the remainder has partitions: whether a pod takes those, and how many whole GPUs can still be protected."""
+
+    is_partition: Callable[[ObjectKey], bool]
+    left: Callable[[], int]
+
+
 _NOTHING = _Reading()
+_WHOLE_GPUS = DEFAULT_QUEUE, "whole gpu"
+"""Stands for `WholeGpus.left` among the quotas that a replica needs."""
 
 
 class ProtectedPods:
@@ -87,6 +96,8 @@ class ProtectedPods:
         self._sources, self._jobs, self._tree = sources, sources.jobs, sources.tree
         self.watchers: list[Callable[[Iterable[ObjectKey]], object]] = []
         """Each is called with the pods and held places whose answer may have changed although they have not."""
+        self.whole_gpus: WholeGpus | None = None
+        """Call `touch_all` when it comes or goes."""
         self.readings: dict[Subject, _Reading] = {}
         self.in_quota: set[ObjectKey] = set()
         """The pods and held places of the protected replicas."""
@@ -180,21 +191,21 @@ class ProtectedPods:
         pods = self._jobs.rollouts.pods(self._roles.get(service, {}).keys() - self.in_quota)
         return any(self._stays(pod) and self.is_surge(pod) for pod in pods)
 
-    def has_room(self, book: ChargeBook, job: Job, amounts: Amounts) -> bool:
+    def has_room(self, book: ChargeBook, job: Job, amounts: Amounts, pods: Sequence[ObjectKey] = ()) -> bool:
         """Whether a new replica with this charge would be protected, at no other replica's cost."""
         if (known := self.readings.get(job.key)) and known.service and not known.is_first_only:
             if known.replicas[0].pods[0] not in self.in_quota:
                 return False
         elif not self.has_quota(job, amounts):
             return False
-        return all(amount <= self._left(book, *key) for key, amount in self._needs(job, amounts).items())
+        return all(amount <= self._left(book, *key) for key, amount in self._needs_of(pods, job, amounts).items())
 
     def would_be_first(self, book: ChargeBook, pod: Pod, job: Job, amounts: Amounts) -> bool:
         """Whether a new replica would be protected as its service's only one. That alone gives no right to evict."""
         replica = self._jobs.services.replica_of(pod)
         if replica is None or replica.service in self._first or not self.may_borrow(pod, job):
             return False
-        is_left = all(amount <= self._left(book, *key) for key, amount in self._needs(job, amounts).items())
+        is_left = all(one <= self._left(book, *key) for key, one in self._needs_of([pod.key], job, amounts).items())
         return is_left and self.fits_quota(job, amounts)
 
     def used(self, queue: str, resource: str) -> int:
@@ -489,7 +500,7 @@ class ProtectedPods:
             rank = ReplicaRank(RolloutRole.SUCCESSOR, False, False, (), bound, job.key, number)  # noqa: FBT003 - a sort key
             charges = _charges(book, job, keys)
             unpaid = (key for key in charges if key and not self._is_paid(book, key, surplus))
-            needs = partial(self._needs, job, is_old=self._has_old(keys))
+            needs = partial(self._needs_of, keys, job, is_old=self._has_old(keys))
             shared = {key: needs(charges[key]) for key in unpaid}
             yield PlacedReplica(rank, top, keys, needs(charges[None]), shared, after, serves=False)
             after = keys[0]
@@ -551,7 +562,7 @@ class ProtectedPods:
             is_firm = first.is_firm if first else is_surge and not any(map(self.is_surge, pods))
             keys = (*sorted(pod.key for pod in pods), *(() if first or is_firm else held))
             charges = _charges(book, job, keys)
-            needs = partial(self._needs, job, is_old=self._has_old(keys))
+            needs = partial(self._needs_of, keys, job, is_old=self._has_old(keys))
             if first is None and not self._fits(job, needs(sum_of(charges.values()))):
                 return
             is_unready = len(keys) > len(pods) or not self._are_ready(pods)
@@ -600,10 +611,13 @@ class ProtectedPods:
         return self._fits(job, self._needs(job, amounts))
 
     def _fits(self, job: Job, needs: Needs) -> bool:
-        tree = self._tree
+        tree, needs = self._tree, {key: one for key, one in needs.items() if key != _WHOLE_GPUS}
         self._sizes.update((name, one) for (queue, name), one in needs.items() if queue == DEFAULT_QUEUE)
+        # The remainder of a model that the queue does not name is only for what could not run without a quota.
+        is_firm = not job.may_borrow_whole and job.preemptibility != SEMI_PREEMPTIBLE
         return job.queue in tree.attached and all(
-            one <= tree.terms(queue).allowance(name).quota for (queue, name), one in needs.items()
+            one <= (tree.quota_to_keep(queue, name) if is_firm else tree.terms(queue).allowance(name).quota)
+            for (queue, name), one in needs.items()
         )
 
     def _is_written(self, job: Job, amounts: Amounts) -> bool:
@@ -611,15 +625,26 @@ class ProtectedPods:
         return has_devices(amounts) or not job.may_borrow_whole or any(name in written for name in amounts)
 
     def _needs(self, job: Job, amounts: Amounts, *, is_old: bool = False) -> Needs:
-        terms = self._tree.stated_terms if is_old else self._tree.terms
+        terms, unnamed = self._tree.stated_terms if is_old else self._tree.terms, self._tree.remainder.unnamed
         return {
             (queue, name): amount
             for queue in self._tree.path(job.queue)
             for name, amount in amounts.items()
-            if amount and terms(queue).allowance(name).quota < INFINITE
+            if amount
+            and (queue == job.queue if (queue, name) in unnamed else terms(queue).allowance(name).quota < INFINITE)
         }
 
+    def _needs_of(self, pods: Sequence[ObjectKey], job: Job, amounts: Amounts, *, is_old: bool = False) -> Needs:
+        needs, whole = self._needs(job, amounts, is_old=is_old), self.whole_gpus
+        if whole and pods and job.queue == DEFAULT_QUEUE and not is_old and not any(map(whole.is_partition, pods)):
+            needs |= {_WHOLE_GPUS: needs[DEFAULT_QUEUE, GPU]} if (DEFAULT_QUEUE, GPU) in needs else {}
+        return needs
+
     def _left(self, book: ChargeBook, queue: str, name: str) -> int:
+        if (queue, name) == _WHOLE_GPUS:
+            return self.whole_gpus.left() if self.whole_gpus else 0
+        if pool := self._tree.remainder.unnamed.get((queue, name)):
+            return self._tree.remainder.free(pool, book.sums.kept)
         return self._tree.terms(queue).allowance(name).quota - book.sums.get(queue, Figure.NON_PREEMPTIBLE).get(name, 0)
 
 

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.charges.charge_book import ChargeBook
@@ -46,6 +46,7 @@ from dra_scheduling.model.metadata.fractions import SIZE_ALTERNATIVE
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import GPU, INFINITE, NO_AMOUNTS, NODE_RESOURCES, Amounts, DeviceResource, figure
 from dra_scheduling.queues.queue_tree import INVALID_QUEUE
+from dra_scheduling.queues.tree_repair import ROOT
 
 OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE = "OverLimit", "NonPreemptibleOverQuota", "ClaimOfAnotherQueue"
 FREES_QUOTA = (
@@ -95,6 +96,24 @@ class Ceiling(NamedTuple):
         lent = "" if until is None else f", except for jobs that end by {time_of(until)}"
         message = f"room in the {name} {noun} of queue {self.queue} is reserved {self.reserved.reason}{lent}"
         return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA | ClusterEvent.SHARES, queue=self.queue)
+
+
+class _Left(Ceiling):
+    """A quota that nobody has written: what the others leave of an ancestor's."""
+
+    __slots__ = ()
+
+    def refusal(self, amounts: Amounts, remark: str = "") -> Refusal:
+        refusal = super().refusal(amounts, f"{remark}; it has only what the quotas of other queues leave")
+        if self.reserved is not None or not isinstance(self, _LeftOfCluster):
+            return refusal
+        return replace(refusal, wake=refusal.wake | _ADDS_CAPACITY, facts=ReasonFacts(lacks_remainder=True))
+
+
+class _LeftOfCluster(_Left):
+    """What the quotas leave of the cluster. It grows with new nodes."""
+
+    __slots__ = ()
 
 
 class ModelChoice(NamedTuple):
@@ -207,7 +226,7 @@ class QueueLimits:
             least = {one.resource: demand.least.get(GPU, 0)}
             if one.resource in tree.models.of_gpu and one.is_exceeded_by(least):
                 refusal = one.refusal(least)
-                wake = ClusterEvent.QUEUES if least[one.resource] > one.bound else refusal.wake
+                wake = ClusterEvent.QUEUES if least[one.resource] > one.bound and type(one) is Ceiling else refusal.wake
                 if not (model := measure.models[one.resource]).selectors:
                     closed.setdefault(model, replace(refusal, wake=wake | ClusterEvent.NODE))
         within, borrowed = list[DeviceResource](), list[DeviceResource]()
@@ -231,9 +250,11 @@ class QueueLimits:
         is_bounded = is_bounded or self._charges.protection.is_surge(pod)
         return is_bounded and not (job.manager or is_system_pod(pod))
 
-    def has_room(self, pod: Pod, amounts: Amounts, besides: QueueSums) -> bool:
+    def has_room(self, pod: Pod, amounts: Amounts, besides: QueueSums, *, on_new_nodes: bool = False) -> bool:
         """Whether the pod's queues could be charged these amounts, on top of their charges and of other sums."""
         for one in self.ceilings(pod, amounts):
+            if on_new_nodes and isinstance(one, _LeftOfCluster):
+                continue
             more = besides.get(one.queue, Figure.CHARGED if one.reason == OVER_LIMIT else Figure.NON_PREEMPTIBLE)
             if one._replace(used=one.used + more.get(one.resource, 0)).is_exceeded_by(amounts):
                 return False
@@ -355,22 +376,18 @@ class QueueLimits:
             ceiling = ceiling._replace(used=ceiling.used + more)
         return self._beside_replicas(pod, ceiling)
 
-    def _is_remainder(self, ceiling: Ceiling) -> bool:
-        return ceiling.reason == OVER_QUOTA and ceiling.resource in self._sources.tree.remainder.takers.get(
-            ceiling.queue, ()
-        )
-
     def _with_new_nodes(self, pod: Pod, ceiling: Ceiling, amounts: Amounts) -> Ceiling:
-        """Return the remainder with the tainted nodes that the pod may use, and with what NodePools can add for it."""
-        name, remainder = ceiling.resource, self._sources.tree.remainder
-        wanted = ceiling.used + amounts.get(name, 0)
-        if wanted <= ceiling.bound or not self._is_remainder(ceiling):
+        """Return the remainder with the GPUs and tainted nodes that the pod may use, and what NodePools can add."""
+        if not isinstance(ceiling, _LeftOfCluster):
             return ceiling
-        if ceiling.queue != GUEST_QUEUE and name not in remainder.shared:
+        name, remainder, charges, unusable = ceiling.resource, self._sources.tree.remainder, self._charges, 0
+        if name == GPU and (parts := charges.partitions):
+            left, unusable = (parts.all, 0) if charges.takes_partitions(pod) else (parts.for_good, parts.size)
+            ceiling = ceiling._replace(bound=max(ceiling.bound + left - parts.counted, 0))
+        if (wanted := ceiling.used + amounts.get(name, 0)) <= ceiling.bound:
             return ceiling
-        charges = self._charges
         apart, tolerations = charges.set_apart.get(name, {}), effective_tolerations(pod, self._sources.pools.features)
-        counted = charges.total().get(name, 0) - sum(apart.values())
+        counted = charges.total().get(name, 0) - sum(apart.values()) - unusable
         lacking = wanted - ceiling.bound + max(remainder.written[name] - counted, 0)
         lacking -= sum(idle for barrier, idle in apart.items() if passes(tolerations, barrier))
         if lacking <= 0 or self.can_be_launched is None:
@@ -447,8 +464,8 @@ class QueueLimits:
         names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
         undecided = [] if payer.stage is Stage.PENDING else list(self._of_other_models(book, payer, asking))
         ceilings = [self._seen_by(asking, one) for one in self._ceilings(book, payer, names)]
-        if self._sources.tree.takes_remainder(payer.queue):
-            asked = self._charges.demand((asking,))
+        if any(isinstance(one, _LeftOfCluster) for one in ceilings):
+            asked = {**self._charges.optional_models((asking,)), **self._charges.demand((asking,))}
             ceilings = [self._with_new_nodes(asking, one, asked) for one in ceilings]
         if payer.queue == self._not_borrowing:
             ceilings += self._quotas(book, payer.queue, self._sources.tree.models.with_quota)
@@ -490,9 +507,6 @@ class QueueLimits:
         if used and not protection.passes_replicas(pod, self._sources.jobs.job_of(pod)):
             remark += f", of which services within the quota keep {figure(ceiling.resource, used)}"
         refusal = ceiling.refusal(least, remark)
-        if self._is_remainder(ceiling) and ceiling.reserved is None:
-            message = f"{refusal.message}; it has only what the quotas of other queues leave"
-            refusal = replace(refusal, message=message, wake=refusal.wake | _ADDS_CAPACITY)
         if ceiling.resource not in self._planned_sums.get(ceiling.queue, Figure.CHARGED):
             return refusal
         message = f"{refusal.message}, counting the pods that wait for new nodes"
@@ -516,17 +530,31 @@ class QueueLimits:
 
     def _ceilings(self, book: ChargeBook, payer: Payer, resources: list[str]) -> Iterator[Ceiling]:
         tree = self._sources.tree
+        remainder = tree.remainder
         for queue in tree.path(payer.queue):
             terms = tree.terms(queue)
             for name in resources:
                 quota, limit, _ = terms.allowance(name)
                 if limit < INFINITE:
                     yield Ceiling(OVER_LIMIT, queue, name, limit, self._used(book, queue, Figure.CHARGED, name))
-                if quota < INFINITE and not payer.is_preemptible:
-                    used = self._used(book, queue, Figure.NON_PREEMPTIBLE, name)
-                    if queue == GUEST_QUEUE and name in tree.remainder.shared:
-                        used += self._used(book, tree.remainder.partner(queue), Figure.NON_PREEMPTIBLE, name)
-                    yield Ceiling(OVER_QUOTA, queue, name, quota, used)
+                if payer.is_preemptible:
+                    continue
+                if pool := remainder.unnamed.get((queue, name)):
+                    if queue == payer.queue and remainder.size(pool) < INFINITE:
+                        used = sum(remainder.kept_of(pool, one.kept) for one in (book.sums, self._planned_sums))
+                        kind = _LeftOfCluster if pool[0] == ROOT else _Left
+                        yield kind(OVER_QUOTA, queue, name, remainder.size(pool), used)
+                elif quota < INFINITE:
+                    yield self._quota_to_keep(book, queue, name, quota)
+
+    def _quota_to_keep(self, book: ChargeBook, queue: str, name: str, quota: int) -> Ceiling:
+        remainder, used = self._sources.tree.remainder, self._used(book, queue, Figure.NON_PREEMPTIBLE, name)
+        if name not in remainder.takers.get(queue, ()):
+            return Ceiling(OVER_QUOTA, queue, name, quota, used)
+        if queue == GUEST_QUEUE and name in remainder.shared:
+            used += self._used(book, remainder.partner(queue), Figure.NON_PREEMPTIBLE, name)
+        kind = _LeftOfCluster if queue == GUEST_QUEUE or name in remainder.shared else _Left
+        return kind(OVER_QUOTA, queue, name, quota, used)
 
     def _quotas(self, book: ChargeBook, leaf: str, resources: list[str]) -> Iterator[Ceiling]:
         tree = self._sources.tree

@@ -135,6 +135,8 @@ class QueueSums:
         self._of_descendants: _Sums = {}
         self.kept_outside: Amounts = NO_AMOUNTS
         """What this scheduler's non-preemptible pods hold in queues that are not in the tree."""
+        self.kept_changes = 0
+        """How often what non-preemptible pods hold has changed."""
         self._last: tuple[ChargeEntry | None, ChargeEntry | None] = None, None
         self._repeats = 0
         """How often the last replacement has come again, and is not counted yet. Victims come by the thousand."""
@@ -146,6 +148,10 @@ class QueueSums:
         own = self._own.get((queue.removesuffix(OWN_PODS), figure), NO_AMOUNTS)
         below = self._of_descendants.get((queue, figure))
         return plus(own, below) if own and below else below or own
+
+    def kept(self, queue: str) -> Amounts:
+        """Return what the non-preemptible pods of the queue and its descendants hold."""
+        return self.get(queue, Figure.NON_PREEMPTIBLE)
 
     def set_paths(self, paths: Mapping[str, tuple[str, ...]]) -> None:
         """Sum up along another tree, given as the path from each queue to the top."""
@@ -193,6 +199,7 @@ class QueueSums:
             self._add(queue, (Figure.CHARGED,), plus(handed_over, now, -1), 1)
 
     def _keep(self, queue: str, amounts: Amounts, sign: int) -> None:
+        self.kept_changes += 1
         if queue not in self._paths and queue not in OUTSIDE_QUEUES:
             self.kept_outside = plus(self.kept_outside, amounts, sign)
 

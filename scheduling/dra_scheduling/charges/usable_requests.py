@@ -1,6 +1,7 @@
 """The requests of queues as far as devices can serve them, and the sets of cards that too many pods want.
 
-Placed pods are read only once a pending pod can use just some of the cards, so a uniform cluster does not pay for them.
+Placed pods are read only once a pending pod can use just some of the cards, or there are partitions, so a uniform
+cluster does not pay for them.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -42,10 +43,13 @@ class UsableRequests:
         self._placed: dict[ObjectKey, tuple[CardUser, str]] = {}
         self._nodes_of: dict[CardUser, dict[str, int]] = {}
         self._held: dict[Place, _Held] = {}
+        self._partitions: dict[tuple[str, bool], int] = {}
         self._limits: _Limits | None = None
         self._revisions: object = None
         self._bottlenecks: list[Bottleneck] | None = None
         self.are_volumes_changed = False
+        self.is_outdated = False
+        """Set it if touched queues have other room, although no pod may have changed."""
 
     def waiting(self) -> WaitingRequests:
         """Return the sums of the pending pods, as the book is now."""
@@ -53,7 +57,8 @@ class UsableRequests:
         if self.are_volumes_changed:
             book.changed_pods |= self._waiting.with_storage
             self.are_volumes_changed = False
-        if book.changed_pods or revisions != self._revisions:
+        if book.changed_pods or revisions != self._revisions or self.is_outdated:
+            self.is_outdated = False
             if revisions != self._revisions:
                 self._revisions, self._held, self._limits = revisions, {}, None
             changed, book.changed_pods, self._bottlenecks = book.changed_pods, set(), None
@@ -80,6 +85,17 @@ class UsableRequests:
         for name in models:
             others &= ~self.index.of(name)
         return not others
+
+    def held_partitions(self) -> Mapping[tuple[str, bool], int]:
+        """Return the GPUs of the placed pods that ask for partitions, by queue and by whether they are preemptible."""
+        self.waiting()
+        self._read_placed()
+        return self._partitions
+
+    def takes_partitions(self, key: ObjectKey) -> bool:
+        """Whether a pod asks for partitions, and for no other GPUs."""
+        entry = self._book.pods.get(key)
+        return entry is not None and self.index.asks_for_partitions(self._reader.of(key, entry).wish)
 
     def bottlenecks(self) -> list[Bottleneck]:
         """Return the sets of cards that pending pods are confined to, and that cannot hold them."""
@@ -177,6 +193,9 @@ class UsableRequests:
                     if not add_count(self._nodes_of.setdefault(user, {}), node, step) and not self._nodes_of[user]:
                         del self._nodes_of[user]
                     self._count(user, {node: step}, self._held)
+                    if self.index.asks_for_partitions(user.wish):
+                        amount = sum(need.amount for need in user.needs if need.resource == GPU)
+                        add_count(self._partitions, (user.queue, user.is_preemptible), step * amount)
 
     def _count(self, user: CardUser, nodes: Mapping[str, int], sums: Mapping[Place, _Held]) -> None:
         """Add pods to the sums of the cards that they are on. One that could not start there again is in no sum."""

@@ -233,7 +233,10 @@ class WaitingRequests:
         tree, sums = self._tree, self._book.sums
         for resource in sorted({one.resource for one in lines if not one.is_preemptible}.union(tree.models.of_gpu)):
             terms = [tree.terms(one).allowance(resource) for one in tree.path(queue)]
-            quota = min(one.quota for one in terms) - sums.get(queue, Figure.NON_PREEMPTIBLE).get(resource, 0)
+            quota = min(tree.quota_to_keep(one, resource) for one in tree.path(queue))
+            quota -= sums.kept(queue).get(resource, 0)
+            if (pool := tree.remainder.unnamed.get((queue, resource))) and not all(one.is_preemptible for one in lines):
+                quota = min(quota, tree.remainder.free(pool, sums.kept))
             yield quota, [one for one in lines if one.resource == resource and not one.is_preemptible]
             if resource in tree.models.of_gpu and (own := self._index.of(resource)):
                 others = self._index.of(GPU) & ~own

@@ -35,7 +35,7 @@ from dra_scheduling.queues.amounts import (
 )
 from dra_scheduling.queues.models import Models
 from dra_scheduling.queues.queue_spec import BEST_EFFORT, QueueProblem, QueueTerms, guaranteed, terms_of
-from dra_scheduling.queues.remainder import MISSING_DEFAULT, Remainder, is_unwritten
+from dra_scheduling.queues.remainder import MISSING_DEFAULT, Pool, Remainder, is_unwritten
 from dra_scheduling.queues.tree_repair import DEEPEST, ROOT, RepairedTree
 
 NO_QUEUE, INVALID_QUEUE = "QueueDoesNotExist", "QueueInvalid"
@@ -183,10 +183,12 @@ class QueueTree:
             if self._terms or self._kept:
                 self._changed()
 
-    def set_capacity(self, capacity: Amounts, kept_by_guests: Amounts) -> list[str]:
+    def set_capacity(
+        self, capacity: Amounts, kept_by_guests: Amounts, kept: Mapping[Pool, int] | None = None
+    ) -> list[str]:
         """Measure the remainder; return the resources in which that changes the quota of the default queue."""
         before = self.terms(DEFAULT_QUEUE)
-        self.remainder.measure(capacity)
+        self.remainder.measure(capacity, kept)
         self._links.follow_remainder(kept_by_guests)
         return [name for name, one in self.terms(DEFAULT_QUEUE).allowances.items() if one != before.allowance(name)]
 
@@ -287,6 +289,10 @@ class QueueTree:
     def stated_terms(self, queue: str) -> QueueTerms:
         """Return the `terms` without the remainder, which nobody has written."""
         return self.remainder.default if queue == DEFAULT_QUEUE and self.has_remainder else self.terms(queue)
+
+    def quota_to_keep(self, queue: str, resource: str) -> int:
+        """Return the quota that bounds non-preemptible pods. Of a model that it does not name, a pool does instead."""
+        return INFINITE if (queue, resource) in self.remainder.unnamed else self.terms(queue).allowance(resource).quota
 
     def detachment(self, queue: str) -> QueueProblem | None:
         """Return why an existing queue does not reach the top, or None."""

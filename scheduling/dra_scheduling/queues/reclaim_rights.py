@@ -26,7 +26,16 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.queues.amounts import GPU, INFINITE, NO_AMOUNTS, NODE_RESOURCES, Amounts, figure, has_devices
+from dra_scheduling.queues.amounts import (
+    GPU,
+    INFINITE,
+    NO_AMOUNTS,
+    NODE_RESOURCES,
+    OWN_PODS,
+    Amounts,
+    figure,
+    has_devices,
+)
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_tree import usable_quota
 
@@ -93,6 +102,7 @@ class ReclaimRights:
         positions = {name: _position(table, name) for name in {name for pair in pairs.values() for name in pair}}
         if self._returning:
             positions |= {own: replace(positions[own], held=self._held_again(own)) for own, _ in pairs.values()}
+        positions |= {own: _with_pools(table, reclaimer, positions[own]) for own, _ in pairs.values()}
         self._pairs = {queue: (positions[own], positions[other]) for queue, (own, other) in pairs.items()}
         below = {
             one for queue, (_, payer) in pairs.items() if payer in self._path(queue)[1:] for one in self._path(queue)
@@ -104,7 +114,8 @@ class ReclaimRights:
         """The job's own queue, if an ancestor is compared in its place."""
         if not reclaimer.counts_siblings and any(own != reclaimer.queue for own, _ in pairs.values()):
             leaf = table.tree.leaf(reclaimer.queue)
-            self._leaf = _Position(leaf, self._held_again(leaf), table.deserved(leaf), table.entitled(leaf))
+            own = _Position(leaf, self._held_again(leaf), table.deserved(leaf), table.entitled(leaf))
+            self._leaf = _with_pools(table, reclaimer, own)
 
     @property
     def demand(self) -> Amounts:
@@ -314,12 +325,17 @@ class ReclaimRights:
         table = self._table
         if (refusal := table.tree.refusal(job.queue)) is not None:
             return refusal
+        remainder, kept = table.tree.remainder, table.charges.non_preemptible
         for queue in () if job.is_preemptible else table.tree.path(job.queue):
-            if excess := self._excess(table.charges.non_preemptible(queue), table.deserved(queue), demand, "quota"):
+            held, quotas = kept(queue), _lifted(table, job, queue, table.deserved(queue))
+            for name in demand if queue == job.queue else ():
+                if pool := remainder.unnamed.get((queue, name)):
+                    held, quotas = {**held, name: remainder.kept_of(pool, kept)}, {**quotas, name: remainder.size(pool)}
+            if excess := self._excess(held, quotas, demand, "quota"):
                 return _refusal("NonPreemptibleOverQuota", f"the non-preemptible pods of queue {queue} {excess}")
         leaf = table.tree.leaf(job.queue)
-        held = plus(self._held_again(leaf), job.released, -1)
-        if excess := self._excess(held, table.fair_share(leaf), self._counted(demand), "fair share"):
+        held, share = plus(self._held_again(leaf), job.released, -1), _lifted(table, job, leaf, table.fair_share(leaf))
+        if excess := self._excess(held, share, self._counted(demand), "fair share"):
             return _refusal("OverFairShare", f"queue {leaf} {excess}")
         return None
 
@@ -375,6 +391,23 @@ def _position(table: ShareTable, queue: str) -> _Position:
     for name, left in table.tree.remainder.beside_partner(queue, table.charges).items():
         deserved = {**deserved, name: min(deserved[name], left)}
     return _Position(queue, table.charges.staying(queue), deserved, table.entitled(queue))
+
+
+def _lifted(table: ShareTable, job: Reclaimer, queue: str, bounds: Amounts) -> Amounts:
+    """Return a queue's bounds without those on models that it does not name, if the job is not preemptible.
+
+    Such a job has to fit their remainder instead, and no victim can take its place back.
+    """
+    if job.is_preemptible or not (unnamed := table.tree.remainder.unnamed):
+        return bounds
+    return {name: INFINITE if (queue.removesuffix(OWN_PODS), name) in unnamed else one for name, one in bounds.items()}
+
+
+def _with_pools(table: ShareTable, job: Reclaimer, own: _Position) -> _Position:
+    deserved = _lifted(table, job, own.name, own.deserved)
+    if deserved is own.deserved:
+        return own
+    return replace(own, deserved=deserved, entitled=_lifted(table, job, own.name, own.entitled))
 
 
 def _demands(table: ShareTable, job: Reclaimer) -> list[Amounts]:

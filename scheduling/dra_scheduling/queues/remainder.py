@@ -6,9 +6,13 @@ the remainder is unlimited. Any other unlimited quota is no amount, and takes no
 Borrowers of it are reclaimed after other borrowers, and before the job's own queue's work. A pod starts only within it
 if it is non-preemptible by its label, or in the default queue by a named priority of 100 or more. What this scheduler's
 NodePools can still launch counts for that. An unused pool behind a taint counts only for pods that tolerate it.
+
+It is counted on the GPUs that the quotas may want: for each model, and for whole GPUs beside `Partitions`. A queue that
+does not name a model shares what is left of it too, but only for its non-preemptible pods.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -28,6 +32,33 @@ MISSING_DEFAULT = QueueTerms(
 )
 """The shipped default queue, as the youngest one. It stands in while there is none."""
 
+Pool = tuple[str, str]
+"""The queue, or the root, whose children's quotas leave something of a model, and that model."""
+
+
+class Partitions(NamedTuple):
+    """The remainder of GPUs where some are partitions: in `all`, and of `whole` ones. A quota may want only these.
+
+    So the partitions, of which there are `size`, count only for the pods that take them. Non-preemptible pods without a
+    quota have `kept` some, and others have been `lent` some.
+    """
+
+    all: int
+    whole: int
+    size: int
+    kept: int
+    lent: int
+
+    @property
+    def counted(self) -> int:
+        """The remainder in the terms of those who have it."""
+        return min(self.all, self.whole + self.kept + self.lent)
+
+    @property
+    def for_good(self) -> int:
+        """The remainder for a non-preemptible pod that takes whole GPUs."""
+        return min(self.all, self.whole + self.kept)
+
 
 def is_unwritten(default: QueueTerms) -> bool:
     """Whether these terms of the default queue leave its quota to the remainder."""
@@ -46,9 +77,12 @@ class Remainder:
     ) -> None:
         """Without `terms` nobody has the remainder."""
         self._terms, self._children, self._resources = terms, children, resources
+        self._by_model = [name for name in models.of_gpu if name in models.with_quota]
         self.default = default = terms.get(DEFAULT_QUEUE, QueueTerms(name=DEFAULT_QUEUE))
         """The terms of the default queue without the remainder."""
-        by_model = (name for name in models.with_quota if name not in default.paths)
+        # Below a parent that has only the sum of its children's quotas, one more would void these.
+        named = terms[default.parent].paths if default.parent else models.with_quota
+        by_model = (name for name in models.with_quota if name not in default.paths and name in named)
         unlimited = (name for name in resources if default.allowance(name).quota >= INFINITE)
         own = frozenset((*unlimited, *by_model) if is_unwritten(default) else ()).difference(models.only_limited)
         self.takers: Mapping[str, frozenset[str]] = {
@@ -64,11 +98,48 @@ class Remainder:
         self.shared = own.intersection(self.written).difference(self._of_parent)
         """The resources of which guests and the default queue have one finite remainder."""
         self.left: Amounts = {}
-        """The finite amounts, as of the last `measure`."""
+        """The finite amounts, as of the last `measure`. They are without what the `unnamed` keep."""
+        queues = [name for name in terms if not name.endswith(OWN_PODS)] if self._by_model else []
+        self.unnamed: Mapping[tuple[str, str], Pool] = {
+            (queue, name): (self._bounded_above(queue, name), name)
+            for queue in queues
+            for name in self._by_model
+            if name not in terms[queue].paths and name not in self.takers.get(queue, ())
+        }
+        """The other queues that do not name a model with quotas, each with the pool of its non-preemptible pods."""
+        self._sharing: dict[Pool, list[str]] = {}
+        for (queue, _), pool in self.unnamed.items():
+            self._sharing.setdefault(pool, []).append(queue + OWN_PODS)
+        self._sizes = {pool: self._left_by(*pool) for pool in self._sharing if pool[0] != ROOT}
+        self._pools_of_default = {name: (self._bounded_above(DEFAULT_QUEUE, name), name) for name in own}
+        self._kept: Mapping[Pool, int] = {}
 
-    def measure(self, capacity: Amounts) -> None:
-        """Take over how much there is of the `written` resources."""
-        self.left = {name: max(capacity.get(name, 0) - amount, 0) for name, amount in self.written.items()}
+    def measure(self, capacity: Amounts, kept: Mapping[Pool, int] | None = None) -> None:
+        """Take over how much there is of the `written` resources, and what is `kept_by_unnamed`."""
+        left = {name: max(capacity.get(name, 0) - amount, 0) for name, amount in self.written.items()}
+        self._sizes |= {(ROOT, name): one for name, one in left.items()}
+        self._kept = kept = kept or {}
+        self.left = {name: max(one - kept.get((ROOT, name), 0), 0) for name, one in left.items()}
+
+    def kept_by_unnamed(self, kept: Callable[[str], Amounts]) -> dict[Pool, int]:
+        """Return what the `unnamed` hold of each pool, given what a queue's non-preemptible pods hold."""
+        return {pool: sum(kept(one).get(pool[1], 0) for one in some) for pool, some in self._sharing.items()}
+
+    def size(self, pool: Pool) -> int:
+        """Return what the quotas leave of a pool."""
+        return self._sizes.get(pool, INFINITE)
+
+    def kept_of(self, pool: Pool, kept: Callable[[str], Amounts]) -> int:
+        """Return what all who share a pool hold of it, given what a queue's non-preemptible pods hold."""
+        owner, name = pool
+        others = {GUEST_QUEUE if owner == ROOT else owner + OWN_PODS}
+        if self._pools_of_default.get(name) == pool:
+            others.add(DEFAULT_QUEUE + OWN_PODS)
+        return sum(kept(one).get(name, 0) for one in (*self._sharing[pool], *others))
+
+    def free(self, pool: Pool, kept: Callable[[str], Amounts]) -> int:
+        """Return the `size` of a pool less what is `kept_of` it."""
+        return self.size(pool) - self.kept_of(pool, kept)
 
     def of_guests(self) -> QueueTerms:
         """Return the terms of guests."""
@@ -79,7 +150,8 @@ class Remainder:
         """Return the terms of the default queue, beside guests that nobody can reclaim."""
         pooled = {name: one - kept_by_guests.get(name, 0) for name, one in self.left.items() if name in self.shared}
         allowances = dict(self.default.allowances)
-        for name, left in (pooled | self._of_parent).items():
+        pooled |= {name: one - self._kept.get(self._pools_of_default[name], 0) for name, one in self._of_parent.items()}
+        for name, left in pooled.items():
             own = self.default.allowance(name)
             most = guaranteed(own) if own.quota >= INFINITE else INFINITE
             allowances[name] = own._replace(quota=min(max(left, 0) + self._of_children[name], most))
@@ -109,9 +181,19 @@ class Remainder:
 
     def _left_by_ancestor(self, resource: str) -> int | None:
         """Return what the nearest finite quota above the default queue has not given away, None without one."""
-        name = self.default.parent
+        name = self._bounded_above(DEFAULT_QUEUE, resource)
+        return None if name == ROOT else self._left_by(name, resource)
+
+    def _left_by(self, parent: str, resource: str) -> int:
+        return guaranteed(self._terms[parent].allowance(resource)) - self._written_below(parent, resource)
+
+    def _bounded_above(self, queue: str, resource: str) -> str:
+        """Return the nearest ancestor with a finite quota, else the root. The sum of a model's quotas is no bound."""
+        name = self._terms[queue].parent
         while name != ROOT:
-            if (quota := guaranteed(self._terms[name].allowance(resource))) < INFINITE:
-                return quota - self._written_below(name, resource)
-            name = self._terms[name].parent
-        return None
+            terms = self._terms[name]
+            is_sum = resource in self._by_model and resource not in terms.paths
+            if guaranteed(terms.allowance(resource)) < INFINITE and not is_sum:
+                break
+            name = terms.parent
+        return name

@@ -7,6 +7,7 @@ from dra_cases.gpu_clusters import cluster_of
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cycle.nodes.autoscaler_demand import COUNTED_SECONDS, AutoscalerDemand, queue_reason
 from dra_scheduling.model.crds.holds import GANG_NODE, Beneficiary, Hold
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Refused
 
@@ -102,3 +103,33 @@ def test_the_missing_member_of_a_running_gang_does_not_wait_for_a_turn():
     assert not demand.beyond_limits([one for one in decide_pods(cluster).outcomes if one.pod.key.name != "z"], 0.0)
 
     assert sorted(pod.key.name[0] for pod in asking(cluster, demand, 1.0)) == ["a", "z"]
+
+
+GUEST = {"metadata": {"annotations": {GUEST_ANNOTATION: "true"}}}
+OF_MODEL = {"quota": 4, "spec": {"deviceResources": [{"name": "m", "nodeSelector": {"model": "m"}, "quota": 4}]}}
+ON_MODEL = {"queue": "b", "spec": {"nodeSelector": {"model": "m"}}}
+
+
+@pytest.mark.parametrize(
+    ("quotas", "said", "expected"),
+    [
+        ({}, {}, 3),
+        ({}, GUEST, 3),
+        ({}, {"group": "g"}, 3),
+        ({"default-queue": {"quota": -1, "limit": 2}}, {}, 2),
+        ({"default-queue": {"quota": -1, "parent": "a"}, "b": {"quota": 4, "parent": "a"}}, {}, 0),
+        ({"a": OF_MODEL, "b": 2}, ON_MODEL, 2),
+        ({"a": OF_MODEL, "b": 0}, ON_MODEL, 0),
+    ],
+    ids=["default", "guest", "gang", "limit", "below a parent", "model", "model without gpu quota"],
+)
+def test_pods_beyond_the_remainder_ask_if_a_node_would_enlarge_it(quotas, said, expected):
+    pods = {
+        "own": {"queue": "a", "gpus": 4, "runs": "n"},
+        "p": {"count": 3, "gpus": 1, "by": "name", "is": "non-preemptible", **said},
+    }
+    groups = {"g": {"min": 3, "queue": "default-queue", "spec": {"preemptibility": "non-preemptible"}}}
+    nodes = {"n": {"gpus": 4, "labels": {"model": "m"}}}
+    cluster = cluster_of({"nodes": nodes, "quotas": {"a": 4, **quotas}, "groups": groups, "pods": pods})
+
+    assert len(asking(cluster, AutoscalerDemand(cluster))) == expected

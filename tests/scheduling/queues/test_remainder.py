@@ -1,6 +1,7 @@
 """Work without a written quota has what the written quotas leave, and borrows the rest."""
 
 import json
+from collections import Counter
 
 import pytest
 from msgspec.structs import replace
@@ -505,3 +506,192 @@ def test_a_child_reclaims_from_the_own_pods_of_a_parent_with_a_lowered_limit(lim
     pods = {"old": running(4, {"queue": "department"}), "new": waiting(3, {"queue": "team"})}
 
     assert answer(merged(quotas, {limited: {"limit": 4}}), pods) == "old*2 > new*2"
+
+
+H100 = {"name": "h100", "nodeSelector": {"model": "h100"}}
+ON_H100 = {"spec": {"nodeSelector": {"model": "h100"}}}
+SELECTING = pytest.mark.parametrize("where", [{}, ON_H100], ids=["anywhere", "selected"])
+
+
+def of_h100(quota, **said):
+    return {"quota": quota, "spec": {"deviceResources": [H100 | {"quota": quota}]}, **said}
+
+
+def h100s(size=8):
+    return {"n": {"gpus": size, "cpu": 64, "labels": {"model": "h100"}}}
+
+
+def started(world):
+    return Counter(name.partition("-")[0] for name in world.placed)
+
+
+@SELECTING
+@pytest.mark.parametrize(
+    ("quotas", "queue", "expected"),
+    [
+        ({"b": 3}, "b", 3),
+        ({"b": 6}, "b", 4),
+        ({"b": -1}, "b", 4),
+        ({"b": 0}, "b", 0),
+        ({"default-queue": 6}, "default-queue", 4),
+        ({"b": of_h100(1) | {"quota": 6}}, "b", 1),
+        ({"b": of_h100(0) | {"quota": 6}}, "b", 0),
+        ({"top": 12, "a": of_h100(4, parent="top"), "b": {"quota": 6, "parent": "top"}}, "b", 4),
+        (
+            {"top": of_h100(6) | {"quota": 12}, "a": of_h100(4, parent="top"), "b": {"quota": 6, "parent": "top"}},
+            "b",
+            2,
+        ),
+        (
+            {"top": 12, "a": of_h100(4, parent="top"), "default-queue": {"quota": -1, "parent": "top"}},
+            "default-queue",
+            4,
+        ),
+    ],
+    ids=str,
+)
+def test_non_preemptible_pods_get_what_the_quotas_leave_of_a_model(quotas, queue, expected, where):
+    world = stepped({"a": of_h100(4), **quotas}, {"p": waiting(8, FIRM | where, queue=queue)}, nodes=h100s())
+
+    assert len(world.placed) == expected, world.says
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+@pytest.mark.parametrize("other", [{"queue": "c"}, {}, FIRM_GUEST], ids=["queue", "default", "guest"])
+@pytest.mark.parametrize("is_first", [False, True])
+def test_all_share_what_is_left_of_a_model(other, is_first, restart):
+    old, new = (other, {"queue": "b"}) if is_first else ({"queue": "b"}, other)
+    pods = {"old": running(3, FIRM | old), "new": waiting(2, FIRM | new | ON_H100)}
+    nodes = h100s() | {"cheap": {"gpus": 32, "labels": {"model": "l4"}}}
+    world = stepped({"a": of_h100(4), "b": 6, "c": 6}, pods, restart=restart, nodes=nodes)
+    assert started(world)["new"] == 1
+
+    world.ends(next(pod.key.name for pod in world.pods if pod.key.name.startswith("old")))
+    world.finish_releases()
+    world.step(15)
+    assert started(world)["new"] == 2
+
+
+def test_pods_that_come_together_share_it_too():
+    pods = {name: waiting(4, FIRM, queue=name) for name in "bc"}
+
+    assert len(stepped({"a": of_h100(4), "b": 4, "c": 4}, pods, nodes=h100s()).placed) == 4
+
+
+@SELECTING
+@pytest.mark.parametrize("parent", [{}, {"parent": "top"}], ids=["flat", "siblings"])
+def test_a_non_preemptible_pod_reclaims_what_is_left_of_a_model(where, parent):
+    quotas = {"top": 10, "a": of_h100(4, **parent), "b": {"quota": 6, **parent}}
+    pods = {"old": running(8, {"queue": "a"}), "new": waiting(6, FIRM | where, queue="b")}
+
+    assert answer(quotas, pods, nodes=h100s()) == "old*4 > new*4"
+
+
+def test_a_sibling_without_a_quota_of_a_model_leaves_a_team_its_own():
+    quotas = {"top": 8, "a": of_h100(4, parent="top"), "b": {"quota": 4, "parent": "top"}}
+    pods = {"old": running(4, FIRM, queue="b"), "new": waiting(4, FIRM, queue="a")}
+
+    assert started(stepped(quotas, pods, nodes=h100s()))["new"] == 4
+
+
+@KINDS
+def test_what_other_queues_keep_of_a_model_is_no_remainder(kind, default):
+    pods = {"firm": running(3, FIRM, queue="b"), "old": running(5, kind), "new": waiting(4, {"queue": "a"})}
+
+    assert answer({"a": of_h100(4), "b": 3, **default}, pods, nodes=h100s()) == "old*4 > new*4"
+
+
+def test_the_setting_keeps_other_queues_off_a_model():
+    off, pods = replace(SETTINGS, quota_remainder=False), {"p": waiting(1, FIRM, queue="b")}
+
+    assert not stepped({"a": of_h100(4), "b": 4}, pods, off, nodes=h100s()).placed
+
+
+@SELECTING
+@pytest.mark.parametrize("queue", ["b", "default-queue"])
+@pytest.mark.parametrize(("model", "nodes"), [("h100", 1), ("l4", 0)])
+def test_a_nodepool_enlarges_the_remainder_of_its_model(where, queue, model, nodes):
+    supply = {
+        "pools": {"default": {"labels": {"model": model}}},
+        "types": {"t": {"cpu": 8, "devices": [{"driver": "a", "count": 4}]}},
+    }
+    pods = {"own": running(8, {"queue": "a"}), "p": waiting(1, FIRM | where, queue=queue)}
+    said = world_of({"a": of_h100(8), "b": 4}, pods, nodes=h100s(), **supply)
+    world = VictimWorld(objects_of(said), replace(SETTINGS, plan=PlanSettings()))
+
+    assert sum(len(made.node_claims) for seconds in (0, 15) for made in world.run(seconds)) == (nodes or not where)
+
+
+MIG = "nvidia.com/mig-1g.10gb"
+WITH_MIG = replace(SETTINGS, gpu=replace(SETTINGS.gpu, resource_names=(*SETTINGS.gpu.resource_names, MIG)))
+PARTITION = {"gpus": 0, "asks": {MIG: 1}}
+
+
+def on_partitions(count, kind):
+    return merged(kind, PARTITION | {"runs": {"m": count}})
+
+
+def beside_partitions(quotas, pods, restart="never"):
+    """Return a world of eight whole GPUs and two partitions, and how many pods each job has lost there."""
+    world = stepped(quotas, pods, WITH_MIG, restart, nodes={"n": {"gpus": 8, "cpu": 64}, "m": {"has": {MIG: 2}}})
+    return world, Counter(name.partition("-")[0] for name in world.victims)
+
+
+@KINDS
+@pytest.mark.parametrize("restart", RESTARTS)
+@pytest.mark.parametrize("owner", [{}, owned_by("StatefulSet")], ids=["pods", "service"])
+@pytest.mark.parametrize(("quota", "lost"), [(4, 8), (3, 7)])
+def test_partitions_keep_no_whole_gpus_from_a_team(kind, default, restart, owner, quota, lost):
+    pods = {"old": running(8, merged(kind, owner)), "a": waiting(4, {"queue": "a"}), "b": waiting(4, {"queue": "b"})}
+
+    assert beside_partitions({"a": 4, "b": quota, **default}, pods, restart)[1] == {"old": lost}
+
+
+@KINDS
+@pytest.mark.parametrize("owner", [{}, owned_by("StatefulSet")], ids=["pods", "service"])
+@pytest.mark.parametrize("holder", [None, GUEST, {"queue": "b"}], ids=["its own", "a guest's", "a team's"])
+def test_nor_do_they_while_they_are_in_use(kind, default, owner, holder):
+    pods = {
+        "old": running(2, merged(kind, owner)),
+        "part": on_partitions(2, holder or kind),
+        "firm": running(6, FIRM, queue="a"),
+        "new": waiting(2, {"queue": "a"}),
+    }
+
+    assert beside_partitions({"a": 8, "b": 0, **default}, pods)[1] == {"old": 2}
+
+
+@pytest.mark.parametrize(("quota", "whole"), [(8, 0), (7, 1)])
+def test_replicas_are_safe_within_the_remainder_of_their_kind(quota, whole):
+    pods = {
+        "older": running(3, owned_by("StatefulSet", "older"), started=2000),
+        "part": on_partitions(2, owned_by("StatefulSet", "part")),
+    }
+    cluster = beside_partitions({"a": quota}, pods)[0].cluster
+    safe = (pod for pod in cluster.placements.pods.values() if cluster.charges.why_protected(pod))
+
+    assert Counter(pod.spec.node_name for pod in safe) == Counter(n=whole, m=2)
+
+
+@KINDS
+def test_partitions_within_the_remainder_stay(kind, default):
+    pods = {"part": on_partitions(2, kind), "new": waiting(1, PARTITION, queue="a")}
+
+    assert not beside_partitions({"a": 8, **default}, pods)[1]
+
+
+@KINDS
+def test_another_borrower_of_whole_gpus_still_goes_first(kind, default):
+    pods = {"old": running(2, kind, started=10), "b": running(6, {"queue": "b"}), "new": waiting(2, {"queue": "a"})}
+
+    assert beside_partitions({"a": 4, "b": 4, **default}, pods)[1] == {"b": 2}
+
+
+@KINDS
+@pytest.mark.parametrize("busy", [0, 1])
+@pytest.mark.parametrize(("asked", "expected"), [({}, (1, 1)), (PARTITION, (2, 1))], ids=["whole", "partition"])
+def test_a_non_preemptible_pod_counts_partitions_only_if_it_takes_one(kind, default, busy, asked, expected):
+    pods = {"part": on_partitions(busy, kind)} if busy else {}
+    world, _ = beside_partitions({"a": 7, **default}, pods | {"p": waiting(3, kind | FIRM | asked)})
+
+    assert started(world)["p"] == expected[busy]

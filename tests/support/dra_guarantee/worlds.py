@@ -4,7 +4,8 @@ from random import Random
 
 from dra_guarantee.draft import CLAIM, TEAM, Draft
 from dra_guarantee.kinds import KINDS, Make, job
-from dra_histories.plans import RIVAL, Plan
+from dra_histories.checker.events import DEFAULT_QUEUE, NodeSet
+from dra_histories.plans import RIVAL, TRAIN, Plan, Wish
 
 MOST_FILLERS = 5
 
@@ -33,7 +34,19 @@ def world_of(seed: int) -> Plan:
         ours = [one for one in draft.wishes if one.gpus and one.source != RIVAL]
         for wish in dice.sample(ours, len(ours) // 2):
             draft.change(wish, has_claims=True)
+    _add_split_gpus(draft, Random(f"split {seed}"))
     return draft.plan()
+
+
+def _add_split_gpus(draft: Draft, dice: Random) -> None:
+    """Beside work without a quota, add GPUs that can be had only as partitions. No team asks for them."""
+    unwritten = [one for one in draft.wishes if one.queue == DEFAULT_QUEUE and one.source != RIVAL]
+    if not unwritten or dice.random() < 0.6:
+        return
+    draft.nodes.append(NodeSet("split", 2, has_dra=True, rack=2, has_mig=True, is_split=True))
+    if size := dice.choice([0, 0, 2, 4]):
+        halves = Wish("halves", "Job", DEFAULT_QUEUE, TRAIN, gpus=0.5, size=size, has_claims=True, is_mig=True)
+        draft.add(halves._replace(source=dice.choice(unwritten).source, is_sweep=True))
 
 
 def _claim(draft: Draft, make: Make, queue: str) -> None:

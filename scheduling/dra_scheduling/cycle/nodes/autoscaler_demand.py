@@ -44,8 +44,9 @@ _PAUSE_PER_LINE = 0.002
 
 
 def queue_reason(outcome: Refused) -> str:
-    """Return the reason for which the pod's queue refuses it on any node, empty if it does not."""
-    return next((one.reason for one in outcome.reasons if not one.nodes and one.reason in OF_QUEUES), "")
+    """Return the reason for which the pod's queue refuses it on any node, also on a new one; empty if it does not."""
+    lasting = (one.reason for one in outcome.reasons if not (one.nodes or one.facts.lacks_remainder))
+    return next(filter(OF_QUEUES.__contains__, lasting), "")
 
 
 class _Rank(IntEnum):
@@ -205,7 +206,9 @@ class AutoscalerDemand:
         if line.rank is _Rank.SURPLUS and minimum is not None and minimum not in self._turns:
             return False
         has_room = self._cluster.limits.has_room
-        return line.rank is _Rank.NOMINATED or has_room(request.pods[0], line.entry.demand.least, besides)
+        return line.rank is _Rank.NOMINATED or has_room(
+            request.pods[0], line.entry.demand.least, besides, on_new_nodes=True
+        )
 
     def _start(self, request: _Request, end: float | None = None) -> None:
         line = request.line

@@ -40,7 +40,7 @@ class LaunchableRoom:
         for pool in self._inventory.templates():
             most = dict.fromkeys(lacking, 0)
             for machine, count in self._machines(pod, pool, limits):
-                size = self._size_of(machine, measure)
+                size = self._size_of(machine, pool, measure)
                 if all(amount <= size.get(name, 0) for name, amount in own.items()):
                     most = {name: max(amount, count * size.get(name, 0)) for name, amount in most.items()}
                     if all(amount <= most[name] for name, amount in lacking.items()):
@@ -66,13 +66,16 @@ class LaunchableRoom:
                 )
                 yield machine, min((left[name] // amount for name, amount in taken.items()), default=_UNLIMITED_NODES)
 
-    def _size_of(self, machine: Machine, measure: DeviceMeasure) -> Amounts:
+    def _size_of(self, machine: Machine, pool: PoolTemplate, measure: DeviceMeasure) -> Amounts:
         if (expanded := self._inventory.expanded(machine.instance_type)) is None:
             return NO_AMOUNTS
-        node = Node(ObjectMeta(name="node"), status=NodeStatus(allocatable=expanded.offered))
+        known = pool.requirements.narrowed(machine.requirements)
+        wanted = (pair for model in measure.models.values() for pair in model.node_selector)
+        labels = {key: value for key, value in wanted if (one := known.of(key)).has(value) and not one.excludes}
+        node = Node(ObjectMeta(name="node", labels=labels), status=NodeStatus(allocatable=expanded.offered))
         pools = PoolIndex(self._cluster.features)
         for published in expanded.slices_for_node(node.name, node_uid=""):
             pools.apply(published)
         capacity = Capacity(measure, {node.name: NodeState(node, {})}, pools, self._cluster.classes)
         capacity.refresh()
-        return capacity.total | measure.of_requests(machine.allocatable.items())
+        return capacity.total | measure.of_requests(machine.allocatable.items(), measure.models_on(labels))

@@ -34,8 +34,32 @@ def model_room(books: Books, job: ev.Submitted, model: str, staying: Collection[
         held = books.below(queue, staying, model)
         room = min(room, queue.terms(model).limit - gpus(held))
         if books.account_of(model) and not books.is_preemptible(job):
-            room = min(room, books.quota(queue, model) - gpus(safe_pods(books, held)))
+            if _names(queue, model):
+                room = min(room, books.quota(queue, model) - gpus(safe_pods(books, held)))
+            elif queue.name == job.queue:
+                room = min(room, _left_of_model(books, queue, model, staying))
     return room
+
+
+def _names(queue: ev.QueueSet, model: str) -> bool:
+    return any(one.name == model for one in queue.models)
+
+
+def _left_of_model(books: Books, queue: ev.QueueSet, model: str, staying: Collection[Member]) -> float:
+    """Return what the quotas leave of a model, less what is kept of it by all who have written none."""
+
+    def above(name: str) -> ev.QueueSet | None:
+        return next((one for one in books.path(name) if _names(one, model)), None)
+
+    parent = above(queue.name)
+    nodes = [one for one in books.nodes.values() if one.model == model and not one.is_cordoned]
+    size = books.quota(parent, model) if parent else sum(one.gpus - len(one.tainted) for one in nodes)
+    given = (one for one in books.queues.values() if _names(one, model) and above(one.parent) == parent)
+    others = {name for name, one in books.nodes.items() if one.model != model}
+    held = [one for one in staying if (one.node or one.nomination[1]) not in others]
+    kept = [one for one in safe_pods(books, held) if above(one.gang.workload.queue) == parent]
+    foreign = [one for one in held if not parent and one not in kept and one.gang.workload.is_rivals]
+    return max(size - sum(books.quota(one, model) for one in given) - gpus(kept) - gpus(foreign), 0)
 
 
 def _free_cpus(node: ev.NodeSet, staying: Collection[Member]) -> int:

@@ -32,8 +32,22 @@ class Quotas:
         rivals = gpus(one for one in outside if one.runs and one.gang.workload.is_rivals)
         self.most[REMAINDER] = max(sum(one.gpus for one in books.all_nodes()) - rivals - promised, 0)
         self.least[REMAINDER] = max(usable - gpus(outside) - promised, 0)
+        self._keep_whole_gpus(usable)
         self.fit = self.add_up and promised <= usable and not has_models(books)
         """Whether the quotas fit the cluster."""
+
+    def _keep_whole_gpus(self, usable: float) -> None:
+        """A quota may be asked for in whole GPUs, so split ones are left over only for the work that runs on them."""
+        books = self._books
+        split = {name: one for name, one in books.nodes.items() if one.is_split and one.gpus}
+        if not split or not any(one.gpus for name, one in books.nodes.items() if name not in split):
+            return
+        own = [one for one in books.pods.values() if self.pools(one.gang.workload) == (REMAINDER,)]
+        own = [one for one in own if one.gang.workload.needs_mig and (one.node or one.is_nominated)]
+        size = sum(one.gpus for one in split.values() if not one.is_cordoned)
+        self.least[REMAINDER] = max(self.least[REMAINDER] - size, 0)
+        if usable > size:
+            self.most[REMAINDER] = min(self.most[REMAINDER], max(self.most[REMAINDER] - size, 0) + gpus(own))
 
     def pools(self, job: ev.Submitted) -> tuple[str, ...]:
         """Return the job's pool and those above it; none if the job is not ours to charge."""
