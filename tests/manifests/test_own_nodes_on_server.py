@@ -91,10 +91,10 @@ def test_explain_advises_removing_only_a_selector_that_the_owner_wrote(admin):
 
 
 def test_the_doctor_warns_of_a_webhook_that_chooses_a_scheduler(admin):
-    def webhook(name, resource):
+    def webhook(name, resource, operation="CREATE"):
         return {
             "name": name,
-            "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": [resource]}],
+            "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": [operation], "resources": [resource]}],
             "objectSelector": {"matchLabels": {"no-object": "has-this"}},
             "clientConfig": {"service": {"namespace": "default", "name": "none"}},
             "admissionReviewVersions": ["v1"],
@@ -104,8 +104,11 @@ def test_the_doctor_warns_of_a_webhook_that_chooses_a_scheduler(admin):
     hooks = [webhook("vgpu.hami.io", "pods"), webhook("a.volcano.sh", "secrets"), webhook("a.istio.io", "pods")]
     kind = {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingWebhookConfiguration"}
     admin.api.create(kind | {"metadata": {"name": "others"}, "webhooks": hooks})
+    hooks = [webhook("mpod.kb.io", "pods"), webhook("mpod-update.koordinator.sh", "pods", "UPDATE")]
+    admin.api.create(kind | {"metadata": {"name": "koordinator-mutating-webhook-configuration"}, "webhooks": hooks})
 
-    (found,) = (one for one in json.loads(run(admin, "doctor -o json").out) if one["check"] == "webhooks")
+    found, other = (one for one in json.loads(run(admin, "doctor -o json").out) if one["check"] == "webhooks")
 
     assert (found["status"], found["message"].split()[0]) == ("warning", "HAMi")
+    assert other["message"].startswith("Koordinator (webhook mpod.kb.io)")
     assert "dra-scheduler.dev/exempt=true" in found["remedy"]

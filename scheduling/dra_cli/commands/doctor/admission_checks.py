@@ -17,16 +17,26 @@ CHOOSERS = {
     "sparkoperator.k8s.io": "the Spark operator",
     "yunikorn": "YuniKorn",
     "volcano.sh": "Volcano",
-    "koordinator.sh": "Koordinator",
+    "koordinator": "Koordinator",
 }
-"""Programs that may set a pod's scheduler, by a part of their webhook's name."""
+"""Programs that may set a pod's scheduler, by a part of the name of their webhook or of its configuration.
+
+Koordinator's chart has called its webhook `mpod.kb.io`, which is Kubebuilder's name for any webhook of pods.
+"""
 
 
 async def check_webhooks(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:  # noqa: ARG001
     """Return the webhooks that `allDevices` gets ahead of, or would."""
     configurations = await cluster.items(f"{POLICIES}/mutatingwebhookconfigurations")
-    hooks = [hook["name"] for one in configurations for hook in one.get("webhooks") or () if _sees_pods(hook)]
-    found = sorted({f"{name} (webhook {hook})" for hook in hooks for part, name in CHOOSERS.items() if part in hook})
+    found = sorted(
+        {
+            f"{name} (webhook {hook['name']})"
+            for one in configurations
+            for hook in filter(_sees_new_pods, one.get("webhooks") or ())
+            for part, name in CHOOSERS.items()
+            if part in hook["name"] or part in one["metadata"]["name"]
+        }
+    )
     if not found:
         return []
     is_on = (terms := terms_in_force(cluster.live)) is not None and terms.all_devices
@@ -38,8 +48,9 @@ async def check_webhooks(cluster: ExaminedCluster, installation: Installation) -
     return [Diagnosis(Health.WARNING if is_on else Health.NOTE, f"{one} {message}", remedy) for one in found]
 
 
-def _sees_pods(webhook: Json) -> bool:
-    return any({"pods", "*", "*/*"}.intersection(rule.get("resources") or ()) for rule in webhook.get("rules") or ())
+def _sees_new_pods(webhook: Json) -> bool:
+    rules = (one for one in webhook.get("rules") or () if {"CREATE", "*"}.intersection(one.get("operations") or ()))
+    return any({"pods", "*", "*/*"}.intersection(one.get("resources") or ()) for one in rules)
 
 
 async def check_tenants(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
