@@ -137,7 +137,7 @@ soleScheduler:
 fractions:
   enabled: true
 
-# An admission policy that gives us the new pods of namespaces with the label dra-scheduler.dev/opt-in=true.
+# An admission policy that gives the scheduler the new pods of namespaces with the label dra-scheduler.dev/opt-in=true.
 # Left out where the cluster does not serve MutatingAdmissionPolicy.
 optIn:
   enabled: true
@@ -146,7 +146,8 @@ optIn:
   allDevices: false
   # The extended resources that count as devices, such as example.com/*. Empty: GPUs and other common accelerators.
   resources: []
-  # Our own nodes: both are added to our new pods. A toleration has `key`, and may have `operator`, `value`, `effect`.
+  # The scheduler's own nodes: both are added to its new pods. A toleration has `key`, and may have `operator`, `value`
+  # and `effect`.
   nodeSelector: {}
   tolerations: []
 
@@ -185,7 +186,7 @@ flowSchema:
   enabled: true
   priorityLevel: leader-election
 
-# `helm uninstall` ends with a Job that takes our marks off the nodes.
+# `helm uninstall` ends with a Job that takes the scheduler's marks off the nodes.
 uninstallHook:
   # true, false, or auto: if Helm sees a kubelet when it installs or upgrades. Argo CD needs true.
   enabled: auto
