@@ -1,7 +1,7 @@
 """The metrics of /metrics: one registry, filled by every part, and a table of what is in it."""
 
 import platform
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from functools import cache
 from typing import Final
 
@@ -147,6 +147,12 @@ WATCH_VERSION = _gauge("watch_version", "Resource version up to which every chan
 REPAIRS = _counter("watch_repairs", "Objects of which a watch had missed a change.", "resource")
 INVALID_OBJECTS = _counter("invalid_objects", "Objects that were ignored because they are invalid.", "resource")
 EVENTS = _counter("events", "Kubernetes Events, written or not.", "reason", "fate")
+
+
+def start_at_zero(counter: Counter, values: Iterable[str]) -> None:
+    """Create the series of these values of a counter's label. To Prometheus, the first value is no increase."""
+    for value in values:
+        counter.labels(value)
 
 
 @cache

@@ -3,11 +3,13 @@
 from dra_kube.api import Api, Json
 from dra_operator.api_resources import PODS
 from dra_operator.logs import log
-from dra_operator.metrics import EVICTIONS
+from dra_operator.metrics import EVICTIONS, start_at_zero
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
 _log = log("evictions")
+start_at_zero(EVICTIONS, EvictionCause)
 
 
 def record_eviction(pod: Pod, cause: str, message: str, preemptor: ObjectKey | None = None) -> None:

@@ -92,6 +92,7 @@ def metrics_page() -> str:
 
         - **Jobs:** pending pods and waiting gangs by reason, the time until a job is placed, and evictions.
         - **GPUs:** devices in use, each queue's charge against its quota, and its request against its fair share.
+          *Resource or model* at the top switches the queues' panels from `gpu` to a model, `cpu` or `memory`.
         - **Nodes:** NodeClaims written, nodes disrupted, and the duration of planning.
         - **The operator:** decisions, binds, the durations of binds and cycles, replicas by version, active replicas
           ("Leaders"), API requests and watch events.

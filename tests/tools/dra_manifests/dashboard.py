@@ -7,6 +7,17 @@ from dra_operator.metrics import PREFIX
 
 SOURCE = {"type": "prometheus", "uid": "${datasource}"}
 COLUMNS, WIDTH, HEIGHT = 3, 8, 8
+RESOURCE = {
+    "name": "resource",
+    "label": "Resource or model",
+    "type": "query",
+    "datasource": SOURCE,
+    "query": f"label_values({PREFIX}queue_charged, resource)",
+    "current": {"text": "gpu", "value": "gpu"},
+    # Whenever the time range changes, and in alphabetical order.
+    "refresh": 2,
+    "sort": 1,
+}
 
 
 @dataclass(frozen=True)
@@ -35,7 +46,7 @@ def _quantiles(histogram: str) -> dict[str, str]:
 def _of_queues(**gauges: str) -> dict[str, str]:
     # An unlimited quota is +Inf, which cannot be drawn.
     return {
-        f"{{{{queue}}}} {legend}": f'max by (queue) (%queue_{gauge}{{resource="gpu"}}) < +Inf'
+        f"{{{{queue}}}} {legend}": f'max by (queue) (%queue_{gauge}{{resource="$resource"}}) < +Inf'
         for legend, gauge in gauges.items()
     }
 
@@ -44,8 +55,8 @@ PANELS = (
     Panel("Pending pods by reason", "short", _level("pending_pods", "reason")),
     Panel("Waiting gangs by reason", "short", _level("waiting_gangs", "reason")),
     Panel("Devices", "short", _level("devices", "state") | {"published": "max(%published_devices)"}),
-    Panel("GPUs charged to queues", "short", _of_queues(charged="charged", quota="quota")),
-    Panel("GPUs that queues ask for", "short", _of_queues(requested="requested", share="fair_share")),
+    Panel("Charged to queues: $resource", "short", _of_queues(charged="charged", quota="quota")),
+    Panel("Asked for by queues: $resource", "short", _of_queues(requested="requested", share="fair_share")),
     Panel("Evictions", "ops", _rate("evictions", "reason")),
     Panel("Time until a job is placed", "s", _quantiles("job_wait_seconds")),
     Panel("Decisions", "ops", _rate("outcomes", "outcome")),
@@ -71,7 +82,7 @@ def dashboard() -> Json:
         "schemaVersion": 39,
         "refresh": "1m",
         "time": {"from": "now-6h", "to": "now"},
-        "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}]},
+        "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, RESOURCE]},
         "panels": [_panel(index, panel) for index, panel in enumerate(PANELS)],
     }
 

@@ -3,19 +3,20 @@
 import asyncio
 from collections.abc import Callable, Coroutine, Iterable
 from dataclasses import KW_ONLY, dataclass, field
-from typing import Protocol
+from typing import Protocol, get_args
 
 from structlog.typing import FilteringBoundLogger
 
 from dra_binder.binder import Ending, Unfinished
 from dra_binder.claim_queries import consumer_keys
+from dra_binder.outcomes import Foreign
 from dra_binder.rollback import Leftover
 from dra_binder.startup_sweep import sweep
 from dra_deprecated.old_members import OldAttribute
 from dra_kube.errors import ApiError
 from dra_operator.concurrency import Slot, Slots
 from dra_operator.logs import log
-from dra_operator.metrics import BIND_SECONDS, BINDING, BINDS
+from dra_operator.metrics import BIND_SECONDS, BINDING, BINDS, start_at_zero
 from dra_operator.rate_limiting import Clock
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub
@@ -31,6 +32,7 @@ CLEAN_RETRY_SECONDS = 5.0
 LONG_RETRY_SECONDS = 60.0
 
 _log = log("binding")
+start_at_zero(BINDS, (one.__name__.lower() for one in (*get_args(Ending), Foreign)))
 
 
 class Carrier(Protocol):

@@ -6,6 +6,7 @@ Steps that cannot be taken back are taken only when everything has been seen tha
 from collections.abc import Iterable
 from contextlib import nullcontext
 from http import HTTPStatus
+from typing import get_args
 
 from dra_binder.claim_locks import ClaimLocks
 from dra_kube.errors import ApiError, UnclearError
@@ -13,7 +14,7 @@ from dra_operator.api.events import Recorder, Regarding, normal, warning
 from dra_operator.api_resources import INSTANCE_TYPES, PODS, SLICES
 from dra_operator.host import wall_time
 from dra_operator.logs import log
-from dra_operator.metrics import NODECLAIM_STEPS
+from dra_operator.metrics import NODECLAIM_STEPS, start_at_zero
 from dra_operator.rate_limiting import Clock
 from dra_operator.roles.nodeclaims.writer import Blocked, StepWriter
 from dra_operator.watch.freshness import Freshness, on_node
@@ -42,6 +43,7 @@ IRREVERSIBLE = frozenset(
 Write = ChangeNode | ChangeStatus | ChangeType | Delete | Protect | Release
 
 _log = log("nodeclaims")
+start_at_zero(NODECLAIM_STEPS, (one.__name__ for one in get_args(Step) if one is not Wait))
 
 
 class Stepper:

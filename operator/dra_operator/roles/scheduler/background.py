@@ -12,7 +12,7 @@ from typing import TypeVar
 from dra_deprecated.old_places import keep_old_names
 from dra_operator.host import HOST
 from dra_operator.logs import log
-from dra_operator.metrics import BACKGROUND_SEARCHES
+from dra_operator.metrics import BACKGROUND_SEARCHES, start_at_zero
 from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.events import SearchEnded
@@ -23,6 +23,7 @@ FOREGROUND_SECONDS = 0.04
 """The CPU time that one search may take on the scheduling thread."""
 
 _log = log("cycle")
+start_at_zero(BACKGROUND_SEARCHES, ("finished", "failed", "refused"))
 
 
 class HostDeadlines:

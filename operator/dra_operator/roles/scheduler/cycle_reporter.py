@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import cache
+from typing import get_args
 
 from dra_operator import metrics
 from dra_operator.host import monotonic
@@ -13,7 +14,7 @@ from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import Event
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.scheduler import Backlog
-from dra_scheduling.disruption.methods import Decision
+from dra_scheduling.disruption.methods import DRIFTED, EMPTY, UNDERUTILIZED, Decision
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Nominated, Outcome
 
@@ -27,6 +28,8 @@ LONGEST_EVENT = 1_000
 
 _log = log("cycle")
 _step_seconds = cache(metrics.STEP_SECONDS.labels)
+metrics.start_at_zero(metrics.OUTCOMES, (one.__name__.lower() for one in get_args(Outcome | Nominated)))
+metrics.start_at_zero(metrics.DISRUPTIONS, (EMPTY, DRIFTED, UNDERUTILIZED))
 
 
 class MetricsReporter(CycleReporter):

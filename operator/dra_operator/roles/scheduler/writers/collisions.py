@@ -7,7 +7,7 @@ from dra_operator.api.events import ReportEvent, warning
 from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import PODS
 from dra_operator.logs import log
-from dra_operator.metrics import COLLISIONS
+from dra_operator.metrics import COLLISIONS, start_at_zero
 from dra_scheduling.cluster.collisions import Contested, is_staying
 from dra_scheduling.cycle.decisions import CollisionReport
 from dra_scheduling.model.eviction_events import COLLIDED
@@ -15,10 +15,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read_as
 
 _log = log("collisions")
-
-for _kind in Contested:
-    # The first value of a series is no increase, so the alert would miss it.
-    COLLISIONS.labels(_kind)
+start_at_zero(COLLISIONS, Contested)
 
 
 def report_collisions(reports: Iterable[CollisionReport], report_event: ReportEvent) -> None:

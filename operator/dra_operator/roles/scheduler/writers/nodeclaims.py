@@ -11,7 +11,7 @@ from dra_kube.retry import WRITES, retry
 from dra_operator.api.object_requests import as_seen, decoded, get_or_none, patch_as_seen, path_of
 from dra_operator.api_resources import NODE_CLAIMS
 from dra_operator.logs import Log, log
-from dra_operator.metrics import NODECLAIMS_WRITTEN
+from dra_operator.metrics import NODECLAIMS_WRITTEN, start_at_zero
 from dra_operator.roles.scheduler.writers.writer import QueuedWriter, Reports, result_of
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.decisions import NodeClaimOrder
@@ -28,6 +28,7 @@ ASKED_PODS = 3
 """A watch may be behind without anybody noticing: that so many pods have gone is taken for all of them."""
 
 _log = log("nodeclaims")
+start_at_zero(NODECLAIMS_WRITTEN, ("created", "extended"))
 
 
 @dataclass(eq=False)
