@@ -16,6 +16,11 @@ from dra_cli.ui.queue_pages import (
     waiting_reasons,
     waits_within_quota,
 )
+from dra_scheduling.charges.capacity import Capacity
+from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.pods import Node
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 
 
 def overview_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
@@ -40,4 +45,20 @@ def _plots(snapshot: Snapshot, request: PageRequest) -> list[StackedPlot]:
     return stacked_plots(
         snapshot.kept(QueueHistory),
         lambda one: (not namespace or one.namespace == namespace) and (not queue or is_in_queue(one.queue)),
+        # Beside a large cluster's capacity, the use of one team would be a flat line.
+        NO_AMOUNTS if namespace or queue or snapshot.is_partial else _capacity(snapshot),
     )
+
+
+def _capacity(snapshot: Snapshot) -> Amounts:
+    if snapshot.cluster.queues:
+        return snapshot.cluster.charges.total()
+    return snapshot.kept(_capacity_without_queues, Node, ResourceSlice, DeviceClass, DeviceTaintRule)
+
+
+def _capacity_without_queues(snapshot: Snapshot) -> Amounts:
+    """Return the sum over all nodes, which the cluster follows only where it has Queues."""
+    charges = snapshot.cluster.charges
+    capacity = Capacity(charges.measure(), charges.sources.nodes, charges.sources.pools, charges.sources.classes)
+    capacity.refresh()
+    return capacity.total

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from itertools import count
 
 from dra_cli.sources.snapshots import Snapshot
+from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.crds.queues import Queue
 
 COLOURS = 8
@@ -21,6 +22,7 @@ class QueueMark:
 
 
 NO_QUEUE = QueueMark("q-none", "\N{BULLET}")
+GUESTS = QueueMark("q-guests", "~")
 
 
 class QueueMarks:
@@ -45,12 +47,12 @@ class QueueMarks:
         return name in self._marks
 
     def __call__(self, name: str | None) -> QueueMark:
-        """Return the mark of a queue, or a grey one if there is no such queue."""
-        return self._marks.get(name, NO_QUEUE)
+        """Return the mark of a queue, or of the guests; a grey one if there is no such queue."""
+        return self._marks.get(name, GUESTS if name == GUEST_QUEUE else NO_QUEUE)
 
     def colour_of(self, name: str | None, index: int) -> str:
         """Return the colour of a plot's band. A name that no queue has gets one after theirs, by the band's `index`."""
-        return self(name).colour if name is None or name in self else _colour(len(self.names) + index)
+        return self(name).colour if name in {None, GUEST_QUEUE, *self._marks} else _colour(len(self.names) + index)
 
 
 def queue_marks_of(snapshot: Snapshot) -> QueueMarks:

@@ -82,3 +82,42 @@ def test_a_band_without_a_queue_gets_a_colour_after_those_of_the_queues() -> Non
 
     bands = [("b", 0), ("gone", 1), ("", COLOURS - 2), (None, 3)]
     assert [marks.colour_of(*one) for one in bands] == ["q1", "q3", "q0", "q-none"]
+
+
+def test_guests_have_one_colour_in_every_plot_and_table() -> None:
+    marks = QueueMarks(["a", "b"])
+
+    assert {marks.colour_of("~guests", index) for index in range(3)} == {marks("~guests").colour} == {"q-guests"}
+
+
+def half_used(*more):
+    node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n"}}
+    node["status"] = {"allocatable": {"cpu": "8", "pods": "9", "nvidia.com/gpu": "16"}}
+
+    def pod(name, gpus, **spec):
+        containers = [{"name": "t", "image": "x", "resources": {"limits": {"nvidia.com/gpu": gpus}}}]
+        metadata = {"name": name, "namespace": "team", "uid": name, "creationTimestamp": "2020-01-01T00:00:00Z"}
+        spec |= {"schedulerName": "dra-scheduler", "containers": containers}
+        return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
+
+    site = site_of_objects(list(map(read, (node, pod("runs", "8", nodeName="n"), pod("waits", "9"), *more))))
+    site.snapshot.kept(QueueHistory).add(1.0, sample_of(site.snapshot))
+    return site
+
+
+@pytest.mark.parametrize("queues", [[], ["default-queue"]])
+def test_half_a_cluster_in_use_fills_half_of_the_plot_unless_it_is_filtered(queues) -> None:
+    site = half_used(
+        *({"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": q}} for q in queues)
+    )
+
+    html = site.get("/").html
+
+    assert 'd="M0 100.0V50.0H1000V100.0H0Z"' in html
+    assert html.count('<path class="capacity" d="M0 0.0H1000"') == 1
+    assert "capacity</span> <strong>16<" in html
+    assert 'class="capacity"' not in site.get("/?namespace=team").html
+
+
+def test_the_longest_wait_has_its_time() -> None:
+    assert re.search(r'"Longest wait"><time [^>]+>\d+\w+</time> · <a [^>]+>waits<', half_used().get("/").html)

@@ -102,7 +102,7 @@ def _verdicts(explanation: Explanation) -> list[Block]:
 
 def _asked(count: RequestCount) -> str:
     selectors = " and ".join(" ".join(one.expression.split()) for one in count.selectors)
-    asked = f"The pod asks for {count.wanted or 'all'} of class {count.device_class} (request {count.called})"
+    asked = f"The pod asks for {count.wanted or 'all'} of class {count.device_class} ({count.origin})"
     return f"{asked} with {selectors}" if selectors else asked
 
 

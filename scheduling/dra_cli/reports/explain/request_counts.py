@@ -73,6 +73,11 @@ class RequestCount(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     pool_not_ready: int
 
     @property
+    def origin(self) -> str:
+        """Where the pod asks for it, in words."""
+        return f"request {self.request}" if self.called == self.request else f"for its {self.called}"
+
+    @property
     def missing(self) -> int:
         """How many devices more the request needs, other requests left aside."""
         if self.wanted is not None:

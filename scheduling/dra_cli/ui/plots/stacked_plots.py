@@ -10,6 +10,8 @@ from typing import NamedTuple
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.ui.plots.queue_history import WAITING_JOBS, QueueHistory, Series
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+from kube_cel.quantity import NANO_PER_UNIT
 
 WIDTH, HEIGHT = 1000, 100
 MOST_BANDS, MOST_RESOURCES = 8, 3
@@ -32,9 +34,13 @@ class StackedPlot(NamedTuple):
     bands: Sequence[Band]
     amounts: Sequence[str]
     age: str
+    capacity: Band | None = None
+    """A line at the cluster's present capacity."""
 
 
-def stacked_plots(history: QueueHistory, is_wanted: Callable[[Series], bool]) -> list[StackedPlot]:
+def stacked_plots(
+    history: QueueHistory, is_wanted: Callable[[Series], bool], capacity: Amounts = NO_AMOUNTS
+) -> list[StackedPlot]:
     """Return the plots of the most used device resources and of the waiting jobs; none without a sample."""
     if not history.periods:
         return []
@@ -47,15 +53,19 @@ def stacked_plots(history: QueueHistory, is_wanted: Callable[[Series], bool]) ->
     resources = sorted(means, key=lambda name: (-sum(sum(one.values()) for one in means[name].values()), name))
     measures = [*((name, means[name]) for name in resources[:MOST_RESOURCES]), (WAITING_JOBS, waiting)]
     latest = [item for item in history.latest.items() if is_wanted(item[0])]
-    return [_plot(history, name, by_queue, latest) for name, by_queue in measures]
+    return [
+        _plot(history, name, by_queue, latest, capacity.get(name, 0) / NANO_PER_UNIT) for name, by_queue in measures
+    ]
 
 
 def _plot(
-    history: QueueHistory, measure: str, by_queue: ByQueue, latest: Sequence[tuple[Series, float]]
+    history: QueueHistory, measure: str, by_queue: ByQueue, latest: Sequence[tuple[Series, float]], capacity: float
 ) -> StackedPlot:
     figures = [(series.queue, amount) for series, amount in latest if series.measure == measure]
-    bands, amounts = stacked_bands(by_queue, history.periods, figures, partial(_outlines, history))
-    return StackedPlot(measure, bands, amounts, age_text(time_of(history.start), time_of(history.end)))
+    bands, amounts = stacked_bands(by_queue, history.periods, figures, partial(_outlines, history), capacity)
+    height = HEIGHT * (1 - capacity / _top(by_queue, history.periods, capacity))
+    line = Band(None, f"M0 {height:.1f}H{WIDTH}", _amount_text(capacity)) if capacity else None
+    return StackedPlot(measure, bands, amounts, age_text(time_of(history.start), time_of(history.end)), line)
 
 
 def stacked_bands(
@@ -63,6 +73,7 @@ def stacked_bands(
     periods: Collection[int],
     figures: Sequence[tuple[str, float]],
     outlines: Callable[[Mapping[int, float], Mapping[int, float]], Iterable[str]],
+    least_top: float = 0.0,
 ) -> tuple[list[Band], list[str]]:
     """Return the bands and the labels of the axis. `outlines` draws between two edges, given as parts of the height."""
     largest = sorted(by_queue, key=lambda name: (-sum(by_queue[name].values()), name))
@@ -71,7 +82,7 @@ def stacked_bands(
     groups: dict[str | None, set[str]] = {name: {name} for name in sorted(largest[:named])}
     if others := set(largest[named:]):
         groups[None] = others
-    top = _round_above(max(sum(one.get(number, 0.0) for one in by_queue.values()) for number in periods))
+    top = _top(by_queue, periods, least_top)
     bands, below = [], dict.fromkeys(periods, 0.0)
     for name, queues in groups.items():
         above = {n: y + sum(by_queue[one].get(n, 0.0) for one in queues) / top for n, y in below.items()}
@@ -79,6 +90,10 @@ def stacked_bands(
         bands.append(Band(name, "".join(outlines(below, above)), _amount_text(figure)))
         below = above
     return bands, [_amount_text(one) for one in (top, top / 2, 0)]
+
+
+def _top(by_queue: ByQueue, periods: Collection[int], least: float) -> int:
+    return _round_above(max(least, *(sum(one.get(number, 0.0) for one in by_queue.values()) for number in periods)))
 
 
 def _outlines(history: QueueHistory, below: Mapping[int, float], above: Mapping[int, float]) -> Iterator[str]:
