@@ -19,6 +19,7 @@ from dra_operator.api.client import HttpApi, Transport
 from dra_operator.api.credentials import Access, NoAccessError, open_connection
 from dra_operator.api.discovery import optional, server_version, unserved, version_problems
 from dra_operator.api.events import Recorder
+from dra_operator.api.installed_namespace import follow_installation, follows_installation, installed_namespace
 from dra_operator.api.leader_election import Election, Leadership, has_work, leader_name, provider_role
 from dra_operator.api.permissions import Permission
 from dra_operator.api.ready_mark import keep_marked
@@ -127,6 +128,7 @@ class Runtime:
         self._roles: dict[str, RunningRole] = {}
         self._leaderships: dict[str, Leadership] = {}
         self._elections: list[Election] = []
+        self._follows_installation = False
         self._tasks: set[asyncio.Task[None]] = set()
         self._api: HttpApi | None = None
         self._lease_api: HttpApi | None = None
@@ -356,6 +358,8 @@ class Runtime:
                 self._unread = await unlistable(api, served)
                 self._optional = tuple(one for one in served if one not in self._unread)
                 version = await server_version(api)
+                if not lines:
+                    await self._join_installation(api)
                 self.access.accepted()
             except ApiError as error:
                 if error.code == HTTPStatus.UNAUTHORIZED and not await self.access.refused():
@@ -370,6 +374,13 @@ class Runtime:
                 _log.warning("waiting", problems=lines)
                 logged = lines
             await asyncio.sleep(POLL_SECONDS)
+
+    async def _join_installation(self, api: HttpApi) -> None:
+        self._follows_installation = await follows_installation(api, self.settings)
+        own = self.settings.namespace
+        if self._follows_installation and (namespace := await installed_namespace(api, own)) != own:
+            _log.info("the operator is installed, so this process competes for its Leases", namespace=namespace)
+            self.settings = replace(self.settings, namespace=namespace)
 
     async def _go(self, api: HttpApi) -> None:
         """Let the roles begin once every kind was listed."""
@@ -389,6 +400,8 @@ class Runtime:
             election = Election(self._lease_api, leadership, self.settings, self._clock)
             self._elections.append(election)
             self._spawn(election.run())
+        if self._follows_installation:
+            self._spawn(follow_installation(self._lease_api, self._elections, self.settings.lease_seconds))
         if Role.SCHEDULER in self._roles and opt_in_terms_of(self.settings.opt_in).all_devices:
             self._spawn(keep_marked(api, lambda: Role.SCHEDULER in self.leading() and not self.problems()))
 

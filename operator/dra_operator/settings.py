@@ -140,7 +140,8 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
     namespace: Annotated[
         str,
         described(
-            f"Namespace of the Leases. auto: the pod's own; outside a pod {DEFAULT_NAMESPACE}, created if missing."
+            "Namespace of the Leases. auto: that of the installation; without one the pod's own, "
+            f"or outside a pod {DEFAULT_NAMESPACE}, created if missing."
         ),
     ] = AUTO
     identity: Annotated[
@@ -164,7 +165,7 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
             ge=0,
             le=800,
         ),
-    ] = 0
+    ] = 400
     autoscaler_turn_seconds: Annotated[
         float,
         duration("Pods ask autoscalers for this long before others under the same limit of a queue do.", 10, 86_400),
@@ -349,11 +350,16 @@ def _require(values: Mapping[str, object], role: Role, *fields: str) -> None:
             raise SettingsError(f"{setting.variable} is not set: the role {role} expects {setting.expected}")
 
 
+def own_namespace() -> str:
+    """Return the namespace of this pod, or outside a pod the default one."""
+    return NAMESPACE_FILE.read_text().strip() if NAMESPACE_FILE.exists() else DEFAULT_NAMESPACE
+
+
 def _resolved(settings: Settings) -> Settings:
     """Return the settings with what is found out at the start in the place of `auto`."""
     namespace, identity = settings.namespace, settings.identity
     if namespace == AUTO:
-        namespace = NAMESPACE_FILE.read_text().strip() if NAMESPACE_FILE.exists() else DEFAULT_NAMESPACE
+        namespace = own_namespace()
     if identity == AUTO:
         # Two processes may share a host.
         identity = f"{socket.gethostname()}_{new_id()[:8]}"

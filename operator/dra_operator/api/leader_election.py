@@ -93,6 +93,8 @@ class Leadership:
         """Whether the last leader gave the Lease back. If not, writes of its own may still be on their way."""
         self.may_hand_over = True
         """Cleared by a role that stops with such writes: its Lease is left to expire."""
+        self.namespace = ""
+        """That of its Lease; empty without an election."""
         self._changed = changed
         self._clock = clock
         self._is_leading = False
@@ -130,15 +132,14 @@ class Election:
     def __init__(self, api: Api, leadership: Leadership, settings: Settings, clock: Clock) -> None:
         self._api = api
         self._leadership = leadership
-        self._namespace = settings.namespace
-        self._collection = leases_path(settings.namespace)
+        self._namespace = self._next_namespace = leadership.namespace = settings.namespace
         self._name = lease_name(leadership.role)
         self._identity = settings.identity
         self._seconds = settings.lease_seconds
         self._clock = clock
         self._seen: dict[str, Seen] = {}
         self._superior = lease_name(Role.SCHEDULER) if settings.shard else ""
-        self._stands_back = self._has_predecessor = False
+        self._stands_back = self._has_predecessor = self._has_moved = False
         self._is_settled = True
         self._written: Json | None = None
         self._may_create_namespace = self._namespace == DEFAULT_NAMESPACE
@@ -146,9 +147,27 @@ class Election:
         """Why no replica can take the Lease, with the remedy; empty if nothing is known against it."""
         self._log = _log.bind(lease=self._name, identity=self._identity)
 
+    @property
+    def _collection(self) -> str:
+        return leases_path(self._namespace)
+
+    def move_to(self, namespace: str) -> None:
+        """Compete for the Lease in this namespace from the next attempt on. A leader elsewhere steps back at once."""
+        self._next_namespace = namespace
+        if namespace != self._namespace:
+            self._leadership.step_back()
+
+    def _move(self) -> None:
+        self._log.info("the Lease is in another namespace now", namespace=self._next_namespace)
+        self._namespace = self._leadership.namespace = self._next_namespace
+        self._seen, self._written, self._has_moved = {}, None, True
+        self._may_create_namespace = self._namespace == DEFAULT_NAMESPACE
+
     async def run(self) -> None:
         """Take part until cancelled."""
         while True:
+            if self._next_namespace != self._namespace:
+                self._move()
             started = self._clock()
             try:
                 async with asyncio.timeout(self._seconds * RENEW_PART / 2):
@@ -157,10 +176,12 @@ class Election:
                 self._failed(error)
             else:
                 self.problem, self._may_create_namespace = "", False
-                if is_ours:
+                if is_ours and self._next_namespace == self._namespace:
                     if not self._leadership.is_leading:
-                        self._leadership.was_handed_over = self._is_settled and not self._has_predecessor
-                    self._is_settled = False
+                        # This Lease knows nothing of the writes of another Lease's holder.
+                        has_other = self._has_predecessor or self._has_moved
+                        self._leadership.was_handed_over = self._is_settled and not has_other
+                    self._is_settled = self._has_moved = False
                     self._leadership.take(until=started + self._seconds * RENEW_PART)
                 else:
                     self._leadership.step_back()

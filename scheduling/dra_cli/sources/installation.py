@@ -11,6 +11,7 @@ from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
+from dra_operator.api.installed_namespace import installed_namespace
 from dra_operator.settings import DEFAULT_NAMESPACE, PROGRAM_DEFAULTS, Role, Settings, unknown_variables
 from dra_scheduling.basics.server_versions import ServerVersion
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
@@ -94,9 +95,12 @@ async def installation_in(cluster: ExaminedCluster, namespace: str | None, *, is
     )
     try:
         found = tuple([await _read(cluster, one) for one in await _deployments(cluster, namespace)])
+        if not found and not namespace and local.namespace == DEFAULT_NAMESPACE:
+            # As the operator does, where the rest of an installation has outlived its Deployments.
+            local = msgspec.structs.replace(local, namespace=await installed_namespace(cluster, local.namespace))
     except ApiError as error:
         return installation(deployments=(), unreadable=error)
-    return installation(deployments=found)
+    return installation(deployments=found, local=local)
 
 
 async def _deployments(cluster: ExaminedCluster, namespace: str | None) -> list[Json]:

@@ -304,3 +304,22 @@ async def test_a_renewal_is_one_request_and_still_notices_a_lease_that_was_taken
     await world.one.turn()
 
     assert (world.one.is_leading, world.holder) == (False, "two")
+
+
+async def test_a_leader_that_moves_steps_back_at_once_and_waits_for_the_lease_there(world: World) -> None:
+    world.api.server.add_namespace("elsewhere")
+    visitor = world.two
+    visitor.election.move_to("elsewhere")
+    await visitor.turn()
+    await world.one.turn()
+    assert (visitor.is_leading, world.one.is_leading) == (True, True)
+
+    visitor.election.move_to("system")
+    assert not visitor.is_leading
+    await visitor.turn()
+    assert not visitor.is_leading
+
+    await world.one.election.release()
+    await visitor.turn()
+    assert (visitor.is_leading, world.holder, visitor.leadership.namespace) == (True, "two", "system")
+    assert not visitor.leadership.was_handed_over

@@ -34,7 +34,7 @@ class LeaderlessShards:
         self, settings: Settings, *, api: Api, scope: ShardScope, status: PodStatusWriter, leadership: Leadership
     ) -> None:
         self._api, self._scope, self._status, self._leadership = api, scope, status, leadership
-        self._path = leases_path(settings.namespace)
+        self._namespace = settings.namespace
         self._led: frozenset[str] | None = None
         self._waiting: dict[str, Pod] = {}
         """By UID, the pending pods of other shards that the intake keeps."""
@@ -75,7 +75,8 @@ class LeaderlessShards:
         if not self._leadership.is_leading:
             return None
         try:
-            return leases_of_shards((await self._api.request("GET", self._path))["items"])
+            path = leases_path(self._leadership.namespace or self._namespace)
+            return leases_of_shards((await self._api.request("GET", path))["items"])
         except ApiError as error:
             _log.warning("could not read the leases of the shards", error=str(error))
             return None
