@@ -23,7 +23,7 @@ spec:
         - {name: Until, type: string, jsonPath: .status.until}
       schema:
         openAPIV3Schema:
-          description: The GPU time of one day (UTC) and one shard. The scheduler writes it if DRA_USAGE_DAYS is set.
+          description: The GPU time of one day (UTC) and one shard. The scheduler keeps it for DRA_USAGE_DAYS days.
           type: object
           properties:
             apiVersion: {type: string}

@@ -2,7 +2,6 @@ from pathlib import Path
 
 import pytest
 
-from dra_cli.commands.install.run import GRANTED
 from dra_controlplane.client import Json
 from dra_controlplane.installation import resources
 from dra_kube.resources import Resource
@@ -52,7 +51,7 @@ def test_a_binding_joins_a_role_and_accounts_that_are_there(binding: Json) -> No
 @pytest.mark.parametrize("role", [Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS, Role.PODGROUPS])
 def test_a_role_may_do_what_it_asks_for_at_its_start(role: Role) -> None:
     environment = {"DRA_ROLES": role.value, "DRA_LEADER_ELECT": "true", "DRA_NAMESPACE": "dra-scheduler-system"}
-    wanted = needed(Settings.from_environment(environment | GRANTED), (*WATCHED, *OPTIONAL))
+    wanted = needed(Settings.from_environment(environment), (*WATCHED, *OPTIONAL))
 
     assert wanted
     assert [str(one) for one in wanted if not is_granted(one, f"dra-{role}", BASE)] == []

@@ -10,6 +10,7 @@ from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import some_of, span_text
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.model.crds.device_usage import (
     RECORD_NAME,
     DailyUsage,
@@ -55,6 +56,17 @@ def summed_hours(entries: Iterable[DeviceUsageEntry], grouping: Sequence[str]) -
         DeviceHours(names, round(seconds / SECONDS_PER_HOUR, 6), round(devices, 6))
         for names, (seconds, devices) in sorted(sums.items())
     ]
+
+
+def parts_of_gpu(snapshot: Snapshot) -> set[str]:
+    """Return the device resources of today's Queues whose devices all count as `gpu` too, such as models."""
+    cluster = snapshot.cluster
+    gpu, *others = DeviceMeasure((cluster.charges.gpu, *cluster.queues.device_resources.values())).resources
+    return {
+        one.name
+        for one in others
+        if set(one.device_classes) <= set(gpu.device_classes) and all(map(gpu.lists, one.resource_names))
+    }
 
 
 def subtree_filter(snapshot: Snapshot, recorded: Iterable[str]) -> Callable[[str], bool]:
@@ -119,7 +131,7 @@ class UsagePeriod:
         if since > start:
             yield f"The records begin at {time_of(since)}. Earlier hours were not counted, or are no longer kept."
         if until < min(end, self._now - LONG_GAP_SECONDS):
-            yield f"Counting stopped at {time_of(until)}. Check that the scheduler runs, with DRA_USAGE_DAYS set."
+            yield f"Counting stopped at {time_of(until)}. Check that the scheduler runs, and DRA_USAGE_DAYS is not 0."
         elif until < end:
             yield f"The period is counted until {time_of(until)} so far."
         expected = map(date_of, range(int(max(start, since)) // DAY * DAY, int(min(end, until)), DAY))

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from dra_cli.reports import queue_states
 from dra_cli.reports.device_report import device_report
-from dra_cli.reports.device_usage import DeviceHours, recorded_usage, summed_hours
+from dra_cli.reports.device_usage import DeviceHours, parts_of_gpu, recorded_usage, summed_hours
 from dra_cli.reports.explain.quota_waits import bounded_quota_waits
 from dra_cli.reports.job_list.workload_rows import (
     DEGRADED,
@@ -242,7 +242,9 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
         "loans": request.paged(loans, SHORT_ROWS, "loans"),
         "line": _waiting_jobs(snapshot, request, waiting),
         "is_cut": bool(waiting) and bounded_positions(snapshot).forecast.is_cut,
-        "hours": request.paged(hours, SHORT_ROWS, "hours", HOURS_KEYS),
+        "hours": request.paged([one for one in hours if one.names[2] == GPU], SHORT_ROWS, "hours", HOURS_KEYS),
+        "other_hours": request.paged([one for one in hours if one.names[2] != GPU], SHORT_ROWS, "parts", HOURS_KEYS),
+        "parts_of_gpu": parts_of_gpu(snapshot),
         "most_hours": hours[0].hours if hours else 0,
         "usage": usage,
         "days": daily_plot(snapshot, is_counted),

@@ -125,10 +125,10 @@ def test_what_is_incomplete_is_said_in_every_format(days, note):
         ("--since 2026-04-01", "2026-03-08 or earlier"),
         ("--by user", "queue,namespace,model,day"),
         ("typo", 'queue "typo" not found'),
-        ("--jobs week.csv --by model", "queue,user,job"),
+        ("--jobs week.csv --by day", "queue,user,job,model"),
         ("--jobs week.csv", "the whole table counts"),
         ("--decimal comma", "expected --jobs TABLE"),
-        ("--shard uncounted", "--set DRA_USAGE_DAYS=400"),
+        ("--shard uncounted", "unless DRA_USAGE_DAYS is 0"),
     ],
 )
 def test_what_cannot_be_answered_says_why(words, problem):
@@ -138,8 +138,8 @@ def test_what_cannot_be_answered_says_why(words, problem):
     assert problem in ended.err
 
 
-def test_dra_install_takes_the_setting_that_the_message_names():
-    ended = dra("install", "--no-crds", "--image", "example.com/dra", "--set", "DRA_USAGE_DAYS=400")
+def test_dra_install_takes_another_number_of_days():
+    ended = dra("install", "--no-crds", "--image", "example.com/dra", "--set", "DRA_USAGE_DAYS=800")
 
     assert (ended.code, "DRA_USAGE_DAYS" in ended.out) == (0, True)
 
@@ -167,3 +167,24 @@ def test_a_recorded_table_gives_the_hours_of_jobs_and_users(tmp_path, words, hou
     assert {one[words.split()[1]]: one["gpuHours"] for one in json.loads(ended.out)} == hours
     assert "until 2026-03-08T06:00:00Z, where the table ends. Still running then: bob/c." in ended.err
     assert "left out" not in ended.err
+
+
+@pytest.mark.parametrize(
+    ("column", "cell", "model"),
+    [
+        ("gpu_type", "a100", "a100"),
+        ("node_selector", "zone=a,nvidia.com/gpu.product=NVIDIA-L4", "NVIDIA-L4"),
+        ("node_selector", "cpu-model=milan,model in (h100,h200)", "h100|h200"),
+        ("node_selector", "model!=h100", "(unknown)"),
+        ("flavors", "h100", "h100"),
+        ("device_class", "gpu.example.com", "gpu.example.com"),
+    ],
+)
+def test_a_job_has_the_model_that_it_asked_for_and_by_default_the_default_queue(tmp_path, column, cell, model):
+    table = tmp_path / "jobs.csv"
+    table.write_text(f'name,submit,duration_s,gpus,{column}\nann/a,2026-03-01T01:00:00Z,3600,2,"{cell}"\n')
+
+    assert dra("usage", "--jobs", str(table), "--since", "1d", "-o", "csv").out.split() == [
+        "queue,user,job,gpuHours,since,until,model",
+        f"default-queue,ann,ann/a,2,2026-03-01,2026-03-01,{model}",
+    ]

@@ -441,3 +441,16 @@ def test_the_replicas_of_a_service_share_a_row_that_links_to_each(example):
 
     assert cells[:5] == ["guardrail Deployment in serving · List all 7", "serving", "125", "7", "7 gpu"]
     assert len(rows(example, f"/{html.unescape(link)}", "jobs")) == 7
+
+
+def test_the_hours_of_a_model_are_not_among_the_gpu_hours():
+    entries = [{"queue": "q", "namespace": "a", "resource": one, "deviceSeconds": 3600} for one in ("gpu", "h100")]
+    usage = {"apiVersion": "dra-scheduler.dev/v1alpha1", "kind": "DeviceUsage", "metadata": {"name": "default"}}
+    queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "q"}}
+    spec = {"deviceResources": [{"name": "h100", "nodeSelector": {"model": "h100"}}]}
+    site = site_of_objects([read(usage | {"status": {"entries": entries}}), read(queue | {"spec": spec})])
+
+    totals, parts = site.get("/queues").html.partition('id="hours"')[2].split('id="other-hours"')
+
+    assert ("q/a/gpu" in totals, "h100" in totals, "q/a/gpu" in parts) == (True, False, False)
+    assert "h100, part of gpu" in parts

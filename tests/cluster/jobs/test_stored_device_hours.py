@@ -35,9 +35,7 @@ def test_a_pod_that_runs_through_a_crash_is_counted_once_for_every_second(site, 
     gpus = site.gpu_class()
     site.gpu_template(gpus, count=2)
     site.pod("p", from_template("gpu", "gpus"))
-    operator = apart.operators.add(
-        "hours", roles="scheduler,binder", account="dra-scheduler", gpu=gpus, usage_days="400"
-    )
+    operator = apart.operators.add("hours", roles="scheduler,binder", account="dra-scheduler", gpu=gpus)
     old = {"apiVersion": "dra-scheduler.dev/v1alpha1", "kind": "DailyUsage", "metadata": {"name": "default.2020-01-01"}}
     site.api.create(old)
     operator.run()

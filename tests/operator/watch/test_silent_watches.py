@@ -29,8 +29,9 @@ def test_a_cluster_in_which_nothing_changes_is_not_written_to_and_leaves_the_ope
         for _ in range(100):
             await asyncio.sleep(1)
             assert site.operator.problems() == ()
-        # The seconds of the running pod are counted.
-        assert (len(site.bound()), [one for one in writes if "/deviceusages/" not in one]) == (1, [])
+        # The seconds of the running pod are counted, in all and by day.
+        others = [one for one in writes if "/deviceusages/" not in one and "/dailyusages/" not in one]
+        assert (len(site.bound()), others) == (1, [])
 
     LoneSite().run(story)
 

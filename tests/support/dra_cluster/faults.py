@@ -12,7 +12,7 @@ from dra_controlplane.waiting import PATIENCE, wait_until
 
 HOLD_SECONDS = 120.0
 LOOK_SECONDS = 0.02
-BESIDES = frozenset({"events", "leases", "selfsubjectaccessreviews"})
+BESIDES = frozenset({"dailyusages", "events", "leases", "selfsubjectaccessreviews"})
 REASONS = {401: "Unauthorized", 409: "Conflict", 410: "Expired", 429: "TooManyRequests", 500: "InternalError"}
 
 
@@ -53,7 +53,7 @@ class Match:
 
 
 class Decisive(Match):
-    """Any write but those that nothing depends on afterwards: events, leases, and questions about rights."""
+    """Any write but those that nothing depends on afterwards: events, leases, days of use, and questions about rights."""
 
     def fits(self, method: str, path: str, body: bytes) -> bool:
         """Whether a request is meant."""

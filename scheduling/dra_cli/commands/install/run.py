@@ -18,6 +18,7 @@ from dra_cli.commands.install.target_cluster import MUTATING_POLICY, examine_tar
 from dra_cli.manifests.shipped_files import FRACTIONS, OPERATOR, OWNER_NAMES, TENANTS, crd_files, owner_of, samples
 from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, compact_json, set_options
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import Json
 from dra_operator.api.permissions import needed
 from dra_operator.api_resources import BY_KIND
@@ -33,8 +34,6 @@ POLICY_NAME = "dra-scheduler-fractions"
 """The name of both admission policies for fractions of GPUs, and of their bindings."""
 _NAME_IS_IN, _OR = "object.spec.schedulerName in ", " || "
 SCHEDULER, COMPONENT = "dra-scheduler", "app.kubernetes.io/component"
-GRANTED = {"DRA_USAGE_DAYS": "1"}
-"""Settings that are off in the manifests, although these have the rights for them."""
 OF_ONE_POD = frozenset(
     {"DRA_ROLES", "DRA_LEADER_ELECT", "DRA_HTTP_ADDRESS", "DRA_NAMESPACE", "DRA_IDENTITY", "DRA_KUBECONFIG"}
     | {"DRA_CONTEXT", "DRA_RECORD"}
@@ -197,9 +196,7 @@ def _refuse_unusable(shipped: Mapping[str, str], settings: Mapping[str, str]) ->
     if "DRA_SHARD" in settings:
         raise UnusableInputError(InputProblem("--set", "setting", "-", "DRA_SHARD differs by Deployment: use --shard"))
     try:
-        before, after = (
-            Settings.from_environment(given) for given in ({**shipped, **GRANTED}, {**shipped, **settings})
-        )
+        before, after = Settings.from_environment(shipped), Settings.from_environment({**shipped, **settings})
     except SettingsError as error:
         problems.append(str(error))
     else:
@@ -284,3 +281,6 @@ def _name_conditions(policy: Json) -> list[Json]:
 
 def _name_variables(policy: Json) -> list[Json]:
     return [one for one in policy["spec"].get("variables", ()) if one["name"] == "scheduler"]
+
+
+keep_old_names(__name__)

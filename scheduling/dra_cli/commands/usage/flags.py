@@ -11,7 +11,7 @@ from dra_cli.commands.table_flags import add_table_flags
 from dra_cli.sources.scheduler_flags import add_shard
 
 COLUMNS = ("queue", "namespace", "model", "day")
-JOB_COLUMNS = ("queue", "user", "job")
+JOB_COLUMNS = ("queue", "user", "job", "model")
 
 
 def _date(text: str, expected: str = "a date such as 2026-03-31") -> date:
@@ -64,7 +64,7 @@ def _add_usage(usage: argparse.ArgumentParser) -> None:
 USAGE = Command(
     name="usage",
     summary="show the GPU hours of a period, by queue, namespace, model or day",
-    description="Sums up the GPU hours of whole days (UTC). The scheduler records them once DRA_USAGE_DAYS is set.\n"
+    description="Sums up the GPU hours of whole days (UTC). The scheduler keeps 400 days (DRA_USAGE_DAYS).\n"
     "A row leaves out child queues, so rows can be added up.",
     examples=(
         ("today and the six days before", "dra usage --since 7d"),

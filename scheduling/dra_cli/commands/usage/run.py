@@ -1,6 +1,7 @@
 """`dra usage`: sums up the DailyUsages of a cluster or of a dump, or a table of jobs, and changes nothing."""
 
 import argparse
+import re
 import sys
 from collections import defaultdict
 from datetime import date, timedelta
@@ -9,22 +10,28 @@ from typing import NamedTuple
 from dra_cli.commands.command import DONE
 from dra_cli.reports.device_usage import UsagePeriod, hours_of, subtree_filter, today_of
 from dra_cli.simulation.job_tables.read_table import read_job_table
+from dra_cli.simulation.job_tables.rows import JobRow
 from dra_cli.sources.snapshots import snapshots
+from dra_cli.terminal.label_selectors import parse_selector
 from dra_cli.terminal.output import Table, chosen_format, emit, some_of, write_csv
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.charges.models_in_use import UNKNOWN
 from dra_scheduling.model.crds.device_usage import DailyUsage
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.daily_hours import DAY, date_of
 
 NOT_COUNTED = (
-    "no GPU hours are recorded by day. To count from now on and keep 13 months, give the scheduler DRA_USAGE_DAYS=400: "
-    "add `--set DRA_USAGE_DAYS=400` to `dra install`, `--set settings.DRA_USAGE_DAYS=400` to `helm upgrade`, "
-    "or `--usage-days 400` to `dra-operator`. If that is set, run `dra doctor`. "
-    "`dra queues --usage` has the total so far"
+    "no GPU hours are recorded by day. A running scheduler records them unless DRA_USAGE_DAYS is 0, which was the "
+    "default before 0.21.0. `dra doctor` checks the scheduler and its CRDs, "
+    "and `dra queues --usage` has the total so far"
 )
 _OTHER_MAKES = "By default only NVIDIA's and AMD's devices are GPUs. To count others from now on, give {}."
 _ASKED = "Each job counts with all its GPUs for its whole run time. Partitions count as whole GPUs."
+_MODEL_ASKED = "The model is the one that a job asked for: its GPU type, node selector, flavors or DeviceClass."
+_MODEL_KEY = re.compile(r"(?<!cpu-)\b(product(-name)?|model|accelerator|gpu-(name|type))$")
+"""Finds the node labels of NVIDIA, AMD and the clouds that name a model, and the likes of them."""
 _REPLAY_FLAGS = ("--backlog", "--gpu-jobs-only")
 """A note that names one is about jobs without GPU hours."""
 
@@ -44,6 +51,12 @@ def _days(arguments: argparse.Namespace, today: date) -> tuple[date, date]:
     return first, last
 
 
+def _model_of(job: JobRow) -> str:
+    terms = (one for one in parse_selector(job.node_selector).terms if one.operator in {"=", "==", "in"})
+    selected = next((one.values for one in terms if _MODEL_KEY.search(one.key)), ())
+    return job.gpu_type or "|".join(selected or job.flavors) or job.device_class or UNKNOWN
+
+
 def _of_jobs(arguments: argparse.Namespace) -> _Bill:
     table = read_job_table(
         arguments.jobs,
@@ -58,10 +71,13 @@ def _of_jobs(arguments: argparse.Namespace) -> _Bill:
     since, until = ((one - date(1970, 1, 1)).total_seconds() for one in (first, last))
     sums = defaultdict[tuple[str, ...], float](float)
     for one, start in runs:
-        names = {"queue": one.queue, "user": one.user_or_namespace, "job": one.name}
+        queue = one.queue or DEFAULT_QUEUE
+        names = {"queue": queue, "user": one.user_or_namespace, "job": one.name, "model": _model_of(one)}
         seconds = min(start + one.duration, until + DAY) - max(start, since)
         sums[tuple(names[field] for field in arguments.by)] += one.gpus * max(seconds, 0)
     notes = [_ASKED, *(one for one in table.notes if not any(flag in one for flag in _REPLAY_FLAGS))]
+    if "model" in arguments.by:
+        notes.append(_MODEL_ASKED)
     if not any(one.gpus for one in table.rows):
         notes.append(_OTHER_MAKES.format("`dra record` their DeviceClass by --gpu"))
     if table.running and table.end < until + DAY:
@@ -94,7 +110,9 @@ def run_period(arguments: argparse.Namespace) -> int:
     rows: list[tuple[str | float, ...]] = [(*names, one, str(first), str(last)) for names, one in hours.items()]
     form = chosen_format(arguments.output, sys.stdout)
     if form == "csv":
-        write_csv(columns, rows, sys.stdout)
+        # Of jobs the model comes last: scripts know the places of the other columns.
+        order = sorted(range(len(columns)), key=lambda at: bool(arguments.jobs) and columns[at] == "model")
+        write_csv([columns[at] for at in order], ([row[at] for at in order] for row in rows), sys.stdout)
     else:
         shown = tuple((*names, f"{one:.3f}") for names, one in hours.items())
         table = Table(headers=(*map(str.upper, arguments.by), "GPU HOURS"), rows=shown)

@@ -2,7 +2,7 @@
 
 A shard that returns after over 15 minutes fills the gap only for queues and namespaces that no other shard has counted
 on those days. A scheduler whose clock is over 15 minutes ahead of the API server's logs a warning, and neither writes
-nor deletes days.
+nor deletes days. Without the CRD it logs one warning, and begins to count once the CRD is applied.
 """
 
 import asyncio
@@ -12,10 +12,11 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from dra_kube.api import Api
-from dra_kube.errors import ApiError
+from dra_kube.errors import ApiError, MissingError
 from dra_operator.api.binder_ports import DRY_RUN
+from dra_operator.api.discovery import APPLY_CRDS, optional
 from dra_operator.api.object_requests import delete_if_there, get_or_none
-from dra_operator.api_resources import DAILY_USAGES
+from dra_operator.api_resources import DAILY_USAGES, WatchedKinds
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.writers.device_usage import seconds_between_writes
 from dra_operator.roles.scheduler.writers.holds import LAST_SECONDS
@@ -31,6 +32,7 @@ from dra_scheduling.wire import read_as, write
 
 IDLE_SECONDS = 300.0
 """An idle cluster is recorded too, so that a reader can tell it from one in which nobody counts."""
+NO_CRD_SECONDS = 60.0
 
 _log = log("usage")
 
@@ -47,7 +49,7 @@ class DailyUsageWriter(Writer):
         self._written = DailyUsageStatus()
         self._due = self._last_use = 0.0
         self._pruned_before = ""
-        self._term, self._was_ahead = 0, False
+        self._term, self._was_ahead, self._lacked_crd = 0, False, False
 
     async def run(self) -> None:
         """Write until cancelled."""
@@ -86,6 +88,18 @@ class DailyUsageWriter(Writer):
         return term == self._term and self._may_write()
 
     async def _write(self, _: str) -> None:
+        try:
+            await self._write_days()
+        except MissingError:
+            if await optional(self._api, WatchedKinds((), (DAILY_USAGES,))):
+                raise
+            if not self._lacked_crd:
+                _log.warning(f"no GPU hours are recorded by day without the CRD {DAILY_USAGES.name}: {APPLY_CRDS}")
+            self._lacked_crd, now = True, self._sample[1] if self._sample else 0.0
+            self._forget()
+            self._due = now + NO_CRD_SECONDS
+
+    async def _write_days(self) -> None:
         async with self._writing:
             term = self._term
             if self._sample is None or not self._may_write():

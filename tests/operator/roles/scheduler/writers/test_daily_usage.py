@@ -4,10 +4,11 @@ import random
 from itertools import pairwise
 
 import pytest
+from structlog.testing import capture_logs
 
 from dra_apiserver.client import Fault, MemoryApi
 from dra_apiserver.server import MemoryServer
-from dra_kube.errors import UnclearError
+from dra_kube.errors import MissingError, UnclearError
 from dra_operating.loop import run_briefly
 from dra_operator.roles.scheduler.writers.daily_usage import DailyUsageWriter
 from dra_scheduling.basics.times import seconds_of
@@ -118,3 +119,24 @@ async def test_the_absence_of_a_shard_counts_once(taken_over):
     await Replica(api, "shard-a").sample(2 * DAY, 1)
 
     assert sum(stored(api).values()) == 2 * DAY
+
+
+async def test_without_the_crd_it_warns_once_asks_seldom_and_counts_as_soon_as_that_is_applied():
+    api = MemoryApi()
+    replica, request, asked = Replica(api), api.request, []
+
+    async def without_crd(method, path, *rest, **named):
+        asked.append(method)
+        raise MissingError(f"{method} {path}", 404)
+
+    api.request = without_crd
+    with capture_logs() as lines:
+        for now in range(0, 120, 2):
+            await replica.sample(now, 1)
+    api.request = request
+    for now in (120, 140):
+        await replica.sample(now, 1)
+
+    assert [one["event"].partition(":")[2] for one in lines] == [" run `dra install --crds | kubectl apply -f -`"]
+    assert asked == ["POST", "GET"] * 2
+    assert stored(api) == {"default.2026-03-01": 20}
