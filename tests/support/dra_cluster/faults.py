@@ -53,7 +53,7 @@ class Match:
 
 
 class Decisive(Match):
-    """Any write but those that nothing depends on afterwards: events, leases, days of use, and questions about rights."""
+    """Any write but those that nothing depends on afterwards: events, leases, days, and questions about rights."""
 
     def fits(self, method: str, path: str, body: bytes) -> bool:
         """Whether a request is meant."""
