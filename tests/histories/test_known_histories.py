@@ -205,3 +205,15 @@ def test_two_gangs_whose_room_only_counting_takes_for_free_let_the_scheduler_sle
     queues = (ev.QueueSet("ab", 13), ev.QueueSet("b", 5, parent="ab"), ev.QueueSet("c", 8))
 
     assert judged(Plan(nodes, queues, wishes, steps, reservation_seconds=30))[1] == []
+
+
+@pytest.mark.parametrize("drained", [True, False])
+def test_a_surge_replica_stays_one_although_the_old_replica_was_created_anew_after_it(drained):
+    def stop(time, policy):
+        return Step(time, "edit", "a", fields=(("stop_policy", policy),))
+
+    service = Wish("serve", "LWS", "a", priority="build", size=2, is_staged=True, surge=2)
+    loss = stop(200, "HoldAndDrain") if drained else Step(200, "crash", "serve")
+    steps = stop(100, "Hold"), Step(150, "roll", "serve"), loss, stop(300, "None")
+
+    assert judged(plan([4], [service], *steps, queues=[ev.QueueSet("a", 2)]))[1] == []

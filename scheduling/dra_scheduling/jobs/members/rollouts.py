@@ -17,6 +17,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.kept_queues import is_loose
 from dra_scheduling.jobs.members.membership import Membership
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.members.tenures import NOT_YET
 from dra_scheduling.jobs.services import Replica, ServiceIndex, ServiceKey
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -66,6 +67,15 @@ class _Reading(NamedTuple):
     is_unready: bool
     replica: Replica
     pods: list[ObjectKey]
+    bound: str
+
+
+def _in_order(readings: list[_Reading]) -> list[_Reading]:
+    """Return the oldest first, but begin with the cohort that ran first: a surge must stay one once it is bound."""
+    order = sorted(readings)
+    if order and (first := min(order, key=attrgetter("bound"))).replica.cohort != order[0].replica.cohort:
+        order.sort(key=lambda one: (one.is_pending, one.replica.cohort != first.replica.cohort))
+    return order
 
 
 def _has_switched(old: list[_Reading], new: list[_Reading]) -> bool:
@@ -132,13 +142,16 @@ class Rollouts:
     def _read(self, replica: Replica, keys: Iterable[ObjectKey]) -> _Reading:
         pods = sorted(self.pods(sorted(keys)), key=is_stand_in)
         age = min(((not pod.spec.node_name, pod.metadata.creation_timestamp) for pod in pods), default=(True, ""))
-        found = _Reading(*age, not self._services.is_ready(replica), replica, [pod.key for pod in pods])
+        placed = (one for one in pods if one.spec.node_name)
+        times = (one.bound_at or one.status.start_time or one.metadata.creation_timestamp for one in placed)
+        bound = min(times, default=NOT_YET)
+        found = _Reading(*age, not self._services.is_ready(replica), replica, [pod.key for pod in pods], bound)
         return self._readings.setdefault(replica, found)
 
     def _derive(self, service: ServiceKey) -> Rollout | None:
         facts, pods, known = self._facts, self._pods, self._services.replicas(service)
         every = [self._readings.get(one) or self._read(one, keys) for one, keys in known.items()]
-        order = sorted([one for one in every if one.pods])
+        order = _in_order([one for one in every if one.pods])
         first = order[0].replica.cohort if order else None
         old = list(takewhile(lambda one: one.replica.cohort == first and not one.is_pending, order))
         new = sorted(order[len(old) :], key=attrgetter("is_unready"))
