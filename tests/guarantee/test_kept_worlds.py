@@ -182,6 +182,22 @@ WORLDS = {
         Wish("low", "Job", "a", priority="low", gpus=2),
         Wish("new", "StatefulSet", "a", size=2),
     ),
+    "a driver stays if its executors give the job the right to reclaim": Plan(
+        (NodeSet("n0", 2), NodeSet("n1", 4)),
+        (QueueSet("a", 2, max_run_time=600), QueueSet("c", 0)),
+        (
+            Wish("spark", "Spark", "a", size=2),
+            Wish("lent", "Job", "c", gpus=0, cpus=40),
+            Wish("pod", "Pod", "a"),
+            Wish("web", "Deployment", "a", gpus=0, size=2, cpus=40),
+            Wish("new", "Pod", "a", cpus=30),
+        ),
+        (
+            *(Step(10 * at, "submit", name) for at, name in enumerate(("spark", "lent", "pod", "web"), 1)),
+            Step(750, "submit", "new"),
+        ),
+        rest_seconds=300,
+    ),
 }
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))

@@ -350,10 +350,20 @@ class VictimSearch:
         if is_settled:
             return found
         if not isinstance(found, Victims):
-            return self._cheaper(search, units, None) or found
+            other = self._cheaper(search, units, None)
+            return found if other is None else self._keeping_minimums(search, other, units)
         other = self._cheaper(search, units, found.cost)
         # No further pod is evicted only to spare a nominee.
         return found if other is None or _running(found) < _running(other) else other
+
+    def _keeping_minimums(self, search: DomainSearch, found: Victims, units: list[Unit]) -> Victims:
+        """Return the victims with a surplus in place of a gang that goes only to give the job the right to others."""
+        for gang in [unit for unit in found.units if unit.is_gang]:
+            surplus = {one for one in units if one.is_surplus and not one.is_substitute and one.job.key == gang.job.key}
+            kept = surplus.union(found.units) - {gang}
+            fewer = self._least_allowed(search, [one for one in units if one in kept]) if surplus else None
+            found = other if fewer and isinstance(other := self._accepted(fewer), Victims) else found
+        return found
 
     def _by_budgets(self, units: list[Unit]) -> list[Unit]:
         """Return the units without those that a budget forbids; if it may be violated, with these last."""
