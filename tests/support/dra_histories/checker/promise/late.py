@@ -23,7 +23,19 @@ def is_within_quota(books: Books, quotas: Quotas, ask: Ask, own: Collection[Memb
     placed = (one for one in books.pods.values() if one.node or (one.is_nominated and one not in own))
     if not (quotas.has_own(job) and sum(ask.sizes)):
         return False
-    return quotas.used(job.queue, placed) + quotas.held(job.queue) + sum(ask.sizes) <= quotas.most[job.queue]
+    later = sum(sum(later_sizes(one)) for one in _other_nominees(books, ask) if one.workload.queue == job.queue)
+    return quotas.used(job.queue, placed) + quotas.held(job.queue) + later + sum(ask.sizes) <= quotas.most[job.queue]
+
+
+def later_sizes(gang: Gang) -> list[float]:
+    """Return the GPUs of each member that is created only once the first ones run."""
+    begun = {one.made.part for one in gang.members}
+    return [each for part, each in gang.needs.later.items() if part not in begun for _ in range(gang.floor[part])]
+
+
+def _other_nominees(books: Books, ask: Ask) -> list[Gang]:
+    """Return the other gangs that are promised a start. No event tells the places of their later members yet."""
+    return [one for one in {pod.gang: None for pod in books.promised} if one is not ask.gang and not one.running]
 
 
 def may_evict(books: Books, job: ev.Submitted) -> bool:
@@ -150,6 +162,8 @@ class Lateness:
             return None
         if _is_held_back(books, quotas, ask):
             return None
+        later = [size for one in _other_nominees(books, ask) for size in later_sizes(one)]
+        room.ask = ask._replace(sizes=[*ask.sizes, *later])
         if not may_evict(books, gang.workload):
             return () if room.fits(()) else None
         return Borrowed(books, quotas, self._grants, room).victims()

@@ -9,7 +9,7 @@ from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
 from dra_histories.checker.exemptions import troubled_nodes
 from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods
 from dra_histories.checker.promise.grants import Grants, asks_to_be_safe, core_of, pieces_of
-from dra_histories.checker.promise.late import is_within_quota, room_behind_earlier_jobs
+from dra_histories.checker.promise.late import is_within_quota, later_sizes, room_behind_earlier_jobs
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas, is_placeholder
 from dra_histories.checker.promise.room import Room
 
@@ -153,12 +153,12 @@ class Decision:
         self.gang = gang = by if isinstance(by, Gang) else by.gang
         pods = gang.members if by is gang else [by]
         self._own = [one for one in pods if one.is_nominated and not one.node]
-        self._ask = Ask(gang, [*(one.made.gpus for one in self._own), *_later_sizes(gang)])
+        self._ask = Ask(gang, [*(one.made.gpus for one in self._own), *later_sizes(gang)])
         self._others = [one for one in wrongs.taken_by if one not in victims]
         nominees = {one.gang: None for one in self._books.promised if one.gang is not gang}
         self._for_others = [
             *(one.made.gpus for one in wrongs.moved if one in self._others),
-            *(size for one in nominees for size in _later_sizes(one)),
+            *(size for one in nominees for size in later_sizes(one)),
         ]
         """The places of other jobs' moved pods and later members, which the history does not tell yet."""
 
@@ -252,12 +252,6 @@ class Decision:
         later = sum(self._ask.sizes) - gpus(self._own)
         shared = {*quotas.pools(unit[0].gang.workload)} & {*quotas.pools(self._ask.job)}
         return any(quotas.used(one, placed) + quotas.held(one) + later > quotas.least[one] for one in shared)
-
-
-def _later_sizes(gang: Gang) -> list[float]:
-    """Return the GPUs of each member that is created only once the first ones run."""
-    begun = {one.made.part for one in gang.members}
-    return [each for part, each in gang.needs.later.items() if part not in begun for _ in range(gang.floor[part])]
 
 
 def _ties(job: ev.Submitted) -> tuple:
