@@ -423,6 +423,10 @@ rules:
   - apiGroups: [scheduling.run.ai]
     resources: [bindrequests, podgroups]
     verbs: [get, list, watch]
+  # Why a job was evicted. Whoever could delete one would end the job's back-off.
+  - apiGroups: [dra-scheduler.dev]
+    resources: [evictionrecords]
+    verbs: [get, list, watch]
   # Without these, `dra` could not say which job a pod belongs to.
   - apiGroups: [scheduling.x-k8s.io, scheduling.volcano.sh]
     resources: [podgroups]

@@ -61,7 +61,7 @@ def shell_on(plane: ControlPlane, folder: Path, cache: Path) -> Callable[[str], 
 
 
 def test_the_readme_leads_to_a_reclaim_and_its_explanation(tmp_path: Path) -> None:
-    _, _, (*install, start), (*play, queues, events) = (
+    _, _, (*install, start), (*play, queues, records) = (
         [line.partition("#")[0] for line in block.splitlines()] for block in blocks("README.md", "sh")
     )
     setting, *command = start.split()
@@ -90,9 +90,8 @@ def test_the_readme_leads_to_a_reclaim_and_its_explanation(tmp_path: Path) -> No
 
             held = re.findall(r"^(team-.) +gpu +4 +unlimited +1 +\S+ +(\S+)", shell(f"{queues} -o table"), re.MULTILINE)
             assert held == [("team-a", "4"), ("team-b", "4")]
-            wait_until(lambda: "Preempted" in str(api.items("v1/events", namespace="default")), "the Event")
-            said = shell(events)
-            assert [word for word in ("pod/train-", "notebook", "Reclaim") if word not in said] == []
+            shell("kubectl delete events --all")
+            assert re.search(r"Job +train +\S+ +Reclaim +Pod default/notebook", shell(records))
 
 
 def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: Path) -> None:

@@ -1,6 +1,7 @@
-"""Which pods were evicted, why and for whom: from Events, promises, and the conditions of terminating pods.
+"""Which pods were evicted, why and for whom: from EvictionRecords, Events, promises and terminating pods.
 
-The API server drops an Event after an hour, and the others go with their pods, so what has been seen is remembered.
+A record names only some pods of a large job. The API server drops an Event after an hour, and the others go with their
+pods, so what has been seen is remembered.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -16,12 +17,14 @@ from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, POD_GROUP, Job, 
 from dra_scheduling.jobs.ready_backoff import NEVER_READY
 from dra_scheduling.jobs.staleness import MOVED, STALE
 from dra_scheduling.model import eviction_events as events
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, FAILED, OVERRUN, PENDING, PREEMPT, RECLAIM, BindRequest
+from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, PREEMPT, BindRequest
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.events import KubernetesEvent
-from dra_scheduling.model.eviction_events import victim_annotations
+from dra_scheduling.model.eviction_events import MEANINGS, victim_annotations
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
+from dra_scheduling.victims.eviction_backoff import key_in
 from dra_scheduling.wire import KubernetesObject
 
 MOST_KEPT = 5_000
@@ -36,15 +39,7 @@ REASONS = {
     DRAINED: DRAINED,
 }
 """By the reason of an Event, that of the eviction unless the message names another."""
-MEANINGS = {
-    PREEMPT: "A job of higher priority needed the room.",
-    RECLAIM: "Its queue had borrowed, and another queue took back its share.",
-    CONSOLIDATE: "It fits elsewhere, and was moved to make room.",
-    DRAINED: "Its queue had the stopPolicy HoldAndDrain.",
-    OVERRUN: "It had outrun its queue's maxRunTime, and another job needed the room.",
-    "EvictionByEvictionAPI": "The Eviction API was called, as for draining a node.",
-}
-BY_CONDITION, BY_PROMISE, BY_EVENT = range(3)
+BY_CONDITION, BY_PROMISE, BY_EVENT, BY_RECORD = range(4)
 """The sources, of which a later one knows more."""
 
 
@@ -52,6 +47,7 @@ class Eviction(msgspec.Struct, frozen=True, kw_only=True):
     """One evicted pod. `owner` is `Kind/name` of its controller; `group` is the PodGroup that it named.
 
     `job` and `queue` are empty if nothing is left of the job. While it `is_under_way`, the pod still exists.
+    Only a record names the pod's `workload` (`Kind/name`), and the one that it `made_room_for`.
     """
 
     pod: ObjectKey
@@ -67,6 +63,9 @@ class Eviction(msgspec.Struct, frozen=True, kw_only=True):
     queue: str = ""
     is_under_way: bool = False
     source: int = BY_EVENT
+    workload: str = ""
+    made_room_for: str = ""
+    is_preemptor_gone: bool = False
 
 
 class EvictionHistory:
@@ -78,7 +77,7 @@ class EvictionHistory:
         self.by_source: dict[tuple[ObjectKey, str], dict[int, Eviction]] = {}
         """What each source has said, since a user may be allowed to read only some."""
         self._by_owner: dict[tuple[str, str], set[ObjectKey]] = {}
-        for kind in (Pod, BindRequest, KubernetesEvent):
+        for kind in (Pod, BindRequest, KubernetesEvent, EvictionRecord):
             for key, value in snapshot.by_key(kind).items():
                 self._changed(kind, key, None, value)
         snapshot.watchers.append(self._changed)
@@ -90,7 +89,8 @@ class EvictionHistory:
             if one.source == BY_PROMISE:
                 is_allowed = one.preemptor is not None and allows(BindRequest, one.preemptor.namespace)
             else:
-                is_allowed = one.source == BY_CONDITION or allows(KubernetesEvent, namespace)
+                kind = EvictionRecord if one.source == BY_RECORD else KubernetesEvent
+                is_allowed = one.source == BY_CONDITION or allows(kind, namespace)
             if is_allowed and allows(Pod, namespace):
                 self._note(one)
 
@@ -106,7 +106,8 @@ class EvictionHistory:
             job, is_there = jobs[whose], pod is not None and pod.metadata.uid == one.uid and not pod.is_finished
             # Another pod of the same controller is in the same queue, but a job of its own.
             key = job.key if job and (pod or job.key.kind != LONE_POD) else None
-            found.append(replace(one, job=key, queue=job.charged_queue if job else "", is_under_way=is_there))
+            queue, is_gone = job.charged_queue if job else "", one.preemptor is not None and one.preemptor not in pods
+            found.append(replace(one, job=key, queue=queue, is_under_way=is_there, is_preemptor_gone=is_gone))
         return found
 
     def pods_of(self, namespace: str, owner: str) -> list[ObjectKey]:
@@ -133,6 +134,8 @@ class EvictionHistory:
             found = _of_event(now)
         elif isinstance(now, BindRequest):
             found = self._of_promise(now)
+        elif isinstance(now, EvictionRecord):
+            found = _of_record(now)
         for one in found:
             self._note(one)
 
@@ -170,12 +173,22 @@ def recent_evictions(snapshot: Snapshot) -> list[Eviction]:
     return snapshot.kept(EvictionHistory).newest_first()
 
 
-def evictions_of(every: Sequence[Eviction], job: JobKey, pods: Sequence[Pod]) -> list[Eviction]:
-    """Return those of a job with these pods. A lone pod also stands for the earlier pods of its controller."""
+def evictions_of(every: Sequence[Eviction], job: JobKey, pods: Sequence[Pod], workload: str = "") -> list[Eviction]:
+    """Return those of a job with these pods. A lone pod also stands for the earlier pods of its controller.
+
+    A group stands for the pods of its `workload` that lead to no job any more.
+    """
     names = {pod.key for pod in pods}
     if job.kind != LONE_POD:
         named = (job.namespace, job.name)
-        return [one for one in every if one.job == job or one.pod in names or (one.pod.namespace, one.group) == named]
+        return [
+            one
+            for one in every
+            if one.job == job
+            or one.pod in names
+            or (one.pod.namespace, one.group) == named
+            or (workload and one.job is None and (one.pod.namespace, one.workload) == (job.namespace, workload))
+        ]
     owners, key = set(map(_owner_of, pods)), ObjectKey(job.namespace, job.name)
     return [one for one in every if one.pod == key or (one.job is None and (one.pod.namespace, one.owner) in owners)]
 
@@ -188,6 +201,25 @@ def _owner_of(pod: KubernetesObject | None) -> tuple[str, str] | None:
 def _places(annotations: dict[str, str]) -> dict[str, Any]:
     names = {"node": events.VICTIM_NODE, "owner": events.VICTIM_OWNER, "group": events.VICTIM_GROUP}
     return {field: annotations.get(name, "") for field, name in names.items()}
+
+
+def _of_record(record: EvictionRecord) -> Iterator[Eviction]:
+    for entry in record.status.history:
+        for pod in entry.pods:
+            yield Eviction(
+                pod=ObjectKey(record.key.namespace, pod.name),
+                uid=pod.uid,
+                time=entry.time,
+                reason=entry.reason,
+                message=entry.message,
+                preemptor=key_in(entry.preemptor) if entry.preemptor else None,
+                node=pod.node,
+                owner=pod.owner,
+                group=pod.group,
+                source=BY_RECORD,
+                workload=f"{record.spec.job.kind}/{record.spec.job.name}",
+                made_room_for=entry.made_room_for,
+            )
 
 
 def _of_event(event: KubernetesEvent) -> Iterator[Eviction]:

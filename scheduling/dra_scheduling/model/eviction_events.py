@@ -1,4 +1,4 @@
-"""The causes of evictions, and the Events (v1) about evicted pods. Only these keep why a pod went, and for whom."""
+"""The causes of evictions, and the Events (v1) about evicted pods."""
 
 import re
 from enum import StrEnum
@@ -37,7 +37,19 @@ class EvictionCause(StrEnum):
     """Another scheduler has given the same device or room to one of its pods."""
     QUEUE_DRAINED = "QueueDrained"
     NODE_DRAINED = "NodeDrained"
-    """The pod's NodeClaim is being deleted, by disruption or by anybody else."""
+    """The pod's NodeClaim is being deleted, by disruption or by anybody else. A history also has `kubectl drain`."""
+
+
+BY_EVICTION_API = "EvictionByEvictionAPI"
+"""The reason of the condition `DisruptionTarget`, whoever has called that API."""
+MEANINGS = {
+    PREEMPT: "A job of higher priority needed the room.",
+    RECLAIM: "Its queue had borrowed, and another queue took back its share.",
+    CONSOLIDATE: "It fits elsewhere, and was moved to make room.",
+    EvictionCause.QUEUE_DRAINED.value: "Its queue had the stopPolicy HoldAndDrain.",
+    OVERRUN: "It had outrun its queue's maxRunTime, and another job needed the room.",
+    BY_EVICTION_API: "The Eviction API was called, as for draining a node.",
+}
 
 
 def victim_annotations(pod: Pod) -> dict[str, str]:

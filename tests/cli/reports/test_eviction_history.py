@@ -3,19 +3,29 @@
 import pytest
 from msgspec.structs import replace
 
+from dra_cases.command import as_list, dra
 from dra_cases.web_sites import NOW, site_of_objects
 from dra_cli.reports.eviction_history import MOST_KEPT, recent_evictions
+from dra_cli.reports.job_list.returning_jobs import returning_jobs
 from dra_operator.roles.binder.role import EventReport
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest, BindRequestSpec, BindRequestStatus, Victim
-from dra_scheduling.model.crds.eviction_records import EvictedFor, EvictionRecord, EvictionRecordSpec
+from dra_scheduling.model.crds.eviction_records import (
+    EvictedFor,
+    EvictedPod,
+    EvictionRecord,
+    EvictionRecordSpec,
+    EvictionRecordStatus,
+    PastEviction,
+)
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.events import InvolvedObject, KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodCondition, PodSpec, PodStatus
+from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.victims.eviction_backoff import record_key
-from dra_scheduling.wire import key_of
+from dra_scheduling.wire import key_of, write
 
 SPEC = PodSpec(scheduler_name="dra-scheduler")
 OWNER = OwnerReference("apps/v1", "ReplicaSet", "web", "web-uid", controller=True)
@@ -136,3 +146,37 @@ def test_each_kind_of_event_gives_its_reason(reason, message, known):
     event = replace(event_of(member("web-1", "n1")), reason=reason, message=message)
 
     assert [(one.reason, one.preemptor) for one in recent_evictions(site_of_objects([event]).snapshot)] == [known]
+
+
+def history(**rest):
+    pods = (EvictedPod(name="web-1", uid="web-1", node="n1", owner="Job/web"),)
+    times = {"time": "2025-12-25T12:00:00Z", "until": "2025-12-25T12:00:00Z"}
+    entry = PastEviction(**times, reason="Reclaim", made_room_for="Job b/train", preemptor="b/train-0", pods=pods)
+    spec = EvictionRecordSpec(job=OwnerReference("batch/v1", "Job", "web"))
+    return EvictionRecord(ObjectMeta(name="r", namespace="a"), spec, EvictionRecordStatus((replace(entry, **rest),)))
+
+
+@pytest.mark.parametrize("page", ["/jobs/a/pg-web-j/PodGroup", "/pods/a/web-1", "/evictions"])
+def test_a_week_later_the_pages_have_the_eviction_from_its_record(page):
+    owner = OwnerReference("batch/v1", "Job", "web", "j", controller=True)
+    site = site_of_objects([history(), PodGroup(ObjectMeta(name="pg-web-j", namespace="a", owner_references=(owner,)))])
+
+    html = site.get(page).html
+
+    assert [text for text in ("7d ago", "Reclaim", '"For">Job b/train<') if text not in html] == []
+
+
+@pytest.mark.parametrize(("resumed_at", "is_cause"), [("", True), (NOW, False)])
+def test_an_eviction_before_the_last_start_does_not_explain_missing_pods(resumed_at, is_cause):
+    job = BatchJob(ObjectMeta(name="web", namespace="a"))
+    snapshot = site_of_objects([history(time=NOW, until=NOW, resumed_at=resumed_at), job]).snapshot
+
+    assert ("evicted for Job b/train;" in str(returning_jobs(snapshot))) == is_cause
+
+
+@pytest.mark.parametrize(("name", "is_known"), [("job/web", True), ("pod/web-1", True), ("deploy/web", False)])
+def test_explain_answers_for_what_is_gone(name, is_known):
+    ended = dra("explain", name, "-n", "a", "-f", "-", "--now", NOW, "-o", "table", text=as_list([write(history())]))
+
+    line = "Evicted 7d ago, at 2025-12-25T12:00:00Z, for Job b/train (Reclaim). Pods: web-1."
+    assert (line in ended.out, ended.code == 0) == (is_known, is_known)

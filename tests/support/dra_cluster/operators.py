@@ -233,6 +233,10 @@ class Operators:
         self._of_file: dict[str, RunningOperator] = {}
         self._begun: dict[str, int] = {}
 
+    def login_of(self, namespace: str, account: str) -> Path:
+        """A kubeconfig of somebody else's service account, for the same server."""
+        return self._plane.kubeconfig_for_service_account(namespace, account)
+
     def __enter__(self) -> Self:
         self.OPEN.append(self)
         return self

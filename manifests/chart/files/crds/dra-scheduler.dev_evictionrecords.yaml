@@ -20,22 +20,26 @@ spec:
       additionalPrinterColumns:
         - {name: Kind, type: string, jsonPath: .spec.job.kind}
         - {name: Job, type: string, jsonPath: .spec.job.name}
+        - {name: Evicted, type: date, jsonPath: ".status.history[0].until"}
+        - {name: Reason, type: string, jsonPath: ".status.history[0].reason"}
+        - {name: For, type: string, jsonPath: ".status.history[0].madeRoomFor"}
+        - {name: Message, type: string, priority: 1, jsonPath: ".status.history[0].message"}
         - {name: Spared Until, type: string, jsonPath: .spec.sparedUntil}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
-          description: The recent evictions of one job. The scheduler writes it. Deleting it ends the job's pause or back-off.
+          description: The evictions of one job. The scheduler writes it. Deleting it ends the job's pause or back-off, and erases its history.
           type: object
           properties:
             apiVersion: {type: string}
             kind: {type: string}
             metadata: {type: object}
             spec:
-              description: The job and its evictions.
+              description: The job, and what the scheduler's decisions need of its recent evictions.
               type: object
               properties:
                 job:
-                  description: The group, else the controller of the pods, else the pod.
+                  description: The group, else the controller of the pods, else the pod. A history is kept for the topmost controller.
                   type: object
                   properties:
                     apiVersion:
@@ -196,3 +200,61 @@ spec:
                   type: integer
                   format: int64
                   minimum: 0
+            status:
+              description: Why the job was evicted. No decision depends on it.
+              type: object
+              properties:
+                history:
+                  description: The last 10 evictions of the last 10 days, the last one first.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      time:
+                        description: When the first pod went.
+                        type: string
+                        format: date-time
+                      until:
+                        description: When the last pod went.
+                        type: string
+                        format: date-time
+                      reason:
+                        description: The cause in a word, such as Reclaim, Preempt or NodeDrained.
+                        type: string
+                      message:
+                        description: The cause in a sentence.
+                        type: string
+                      madeRoomFor:
+                        description: The kind, namespace and name of the workload that needed the room.
+                        type: string
+                      preemptor:
+                        description: The namespace and name of a pod of that workload.
+                        type: string
+                      pods:
+                        description: The first 16 of the evicted pods.
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            name:
+                              description: Its name.
+                              type: string
+                            uid:
+                              description: Its UID.
+                              type: string
+                            node:
+                              description: The node that it ran on.
+                              type: string
+                            owner:
+                              description: The kind and name of its controller.
+                              type: string
+                            group:
+                              description: The PodGroup that it named.
+                              type: string
+                      hasMorePods:
+                        description: Whether further pods were evicted.
+                        type: boolean
+                      resumedAt:
+                        description: When a pod of the job next got a node. Absent until then.
+                        type: string
+                        format: date-time

@@ -36,6 +36,7 @@ from dra_operator.roles.scheduler.writers.default_queue import DefaultQueueWrite
 from dra_operator.roles.scheduler.writers.deferred_resizes import DeferredResizes
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageSampler, DeviceUsageWriter
 from dra_operator.roles.scheduler.writers.disruption import DisruptionWriter
+from dra_operator.roles.scheduler.writers.eviction_history import EvictionHistoryWriter
 from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecordWriter
 from dra_operator.roles.scheduler.writers.fraction_templates import FractionTemplateWriter
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
@@ -64,6 +65,7 @@ from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.device_usage import DeviceUsage
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.queues import USAGE_NAME
 from dra_scheduling.model.metadata.revocations import TermStart, is_withdrawn
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod
@@ -187,6 +189,14 @@ class SchedulerRole:
         cache, term, report = self._cache, self._term, recorder.report
         self._status = PodStatusWriter(api, recorder, cache, clock=clock, may_write=term.is_leading)
         self._evictions = EvictionRecordWriter(api, cache, report, served=served, may_write=term.is_leading)
+        self._history = EvictionHistoryWriter(
+            api,
+            cache,
+            scheduler_names=settings.scheduler_name,
+            served=served,
+            is_listed=self._is_listed,
+            may_write=term.is_leading,
+        )
         self._requests = BindRequestWriter(
             api,
             cache,
@@ -218,6 +228,7 @@ class SchedulerRole:
         self._writers: tuple[Writer, ...] = (
             self._status,
             self._evictions,
+            self._history,
             self._requests,
             self._orders,
             self._disruptions,
@@ -234,6 +245,9 @@ class SchedulerRole:
 
     def changed(self, value: KubernetesObject) -> None:
         """Pass an object on."""
+        if isinstance(value, EvictionRecord):
+            self._record_changed(value)
+            return
         if isinstance(value, DeviceUsage):
             self._usage.changed(value)
             return
@@ -241,6 +255,7 @@ class SchedulerRole:
             self._requests.changed(value)
             if is_withdrawn(value):
                 self._thread.removed(value)
+                self._history.removed(value)
                 return
         self._thread.changed(value)
         self._status.changed(value)
@@ -250,17 +265,22 @@ class SchedulerRole:
             self._resizes.changed(value)
         elif isinstance(value, BindRequest) and value.phase == FAILED:
             self._bind_failed(value)
+        self._history.changed(value)
 
     def removed(self, value: KubernetesObject) -> None:
         """Pass on that an object is gone."""
         if isinstance(value, BindRequest):
             self._requests.removed(value)
+        elif isinstance(value, EvictionRecord):
+            if event := self._evictions.for_loop(value, is_gone=True):
+                self._observe(event)
         elif not isinstance(value, DeviceUsage):
             self._thread.removed(value)
         self._status.removed(value)
         self._resizes.removed(value.metadata.uid)
         self._gang_jobs.removed(value.metadata.uid)
         self._templates.changed(value, is_gone=True)
+        self._history.removed(value)
 
     def refused(self, pod: Pod, reason: str, message: str) -> None:
         """Say on a pod of ours why it is not placed."""
@@ -298,6 +318,11 @@ class SchedulerRole:
         self._leadership.may_hand_over = is_drained and self._term.has_revoked_late_writes
         if self._recording is not None and not self._thread.is_alive():
             self._recording.close()
+
+    def _record_changed(self, record: EvictionRecord) -> None:
+        if event := self._evictions.for_loop(record):
+            self._observe(event)
+        self._history.changed(record)
 
     def _remainder_began(self, record: DeviceUsage) -> None:
         self._thread.changed(record)
@@ -389,6 +414,7 @@ class SchedulerRole:
     def _decided(self, decisions: Decisions, unmarked: frozenset[str], reasons: Mapping[str, str]) -> None:
         measure_waits(decisions.bind_groups, wall_time())
         self._evictions.submit(decisions)
+        self._history.submit(decisions)
         report_collisions(decisions.collisions, self._report_event)
         self._groups.evict(decisions.stale)
         self._groups.request_releases(decisions.releases)

@@ -5,7 +5,7 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dra_cli.commands.check.device_classes import class_remarks, uncharged_remarks
 from dra_cli.commands.check.device_taints import devices_of, fault_remarks, rule_remarks
 from dra_cli.commands.check.empty_cluster import EmptyCluster
-from dra_cli.commands.check.failure_policies import counting_jobs, job_set_remarks
+from dra_cli.commands.check.failure_policies import counting_jobs, job_set_remarks, ungrouped_jobs
 from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity, error, warning
 from dra_cli.commands.check.instance_type_drift import ProducedNodes
 from dra_cli.commands.check.job_metadata import (
@@ -132,10 +132,13 @@ class _Checks:
             yield from ((subject, remark) for remark in job_set_remarks(workload))
             yield from ((subject, remark) for remark in uncounted_share_remarks(workload))
         names = self._manifests.settings.scheduler_names
-        pods = (pod for pod in self._manifests.of(Pod) if pod.spec.scheduler_name in names and not is_guest(pod))
+        pods = [pod for pod in self._manifests.of(Pod) if pod.spec.scheduler_name in names and not is_guest(pod)]
         for key, mistake in counting_jobs(self._groups.jobs, self._manifests.of(BatchJob), pods):
             if (subject := ManifestSubject("Job", key)) in self._manifests.files:
                 yield subject, warning("$.spec.podFailurePolicy", str(mistake))
+        for key, hint in ungrouped_jobs(self._groups.jobs, self._manifests.of(BatchJob), pods):
+            if (subject := ManifestSubject("Job", key)) in self._manifests.files:
+                yield subject, warning("$.metadata.annotations", hint.text("can run"))
 
     def _of_other_schedulers(self) -> Iterator[tuple[ManifestSubject, Remark]]:
         names = self._manifests.settings.scheduler_names

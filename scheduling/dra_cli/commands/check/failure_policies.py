@@ -1,4 +1,4 @@
-"""Gangs whose Jobs take an evicted pod for a failure."""
+"""Gangs whose Jobs take an evicted pod for a failure, and Jobs that look like gangs but are none."""
 
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
@@ -6,6 +6,7 @@ from contextlib import suppress
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_cli.commands.check.podgroups import awaits_derived_group
 from dra_cli.emulation.workload_pods import Workload
+from dra_scheduling.cycle.status.partial_jobs import MissingGang, missing_gang
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.pod_replacements import batch_job_of
 from dra_scheduling.jobs.remedies import CountedEvictions, counted_evictions, job_at_risk
@@ -29,6 +30,18 @@ def counting_jobs(
             del left[key_of(job)]
             if mistake := job_at_risk(jobs, pod, job):
                 yield key_of(job), mistake
+
+
+def ungrouped_jobs(
+    jobs: JobIndex, batch_jobs: Iterable[BatchJob], pods: Iterable[Pod]
+) -> Iterator[tuple[ObjectKey, MissingGang]]:
+    """Yield each Indexed Job once that has one of these pods, and can start in part."""
+    left = {key_of(one): one for one in batch_jobs}
+    for pod in pods:
+        if not pod.is_finished and (job := batch_job_of(pod, left)) is not None:
+            del left[key_of(job)]
+            if hint := missing_gang(jobs, pod, job):
+                yield key_of(job), hint
 
 
 def job_set_remarks(workload: Workload) -> Remarks:

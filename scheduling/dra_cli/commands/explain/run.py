@@ -2,6 +2,7 @@
 
 import argparse
 from collections.abc import Iterable, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -16,6 +17,7 @@ from dra_cli.manifests.names_and_uids import pod_called
 from dra_cli.reports.explain.explain_pod import Explanation, explain, explain_with_supply, most_telling, state_text
 from dra_cli.reports.explain.job_rows import replica_safety
 from dra_cli.reports.explain.position_rows import ignored_times, written_position_row
+from dra_cli.reports.explain.recorded_evictions import eviction_text, history_around, history_of
 from dra_cli.reports.explain.shared_cache import explain_cache
 from dra_cli.reports.explain.wait_summary import summary_in, warnings_about, without_scheduler
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
@@ -31,11 +33,15 @@ from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.shard_scope import ShardScope
+from dra_scheduling.model.crds.eviction_records import EvictionRecord, PastEviction
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, NO_LEADER, Shard
 from dra_scheduling.model.workloads import BatchJob
+from dra_scheduling.wire import write_value
 
 UNSEEN = "The verdict of each node needs the right to list nodes, devices and the pods of all namespaces."
+SHOWN_EVICTIONS = 3
 
 
 class _Workload(NamedTuple):
@@ -55,25 +61,62 @@ def run_explain(arguments: argparse.Namespace) -> int:
 
 def _listing(snapshot: Snapshot) -> Listing:
     raise_if_any(snapshot.problems)
-    arguments, cluster = snapshot.arguments, snapshot.cluster
+    arguments = snapshot.arguments
     own, _, name = arguments.name.rpartition("/")
     namespace = own or (None if arguments.all_namespaces else arguments.namespace or snapshot.namespace)
+    try:
+        return _with_history(snapshot, *_of_existing(snapshot, name, namespace))
+    except UnusableInputError:
+        homes = {namespace} if namespace else {key.namespace for key in snapshot.by_key(EvictionRecord)}
+        keys = (ObjectKey(one, name) for one in homes if name)
+        found = {key: some for key in keys if (some := history_of(snapshot, partial(means, arguments.what), key))}
+        if len(found) != 1 or _exists(snapshot, name, namespace):
+            raise
+    ((key, history),) = found.items()
+    title = f"{arguments.what} {key}"
+    gone = _single(title, {"workload": title, "summary": "gone", "pods": []}, [f"Nothing is left of {title}."])
+    return _with_history(snapshot, gone, history)
+
+
+def _exists(snapshot: Snapshot, name: str, namespace: str | None) -> bool:
+    """Whether the name was refused for being in several namespaces, or for the selector."""
+    subjects = (one for one in map(subject_of, snapshot.objects) if means(snapshot.arguments.what, one.kind))
+    return any(one.key.name == name and namespace in {None, one.key.namespace} for one in subjects)
+
+
+def _with_history(snapshot: Snapshot, listing: Listing, history: Sequence[PastEviction]) -> Listing:
+    if not history:
+        return listing
+    ((name, item),) = listing.items.items()
+    shown = history if snapshot.arguments.output == "wide" else history[:SHOWN_EVICTIONS]
+    lines = [eviction_text(one, snapshot.now) for one in shown]
+    if rest := len(history) - len(shown):
+        lines.append(f"{counted(rest, 'earlier eviction')} not shown (use -o wide).")
+    return _single(name, {**item, "evictionHistory": list(map(write_value, history))}, [*listing.blocks, *lines])
+
+
+def _of_existing(snapshot: Snapshot, name: str, namespace: str | None) -> tuple[Listing, Sequence[PastEviction]]:
+    """Return the present state of what was asked about, and its evictions. Raises `UnusableInputError`."""
+    arguments, cluster = snapshot.arguments, snapshot.cluster
     if not means(arguments.what, "Pod"):
         if not name:
             raise UnusableInputError(InputProblem("explain", arguments.what, "-", "expected a name, or pods -l"))
         subject, pods = WorkloadIndex(snapshot, cluster).named(arguments.what, name, namespace)
         pods = [pod for pod in pods if arguments.selector.matches(pod.metadata.labels)]
+        history = history_of(snapshot, partial(means, subject.kind), subject.key)
+        if not history and pods and means(subject.kind, "PodGroup"):
+            history = list(history_around(snapshot, pods[0]))
         back = returning_jobs(snapshot).get(subject.key) if subject.kind == "Job" else None
         if back and not arguments.selector.terms and all(pod.is_finished for pod in pods):
-            return _of_pods(snapshot, cluster, str(subject), (), f", because it was {back.text}")
-        return _of_pods(snapshot, cluster, str(subject), pods, _why_no_pods(snapshot, subject))
+            return _of_pods(snapshot, cluster, str(subject), (), f", because it was {back.text}"), history
+        return _of_pods(snapshot, cluster, str(subject), pods, _why_no_pods(snapshot, subject)), history
     pods = [pod for pod in snapshot.of(Pod) if arguments.selector.matches(pod.metadata.labels)]
     if not name:
         pods = [pod for pod in pods if namespace in {None, pod.key.namespace}]
-        return _of_pods(snapshot, cluster, f"Selector {arguments.selector.text}", pods, "")
+        return _of_pods(snapshot, cluster, f"Selector {arguments.selector.text}", pods, ""), ()
     homes = [pod.key.namespace for pod in pods if pod.key.name == name]
     pod = pod_called(name, pods, namespace or (homes[0] if len(homes) == 1 else snapshot.namespace), "")
-    return _single(f"Pod {pod.key}", *_explained(snapshot, pod))
+    return _single(f"Pod {pod.key}", *_explained(snapshot, pod)), history_around(snapshot, pod)
 
 
 def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Pod], why_none: str) -> Listing:

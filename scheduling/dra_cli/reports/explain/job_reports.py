@@ -109,6 +109,7 @@ def _report(snapshot: Snapshot, key: JobKey, job: Job | None, pods: Sequence[Pod
     cluster, every, names = snapshot.cluster, recent_evictions(snapshot), {pod.key for pod in pods}
     record = cluster.eviction_records.get(record_key(cluster, pods[0]) if pods else group_record_key(key))
     claims = {one.name: one for pod in pods if not pod.spec.node_name for one in cluster.inventory.nominated_to(pod)}
+    name = cluster.jobs.name_of(key)
     report = JobReport(
         key=key,
         job=job,
@@ -117,7 +118,7 @@ def _report(snapshot: Snapshot, key: JobKey, job: Job | None, pods: Sequence[Pod
         faults=tuple(fault_records(cluster, pods)),
         held=held_for(cluster, job.key if job else key, pods, seconds_of(snapshot.now)),
         node_claims=tuple(claims[name] for name in sorted(claims)),
-        evicted=tuple(evictions_of(every, key, pods)),
+        evicted=tuple(evictions_of(every, key, pods, f"{name.kind}/{name.name}")),
         evicted_for=tuple(one for one in every if one.preemptor in names),
         record=None if record is None else record.spec,
     )

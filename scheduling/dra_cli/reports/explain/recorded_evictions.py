@@ -1,13 +1,20 @@
-"""For whom a job was evicted, by its EvictionRecord. That is all that is left where the Events have gone first."""
+"""Why and for whom a job was evicted, by EvictionRecords. Those of earlier releases have no history, only a spec."""
 
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from dra_cli.reports.job_summaries import job_summaries
+from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.sources.snapshots import Snapshot
-from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.crds.eviction_records import EvictionRecordSpec
+from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.cycle.evictions.past_evictions import history_key, workload_of
+from dra_scheduling.jobs.job import LONE_POD, POD_GROUP, JobKey
+from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionRecordSpec, PastEviction
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.eviction_backoff import key_in, record_key
+
+SHOWN_PODS = 3
 
 
 class RecordedEviction(NamedTuple):
@@ -33,3 +40,39 @@ def recorded_evictions(snapshot: Snapshot, record: EvictionRecordSpec | None) ->
         else RecordedEviction(one.time, one.record.rpartition("-")[0])
         for one in reversed(record.evicted_for)
     ]
+
+
+def history_of(snapshot: Snapshot, is_kind: Callable[[str], bool], key: ObjectKey) -> list[PastEviction]:
+    """Return the evictions of a workload, controller, group or pod, which may be gone; the last one first."""
+    found = (
+        entry
+        for record in snapshot.by_key(EvictionRecord).values()
+        if record.key.namespace == key.namespace
+        for entry in record.status.history
+        if any(name == key.name and is_kind(kind) for kind, name in _names(record, entry))
+    )
+    return sorted(found, key=lambda one: one.until, reverse=True)
+
+
+def _names(record: EvictionRecord, entry: PastEviction) -> Iterator[tuple[str, str]]:
+    yield record.spec.job.kind, record.spec.job.name
+    for pod in entry.pods:
+        kind, _, name = pod.owner.partition("/")
+        yield from ((LONE_POD, pod.name), (kind, name), (POD_GROUP, pod.group))
+
+
+def history_around(snapshot: Snapshot, pod: Pod) -> Sequence[PastEviction]:
+    """Return the evictions of the pod's workload, the last one first."""
+    workload = workload_of(pod, lambda kind, key: snapshot.by_key(kind).get(key))
+    record = snapshot.by_key(EvictionRecord).get(history_key(pod.key.namespace, workload))
+    return record.status.history if record else ()
+
+
+def eviction_text(entry: PastEviction, now: str) -> str:
+    """Return one line with when, for whom, why, which pods, and whether the job has run since."""
+    whom = f", for {entry.made_room_for}" if entry.made_room_for else ""
+    names = [one.name for one in entry.pods]
+    pods = f"{', '.join(names[:SHOWN_PODS])} and many more" if entry.has_more_pods else in_short(names, SHOWN_PODS)
+    since = f" It ran again at {entry.resumed_at}." if entry.resumed_at else ""
+    why = f"({entry.reason}): {entry.message.rstrip('.')}." if entry.message else f"({entry.reason})."
+    return f"Evicted {age_text(entry.time, now)} ago, at {entry.time}{whom} {why} Pods: {pods}.{since}"

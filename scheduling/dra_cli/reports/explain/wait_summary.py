@@ -55,6 +55,7 @@ from dra_scheduling.cycle.attempts.stalled_rollouts import StalledRollout
 from dra_scheduling.cycle.attempts.yielding import yield_text
 from dra_scheduling.cycle.nodes.nomination_messages import WaitFor, stored_nomination
 from dra_scheduling.cycle.status.group_status import INCOMPLETE, group_report
+from dra_scheduling.cycle.status.partial_jobs import partial_job
 from dra_scheduling.cycle.status.wait_messages import in_other_shard
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.empty_nodes import too_large
@@ -179,7 +180,7 @@ def without_scheduler(summary: WaitSummary, absence: str) -> WaitSummary:
 
 
 def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
-    """Return a mistake in the Job of the pod's gang, the loss of a member or of room, and an uncounted fraction."""
+    """Return a mistake in the pod's Job, the loss of a member or of room, and an uncounted fraction."""
     gang = cluster.jobs.job_of(pod)
     job = cluster.jobs.batch_job_of(pod) if gang.is_gang else None
     mistake = job and job_at_risk(cluster.jobs, pod, job)
@@ -187,7 +188,8 @@ def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
     # A refusal is the cause already.
     is_uncounted = not cluster.jobs.kueue.refuses_fractions and has_uncounted_fraction(cluster.jobs, pod)
     losing = (written := written_reason([pod])) and written_loss(written.message)
-    return tuple(str(one) for one in (mistake, loss, losing, is_uncounted and UNCOUNTED_FRACTION) if one)
+    in_part = (hint := partial_job(cluster, pod)) and hint.text("runs")
+    return tuple(str(one) for one in (mistake, in_part, loss, losing, is_uncounted and UNCOUNTED_FRACTION) if one)
 
 
 def _loss(cluster: Cluster, gang: Job) -> str:

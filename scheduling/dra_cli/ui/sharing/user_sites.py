@@ -12,6 +12,7 @@ from dra_cli.ui.sharing.read_rights import Kind, ReadRights, ReviewScope, Visito
 from dra_cli.ui.source_notices import visitor_notices
 from dra_cli.ui.web_site import WebSite
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
@@ -148,7 +149,7 @@ class UserSites:
     def _is_of_jobs(self, value: KubernetesObject) -> bool:
         if isinstance(value, Pod):
             return value.spec.scheduler_name in self._whole.snapshot.scheduler_names
-        return isinstance(value, ResourceClaim | PodGroup | KubernetesEvent)
+        return isinstance(value, ResourceClaim | PodGroup | KubernetesEvent | EvictionRecord)
 
 
 def _size(snapshot: Snapshot) -> int:

@@ -23,6 +23,7 @@ from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
+from dra_scheduling.cycle.status.partial_jobs import MissingGang, partial_job
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_ON_NODE, NOT_SERVED, extended_names
 from dra_scheduling.fit.plugins.node_unschedulable import stored_maintenance_reason
@@ -100,6 +101,7 @@ def message_maker(cluster: Cluster, other_shard: OtherShardOf = no_other_shard) 
     """Return `wait_message` for a cluster that does not change meanwhile. Thousands of equal pods wait at once."""
     known: dict[object, str] = {}
     counted: KnownRoom = {}
+    hints: dict[object, MissingGang | None] = {}
 
     def message_of(one: PodCondition) -> str:
         job = cluster.jobs.job_of(one.pod)
@@ -107,6 +109,8 @@ def message_maker(cluster: Cluster, other_shard: OtherShardOf = no_other_shard) 
         # Reserved nodes say the same to pods of any size.
         is_reserved = not _is_of_minimum(one) and any(each.reason == NODE_RESERVED for each in one.reasons)
         size = demands_of(cluster, one.pod) if is_reserved else ()
+        if (owner := (one.pod.metadata.namespace, one.pod.metadata.controller)) not in hints:
+            hints[owner] = partial_job(cluster, one.pod)
         # The message has only the most frequent reasons, and the nearest one may be another.
         key = (
             one.message,
@@ -115,6 +119,7 @@ def message_maker(cluster: Cluster, other_shard: OtherShardOf = no_other_shard) 
             size,
             in_other_shard(cluster, one.pod, other_shard),
             _awaited_until(cluster, one),
+            hints[owner],
         )
         if key not in known:
             known[key] = wait_message(cluster, one, other_shard, counted)
@@ -218,6 +223,8 @@ def _clauses(cluster: Cluster, outcome: Refused, counted: KnownRoom | None) -> I
         yield from (_of_victims(one) for one in parts[RemarkKind.VICTIMS] if one.topic is not Topic.MOVES)
     for hint in parts[RemarkKind.HINT]:
         yield Clause([Form(Keep.CAUSE, hint.forms[0]), Form(Keep.DETAIL, hint.forms[-1])])
+    if (missing := partial_job(cluster, outcome.pod)) is not None:
+        yield Clause([Form(Keep.FIGURES, missing.brief)])
     yield Clause([Form(Keep.ESSENTIAL, unserved.remedy)] if unserved else _POINTER)
 
 

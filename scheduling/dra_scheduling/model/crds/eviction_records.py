@@ -88,7 +88,54 @@ class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     overrun: Overrun | None = None
 
 
+class EvictedPod(Value, frozen=True, kw_only=True):
+    """A pod that was evicted. `owner` is `Kind/name` of its controller; `group` is the PodGroup that it named."""
+
+    name: str = ""
+    uid: str = ""
+    node: str = ""
+    owner: str = ""
+    group: str = ""
+
+
+class PastEviction(Value, frozen=True, kw_only=True):
+    """Pods that went for one cause, from `time` to `until`. The next pod of the workload got a node at `resumed_at`.
+
+    They `made_room_for` a workload such as `Job team-b/train`, whose pod is the `preemptor` (`NAMESPACE/NAME`).
+    """
+
+    time: str = ""
+    until: str = ""
+    reason: str = ""
+    message: str = ""
+    made_room_for: str = ""
+    preemptor: str = ""
+    pods: tuple[EvictedPod, ...] = ()
+    has_more_pods: bool = False
+    resumed_at: str = ""
+
+
+class EvictionRecordStatus(Value, frozen=True):
+    """What people want to know later, the last eviction first. No decision depends on it."""
+
+    history: tuple[PastEviction, ...] = ()
+
+
 class EvictionRecord(NamespacedObject, frozen=True):
-    """The record of one group, one controller of lone pods, or one pod without a controller."""
+    """The record of one group, one controller of lone pods, or one pod without a controller.
+
+    The history is in the record of the workload, which for a plain Job or a bare pod is the same one.
+    """
 
     spec: EvictionRecordSpec = EvictionRecordSpec()
+    status: EvictionRecordStatus = EvictionRecordStatus()
+
+    @property
+    def affects_decisions(self) -> bool:
+        """Whether its spec does more than name the job."""
+        return self.spec != EvictionRecordSpec(job=self.spec.job)
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether nobody needs it any more."""
+        return not (self.status.history or self.affects_decisions)

@@ -1,0 +1,128 @@
+"""Notices that a pod was evicted, by any role or by anybody else, and finds the cause.
+
+The pod's condition `DisruptionTarget` shows that it happened. A promise or a decision of the loop says why; without
+either, its node and the condition do. A pod that is evicted and gone while no replica runs is missed.
+"""
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from dra_operator.host import wall_time
+from dra_operator.watch.cache import Cache
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cycle.decisions import EvictionRequest
+from dra_scheduling.cycle.evictions.past_evictions import LONGEST_MESSAGE, PodEvicted, started_at, workload_of
+from dra_scheduling.model import eviction_events as events
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.crds.eviction_records import EvictedPod, PastEviction
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod, PodCondition
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
+
+LATE_SECONDS = 10.0
+"""The watch of pods may show an eviction so long after its promise has ended."""
+DECIDED_SECONDS = 120.0
+"""The loop repeats a decision that it still wants, but a large gang takes a while."""
+REMOVAL_TAINTS = frozenset({DISRUPTED_TAINT.key, "ToBeDeletedByClusterAutoscaler"})
+
+
+class Intent(NamedTuple):
+    """Why the scheduler wants a pod gone, and until when that explains an eviction."""
+
+    reason: str
+    message: str
+    preemptor: ObjectKey | None
+    until: float
+    may_delete: bool = False
+
+
+class EvictedPods:
+    """The scheduler's intents by the UIDs of their victims, and the evictions that have been noticed."""
+
+    def __init__(self, cache: Cache) -> None:
+        self._cache = cache
+        self._intents: dict[str, Intent] = {}
+        self._promised: dict[ObjectKey, tuple[str, ...]] = {}
+        self._ending: set[str] = set()
+        """The pods that have been judged. One that has ended by itself is not evicted by a later drain."""
+
+    def decided(self, gangs: Iterable[EvictionRequest]) -> None:
+        """Take note of the evictions that the scheduler carries out itself."""
+        for gang in gangs:
+            intent = Intent(str(gang.cause), gang.message, gang.preemptor, wall_time() + DECIDED_SECONDS)
+            self._intents |= {pod.metadata.uid: intent for pod in gang.pods}
+
+    def promised(self, request: BindRequest, *, is_gone: bool = False) -> None:
+        """Take note of the victims that the binder is to evict, or is to evict no longer."""
+        preemptor = request.spare_for or request.pod_key
+        for uid in self._promised.pop(request.key, ()):
+            if (known := self._intents.get(uid)) is not None and known.until == float("inf"):
+                is_passed_on = known.preemptor != preemptor and any(uid in one for one in self._promised.values())
+                self._intents[uid] = known if is_passed_on else known._replace(until=wall_time() + LATE_SECONDS)
+        if (promise := request.spec.promise) is None or is_gone or request.phase == FAILED:
+            return
+        self._promised[request.key] = tuple(one.uid for one in promise.victims)
+        for one in promise.victims:
+            reason = promise.reason_for(one)
+            message = events.MEANINGS.get(reason, "")
+            self._intents[one.uid] = Intent(reason, message, preemptor, float("inf"), one.violates_budget)
+
+    def removed(self, pod: Pod) -> None:
+        """Forget a pod."""
+        self._ending.discard(pod.metadata.uid)
+        self._intents.pop(pod.metadata.uid, None)
+
+    def forget_lapsed(self) -> None:
+        """Forget the intents that came to nothing."""
+        now = wall_time()
+        self._intents = {uid: one for uid, one in self._intents.items() if now <= one.until}
+
+    def eviction_of(self, pod: Pod, *, is_fresh: bool) -> PodEvicted | None:
+        """Return the eviction of a pod that ends, only once. Unless that `is_fresh`, it began a while ago."""
+        uid, now = pod.metadata.uid, wall_time()
+        if uid in self._ending:
+            return None
+        self._ending.add(uid)
+        intent = self._intents.get(uid)
+        intent = intent if intent is not None and now <= intent.until else None
+        said = next((one for one in pod.status.conditions if one.type == DISRUPTION_TARGET), None)
+        said = said if said is not None and said.status == "True" else None
+        if not is_fresh and (not pod.metadata.is_deleting or pod.status.phase == "Succeeded"):
+            return None
+        if intent is not None and (said.reason == events.BY_EVICTION_API if said else intent.may_delete):
+            reason, message, preemptor = intent.reason, intent.message, intent.preemptor
+        elif said is not None:
+            (reason, message), preemptor, intent = self._outside_cause(pod, said), None, None
+        else:
+            return None
+        # The time of deletion is the end of the grace period.
+        began = now if is_fresh else min(seconds_of(pod.metadata.deletion_timestamp) - pod.grace_seconds, now)
+        time, places = time_of(began // 1), events.victim_annotations(pod)
+        owner, group = (places.get(name, "") for name in (events.VICTIM_OWNER, events.VICTIM_GROUP))
+        eviction = PastEviction(
+            time=time,
+            until=time,
+            reason=reason,
+            message=message[:LONGEST_MESSAGE],
+            made_room_for=self._name_of(preemptor) if preemptor else "",
+            preemptor=str(preemptor or ""),
+            pods=(EvictedPod(name=pod.key.name, uid=uid, node=pod.spec.node_name, owner=owner, group=group),),
+        )
+        return PodEvicted(eviction, min(started_at(pod), time), is_guessed=intent is None)
+
+    def _outside_cause(self, pod: Pod, said: PodCondition) -> tuple[str, str]:
+        if said.reason != events.BY_EVICTION_API:
+            return said.reason, said.message
+        name, drained = pod.spec.node_name, events.EvictionCause.NODE_DRAINED.value
+        node = self._cache.get(Node, ObjectKey("", name))
+        if node and (node.metadata.is_deleting or any(one.key in REMOVAL_TAINTS for one in node.spec.taints)):
+            return drained, f"Node {name} was drained, in order to remove it."
+        if node and node.spec.unschedulable:
+            return drained, f"Node {name} was cordoned and drained."
+        return said.reason, "The Eviction API was called, as by a descheduler. The node was not cordoned."
+
+    def _name_of(self, preemptor: ObjectKey) -> str:
+        if (pod := self._cache.get(Pod, preemptor)) is None:
+            return f"Pod {preemptor}"
+        workload = workload_of(pod, self._cache.get)
+        return f"{workload.kind} {preemptor.namespace}/{workload.name}"

@@ -1,0 +1,250 @@
+"""A workload's evictions are stored once, for ten days, whoever evicts and whatever becomes of single writes."""
+
+import asyncio
+from contextlib import asynccontextmanager
+
+import pytest
+from msgspec.structs import replace
+
+from dra_apiserver.client import Fault, MemoryApi
+from dra_kube.errors import UnclearError
+from dra_operating.loop import on_virtual_clock, running
+from dra_operator.api_resources import EVICTION_RECORDS
+from dra_operator.host import HOST, OperatorHost, wall_time
+from dra_operator.roles.scheduler.writers import eviction_history
+from dra_operator.roles.scheduler.writers.eviction_history import EvictionHistoryWriter
+from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecordWriter
+from dra_operator.watch.cache import Cache
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
+from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
+from dra_scheduling.cycle.evictions.past_evictions import KEPT_EVICTIONS, KEPT_PODS
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest, BindRequestSpec, Victim
+from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionRecordSpec
+from dra_scheduling.model.node_selectors import Taint
+from dra_scheduling.model.pods import Node, NodeSpec, Pod, PodCondition, PodSpec, PodStatus
+from dra_scheduling.wire import key_of, read
+
+DAY = 86_400
+BY_API = "EvictionByEvictionAPI"
+CORDONED = Node(ObjectMeta(name="n1"), NodeSpec(unschedulable=True))
+
+
+class VirtualHost(OperatorHost):
+    def wall_time(self):
+        return 1_800_000_000 + asyncio.get_running_loop().time()
+
+
+class Replica:
+    def __init__(self, api, *, is_leading):
+        self.api, self.cache, self.is_leading, self.is_listed, self.loop_saw = api, Cache(), is_leading, True, []
+        common = {"served": [EVICTION_RECORDS], "may_write": lambda: self.is_leading}
+        self.specs = EvictionRecordWriter(api, self.cache, print, **common)
+        self.writer = EvictionHistoryWriter(
+            api, self.cache, scheduler_names={"ours"}, is_listed=lambda: self.is_listed, **common
+        )
+
+    def see(self, *values):
+        for value in values:
+            self.cache.put(value)
+            self.writer.changed(value)
+
+    def lose(self, value):
+        self.cache.drop(type(value), key_of(value), value.metadata.uid)
+        self.writer.removed(value)
+
+    async def records(self, seconds=0.0):
+        """Let time pass, and the watch of records catch up with all writes."""
+        for pause in (0.1, seconds, 0.1, 0.1):
+            await asyncio.sleep(pause)
+            stored = list(map(read, self.api.objects.values()))
+            for gone in self.cache.outdated(EvictionRecord, {one.metadata.uid for one in stored}):
+                self.lose(gone)
+                self.loop_saw += filter(None, [self.specs.for_loop(gone, is_gone=True)])
+            self.see(*stored)
+            self.loop_saw += filter(None, map(self.specs.for_loop, stored))
+        return stored
+
+    async def history(self, seconds=0.0):
+        return [entry for one in await self.records(seconds) for entry in one.status.history]
+
+    def take_over(self):
+        self.is_leading = self.is_listed = True
+        self.writer.on_leadership(has_taken_over=True)
+
+
+@asynccontextmanager
+async def replica(api=None, *, is_leading=True):
+    HOST.set(VirtualHost())
+    one = Replica(api or MemoryApi(), is_leading=is_leading)
+    async with running(one.writer.run(), one.specs.run()):
+        yield one
+
+
+def pod(name, job="train", *, age=60, scheduler="ours"):
+    owners = (OwnerReference("batch/v1", "Job", job, job, controller=True),)
+    created = time_of((wall_time() - age) // 1)
+    meta = ObjectMeta(name=name, namespace="default", uid=name, creation_timestamp=created, owner_references=owners)
+    return Pod(meta, PodSpec(node_name="n1", scheduler_name=scheduler), PodStatus("Running"))
+
+
+def deleted(one, reason=BY_API):
+    meta = replace(one.metadata, deletion_timestamp=time_of(wall_time() // 1 + 30))
+    conditions = (PodCondition("DisruptionTarget", "True", reason, "said"),) if reason else ()
+    return replace(one, metadata=meta, status=replace(one.status, conditions=conditions))
+
+
+def promise(*victims, violates_budget=False):
+    named = tuple(Victim(*one.key, one.metadata.uid, violates_budget) for one in victims)
+    spec = BindRequestSpec("urgent-0", "n1", "urgent-0", promise=BindPromise(reason="Reclaim", victims=named))
+    return BindRequest(ObjectMeta(name="urgent-0", namespace="default"), spec)
+
+
+@pytest.mark.parametrize(
+    ("node", "condition", "expected"),
+    [
+        (CORDONED.spec, BY_API, ["NodeDrained"]),
+        (NodeSpec(taints=(Taint(key="karpenter.sh/disrupted", effect="NoSchedule"),)), BY_API, ["NodeDrained"]),
+        (NodeSpec(), BY_API, [BY_API]),
+        (CORDONED.spec, "DeletionByTaintManager", ["DeletionByTaintManager"]),
+        (CORDONED.spec, "", []),
+    ],
+)
+@on_virtual_clock
+async def test_the_evictions_of_others_are_named_and_a_deletion_is_none(node, condition, expected):
+    async with replica() as one:
+        one.see(replace(CORDONED, spec=node), deleted(pod("a"), condition), deleted(pod("b", "x", scheduler="other")))
+        assert [entry.reason for entry in await one.history()] == expected
+
+
+@on_virtual_clock
+async def test_a_pod_that_had_ended_is_not_evicted_by_a_drain():
+    async with replica() as one:
+        one.see(CORDONED, done := replace(pod("a"), status=PodStatus("Failed")), deleted(done))
+        assert await one.history() == []
+
+
+@pytest.mark.parametrize(("seconds", "expected"), [(1, ("Reclaim", "Job default/urgent")), (60, ("NodeDrained", ""))])
+@on_virtual_clock
+async def test_a_withdrawn_promise_explains_only_an_eviction_that_was_in_flight(seconds, expected):
+    async with replica() as one:
+        one.see(CORDONED, pod("urgent-0", "urgent"), request := promise(pod("a")))
+        one.lose(request)
+        await asyncio.sleep(seconds)
+        one.see(deleted(pod("a")))
+        assert [(entry.reason, entry.made_room_for) for entry in await one.history()] == [expected]
+
+
+@pytest.mark.parametrize("violates_budget", [False, True])
+@on_virtual_clock
+async def test_a_victim_is_deleted_without_a_condition_only_against_its_budget(violates_budget):
+    async with replica() as one:
+        one.see(promise(pod("a"), violates_budget=violates_budget), deleted(pod("a"), ""))
+        assert len(await one.history()) == violates_budget
+
+
+@on_virtual_clock
+async def test_the_rest_of_a_gang_names_the_drain_that_broke_it():
+    async with replica() as one:
+        one.see(CORDONED, rest := pod("b"), deleted(pod("a")))
+        await one.history(60)
+        one.writer.submit(Decisions(stale=(EvictionRequest(JobKey("default", "g"), (rest,), "it lacks a member"),)))
+        one.see(deleted(rest))
+        last, _ = await one.history()
+        assert (last.reason, last.message) == (
+            "Stale",
+            "it lacks a member. Before that: Node n1 was cordoned and drained.",
+        )
+
+
+@pytest.mark.parametrize("is_applied", [False, True])
+@on_virtual_clock
+async def test_failed_and_repeated_writes_and_a_restart_store_each_pod_once(is_applied):
+    async with replica() as one:
+        for verb in ("create", "replace"):
+            error = UnclearError(verb, 500)
+            one.api.faults.append(Fault(verb=verb, path="evictionrecords", error=error, is_applied=is_applied))
+        victims = [deleted(pod(f"p{number}")) for number in range(40)]
+        for some in (victims[:2], victims[2:]):
+            one.see(promise(*some), *some)
+            await one.history(10)
+        (entry,) = await one.history(10)
+        assert (len({each.uid for each in entry.pods}), entry.has_more_pods, one.api.faults) == (KEPT_PODS, True, [])
+
+    async with replica(one.api, is_leading=False) as later:
+        later.is_listed, writes = False, len(one.api.writes())
+        later.see(*victims[:2], *some)
+        await later.history()
+        later.take_over()
+        assert (await later.history(), len(one.api.writes())) == ([entry], writes)
+
+
+@on_virtual_clock
+async def test_a_new_leader_stores_what_began_before_its_start():
+    async with replica(is_leading=False) as one:
+        one.is_listed, began = False, time_of(wall_time() // 1)
+        one.see(deleted(pod("a")), promise(pod("a")))
+        assert await one.history(20) == []
+        one.take_over()
+        assert [(entry.reason, entry.time) for entry in await one.history()] == [("Reclaim", began)]
+
+
+@pytest.mark.parametrize(("seconds", "entries"), [(60, 1), (DAY, 0)])
+@on_virtual_clock
+async def test_a_standby_stores_what_it_has_seen_lately(seconds, entries):
+    async with replica(is_leading=False) as one:
+        one.see(gone := deleted(pod("a")))
+        one.lose(gone)
+        assert await one.history(seconds) == []
+        one.take_over()
+        assert len(await one.history()) == entries
+
+
+@on_virtual_clock
+async def test_only_a_start_after_the_eviction_ends_it():
+    async with replica() as one:
+        one.see(deleted(pod("a")), pod("sibling"))
+        assert [entry.resumed_at for entry in await one.history(60)] == [""]
+        one.see(new := pod("b", age=0))
+        assert [entry.resumed_at for entry in await one.history()] == [new.metadata.creation_timestamp]
+
+
+@on_virtual_clock
+async def test_a_history_is_bounded_and_goes_after_ten_days():
+    async with replica() as one:
+        for number in range(KEPT_EVICTIONS + 2):
+            one.see(deleted(pod(f"p{number}", age=5)))
+            await one.history(30)
+        assert [entry.pods[0].name for entry in await one.history(9 * DAY)] == [f"p{n}" for n in range(11, 1, -1)]
+        assert (await one.records(DAY + 7_200), one.loop_saw) == ([], [])
+
+
+@on_virtual_clock
+async def test_the_oldest_of_too_many_histories_go(monkeypatch):
+    monkeypatch.setattr(eviction_history, "MOST_HISTORIES", 2)
+    async with replica() as one:
+        for name in "abc":
+            one.see(deleted(pod(name, name)))
+            await one.history(30)
+        assert sorted(record.spec.job.name for record in await one.records(3_600)) == ["b", "c"]
+
+
+@on_virtual_clock
+async def test_the_loop_sees_only_its_spec_come_and_go_and_the_history_outlasts_that():
+    async with replica() as one:
+        one.see(deleted(pod("a")))
+        (record,) = await one.records()
+        spec = EvictionRecordSpec(job=record.spec.job, pauses=1, revision=1)
+        one.specs.submit(Decisions(eviction_records=(EvictionRecord(record.metadata, spec),)))
+        one.see(deleted(pod("b")))
+        assert [each.spec for each in await one.records(10)] == [spec]
+
+        one.specs.submit(Decisions(expired_records=(record.key,)))
+
+        assert [len(entry.pods) for entry in await one.history(10)] == [2]
+        assert [(type(each), each.value.status.history) for each in one.loop_saw] == [
+            (ObjectChanged, ()),
+            (ObjectRemoved, ()),
+        ]
