@@ -75,7 +75,9 @@ class ProxiedLink(Link):
         rule = self._proxy.rule_for(method, path, body)
         action: Action = rule.action if rule else passing()
         passage = _Passage(self.network, request)
-        said = await action(passage) if self._is_allowed(method, path) else refusal(403)
+        # The server in memory would grant every right that is asked about. The real proxy refuses the question too.
+        is_review = path.endswith("/selfsubjectaccessreviews")
+        said = await action(passage) if self._is_allowed(method, path) and not is_review else refusal(403)
         if method != "GET":
             status = 0 if passage.is_reset else said.status
             self._proxy.record(Recorded(moment=self.world.now, method=method, path=path, body=body, status=status))
