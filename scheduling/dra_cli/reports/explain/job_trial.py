@@ -15,6 +15,7 @@ from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.lent_holds import lent_by_trial, passing_reservations, places_for
 from dra_scheduling.cycle.status.waiting_jobs import jobs_in_queue_order, ordering_queue
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
+from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -76,9 +77,11 @@ class JobTrial:
             self.cluster.holds.lift(change.holds)
             for pod in change.ended:
                 trial.evict(pod, EvictedAs.GONE)
+            is_first = bool(rivals) and self._is_within_quota(self.cluster.placements.pods[self.lead.key])
             for key in rivals:
                 # The line also has pods that are being bound, and the change may have ended these.
-                if (rival := self.cluster.pod(key)) is not None and self.cluster.is_pending(rival):
+                rival = self.cluster.pod(key)
+                if rival and self.cluster.is_pending(rival) and not (is_first and self._borrows_elsewhere(rival)):
                     self._place(trial, key)
             found = JobPlacement()
             for key in self._leads:
@@ -115,6 +118,21 @@ class JobTrial:
         pods = (pod for one in (*ahead, *others) for pod in (one.pods[:1] if one.job.is_gang else one.pods))
         mine = cluster.jobs.job_of(self.lead).key
         return [pod.key for pod in pods if pod.key not in own and cluster.jobs.job_of(pod).key != mine][:MOST_RIVALS]
+
+    def _is_within_quota(self, pod: Pod) -> bool:
+        cluster = self.cluster
+        job = cluster.jobs.job_of(pod)
+        if not cluster.queues or job.manager:
+            return False
+        demand = cluster.charges.preferred_demand((pod, *other_members(cluster, pod)))
+        return cluster.shares.current().is_within_quota(job.queue, demand)
+
+    def _borrows_elsewhere(self, rival: Pod) -> bool:
+        """Whether it would take another queue above its quota, and so comes after a job within quota."""
+        job = self.cluster.jobs.job_of(rival)
+        queue = self.cluster.jobs.job_of(self.cluster.placements.pods[self.lead.key]).queue
+        is_queued = job.charged_queue and not is_system_pod(rival) and job.queue != queue
+        return bool(is_queued) and not self._is_within_quota(rival)
 
     def _place(self, trial: Statement, key: ObjectKey) -> JobPlacement:
         cluster, pod = self.cluster, self.cluster.placements.pods[key]
