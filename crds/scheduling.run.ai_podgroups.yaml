@@ -59,7 +59,7 @@ spec:
                   format: int32
                   minimum: 0
                 queue:
-                  description: The Queue that is charged. default-queue if omitted.
+                  description: The Queue that is charged. If omitted, that of the namespace, or else default-queue.
                   type: string
                 priorityClassName:
                   description: If omitted or unknown, the group has the highest priority of its pods.

@@ -2,12 +2,11 @@
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata:
-  # Workloads name it in the label kai.scheduler/queue.
+  # Workloads name it in the label kai.scheduler/queue, or a namespace in dra-scheduler.dev/queue.
   name: my-team
 spec:
   resources:
-    # Each of the three is 0 if omitted.
     gpu:
       quota: 4  # guaranteed
-      limit: -1  # the most, with what it borrows; -1 is unlimited
-      overQuotaWeight: 1  # its weight when idle GPUs are divided
+      # limit: 8  # the most, with what it borrows; none if omitted
+      # overQuotaWeight: 2  # its weight when idle GPUs are divided; write it for all teams or for none

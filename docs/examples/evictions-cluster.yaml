@@ -12,12 +12,12 @@ status: {capacity: {cpu: "16", nvidia.com/gpu: "2"}, conditions: [{type: Ready, 
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata: {name: research}
-spec: {resources: {gpu: {quota: 1, limit: -1, overQuotaWeight: 1}}}
+spec: {resources: {gpu: {quota: 1}}}
 ---
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata: {name: training}
-spec: {resources: {gpu: {quota: 3, limit: -1, overQuotaWeight: 1}}}
+spec: {resources: {gpu: {quota: 3}}}
 ---
 apiVersion: kai.scheduler/v1alpha1
 kind: Topology

@@ -33,7 +33,7 @@ kind: Queue
 metadata: {name: research}
 spec:
   resources:
-    gpu: {quota: 1, limit: -1, overQuotaWeight: 1}
+    gpu: {quota: 1}
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -26,18 +26,18 @@ kind: Queue
 metadata: {name: speech}
 spec:
   resources:
-    gpu: {quota: 10, limit: -1, overQuotaWeight: 1}
+    gpu: {quota: 10}
 ---
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata: {name: vision}
 spec:
   resources:
-    gpu: {quota: 18, limit: -1, overQuotaWeight: 1}
+    gpu: {quota: 18}
 ---
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata: {name: language}
 spec:
   resources:
-    gpu: {quota: 20, limit: -1, overQuotaWeight: 1}
+    gpu: {quota: 20}

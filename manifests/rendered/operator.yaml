@@ -234,6 +234,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
+  # The label of a namespace is the queue of workloads that name none.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get, list, watch]
   - apiGroups: [apps]
     resources: [deployments, replicasets, statefulsets]
     verbs: [get, list, watch]
@@ -1403,12 +1407,19 @@ spec:
         resources: [queues]
         operations: [CREATE, UPDATE]
   validations:
-    - message: "spec.resources.gpu has no limit, which means 0, so no pod that needs gpu can start: write limit: -1 for none"
-      expression: "!object.?spec.?resources.?gpu.hasValue() || has(object.spec.resources.gpu.limit)"
-    - message: "spec.resources.cpu has no limit, which means 0, so no pod that needs cpu can start: write limit: -1 for none"
-      expression: "!object.?spec.?resources.?cpu.hasValue() || has(object.spec.resources.cpu.limit)"
-    - message: "spec.resources.memory has no limit, which means 0, so no pod that needs memory can start: write limit: -1 for none"
-      expression: "!object.?spec.?resources.?memory.hasValue() || has(object.spec.resources.memory.limit)"
+    - message: "spec.resources.gpu has no limit and no quota, so no pod that needs gpu can start: write a quota, or limit: -1"
+      expression: >-
+        !object.?spec.?resources.?gpu.hasValue() || has(object.spec.resources.gpu.limit) ||
+        has(object.spec.resources.gpu.quota) && double(object.spec.resources.gpu.quota) != 0.0 ||
+        object.spec.?deviceResources.orValue([]).exists(one, has(one.quota) && double(one.quota) != 0.0)
+    - message: "spec.resources.cpu has no limit and no quota, so no pod that needs cpu can start: write a quota, or limit: -1"
+      expression: >-
+        !object.?spec.?resources.?cpu.hasValue() || has(object.spec.resources.cpu.limit) ||
+        has(object.spec.resources.cpu.quota) && double(object.spec.resources.cpu.quota) != 0.0
+    - message: "spec.resources.memory has no limit and no quota, so no pod that needs memory can start: write a quota, or limit: -1"
+      expression: >-
+        !object.?spec.?resources.?memory.hasValue() || has(object.spec.resources.memory.limit) ||
+        has(object.spec.resources.memory.quota) && double(object.spec.resources.memory.quota) != 0.0
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -89,6 +89,10 @@ spec:
     - name: allowed
       expression: >-
         ["","default-queue"] + [string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])]
+    # The queue of pods that name none.
+    - name: ofNamespace
+      expression: >-
+        'dra-scheduler.dev/queue' in namespaceObject.metadata.labels ? string(namespaceObject.metadata.labels['dra-scheduler.dev/queue']) : ''
     - name: isSemiPreemptible
       expression: >-
         oldObject != null && (oldObject.?spec.preemptibility.orValue('') == 'semi-preemptible' ||
@@ -98,7 +102,7 @@ spec:
     - name: isAdministrator
       expression: >-
         authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
-    # The role podgroups only follows a workload.
+    # The role podgroups only follows a workload, and the label of its namespace.
     - name: isGrouper
       expression: >-
         request.userInfo.username == 'system:serviceaccount:dra-scheduler-system:dra-podgroups'
@@ -116,7 +120,8 @@ spec:
         oldObject == null ||
         ['kai.scheduler/queue', 'project'].all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
-        object.?spec.queue == oldObject.?spec.queue && (variables.isGrouper ||
+        (object.?spec.queue == oldObject.?spec.queue ||
+        variables.isGrouper && object.?spec.queue.orValue('') == variables.ofNamespace && variables.ofNamespace != '') && (variables.isGrouper ||
         ['kai.scheduler/preemptibility', 'priorityClassName', 'ray.io/priority-class-name'].all(key,
         object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         ['priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])) ||

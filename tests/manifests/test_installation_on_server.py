@@ -1,6 +1,7 @@
 """The commands of docs/operate/install.md, with real Helm and kubectl. Each test has a control plane of its own."""
 
 import http.client
+import json
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -265,17 +266,24 @@ def test_the_crds_alone_are_uninstalled_unless_a_finalizer_would_hold_them(admin
     assert not api.items(DEFINITIONS)
 
 
-def test_kubectl_warns_of_an_omitted_limit_and_the_sample_has_one(admin: Administrator) -> None:
+def test_kubectl_warns_of_a_queue_without_quota_and_limit_and_the_sample_is_whole(admin: Administrator) -> None:
     admin.run("dra install --no-operator | kubectl apply -f -")
     await_crds(admin.api)
     sample = f"cat <<END\n{dra('install', '--sample', 'team-queue').out}END\n"
-    apply = f"({sample}) | grep -v limit: | kubectl apply --dry-run=server -f -"
+    apply = f"({sample}) | sed 's/quota: 4/quota: 0/' | kubectl apply --dry-run=server -f -"
 
     wait_until(lambda: "spec.resources.gpu has no limit" in admin.attempt(apply).stderr, "the warning")
 
     assert "created" in admin.run(apply)
     admin.run(f"({sample}) | kubectl apply --warnings-as-errors -f -")
-    assert admin.run("kubectl get queues --no-headers").split()[:3] == ["my-team", "4", "-1"]
+    # The server fills in nothing, and drops no 0.
+    for terms in ({"quota": 0.5}, {"quota": 4, "limit": 0, "overQuotaWeight": 0}, {}):
+        spec = {"resources": {"gpu": terms}} | ({} if terms else {"deviceResources": [{"name": "h100", "quota": 1}]})
+        queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "q"}, "spec": spec}
+        stored = admin.run(
+            f"echo '{json.dumps(queue)}' | kubectl create --warnings-as-errors --dry-run=server -o json -f -"
+        )
+        assert json.loads(stored)["spec"]["resources"] == {"gpu": terms}
 
 
 def test_uninstalling_keeps_the_classes_in_use_and_names_what_is_lost(admin: Administrator) -> None:

@@ -257,14 +257,34 @@ def test_orphaning_running_pods_makes_no_room_in_the_queue(admin: Administrator,
         wait_until(lambda: "queue own would exceed its cpu limit" in told("second"), "the second pod to be refused")
 
 
-def test_without_shared_queues_every_pod_of_this_scheduler_names_its_queue(
+def test_a_waiting_gang_follows_the_label_of_its_namespace(admin: Administrator, tenant: ApiClient) -> None:
+    def queues() -> list[str]:
+        groups = admin.api.items("scheduling.run.ai/v2alpha2/podgroups", namespace="default")
+        return [one["spec"]["queue"] for one in groups if one["metadata"]["name"].startswith("pg-unnamed-")]
+
+    job = manifests.workload("Job", "unnamed", 2, containers=CONTAINERS, restartPolicy="Never")
+    with admin.replicas("podgroups"):
+        tenant.create(merged(job, {"metadata": {"annotations": {"kai.scheduler/batch-min-member": "2"}}}))
+        wait_until(lambda: queues() == ["own"], "the PodGroup")
+
+        for queue in ("moved", "own"):
+            admin.run(f"kubectl label --overwrite namespace default dra-scheduler.dev/queue={queue}")
+
+            wait_until(lambda queue=queue: queues() == [queue], "the PodGroup to follow")
+
+
+def test_without_shared_queues_a_pod_needs_a_queue_of_its_own_or_of_its_namespace(
     admin: Administrator, tenant: ApiClient
 ) -> None:
-    assert not refusal(tenant, new("Pod", {}))
+    assert not refusal(tenant, new("Pod", {QUEUE: "default-queue"}))
 
     admin.run(f"{HELM} --set-json 'tenants.sharedQueues=[]'")
 
-    wait_until(lambda: "need the label" in refusal(tenant, new("Pod", {})), "the stricter policy")
-    assert "may not use" in refusal(tenant, new("Pod", {QUEUE: "default-queue"}))
+    wait_until(lambda: "may not use" in refusal(tenant, new("Pod", {QUEUE: "default-queue"})), "the stricter policy")
     assert not refusal(tenant, new("Pod", {QUEUE: "own"}))
+    assert not refusal(tenant, new("Pod", {}))
+
+    admin.run("kubectl label --overwrite namespace default dra-scheduler.dev/queue=")
+
+    wait_until(lambda: "need the label" in refusal(tenant, new("Pod", {})), "the empty label to count")
     assert not refusal(tenant, merged(new("Pod", {}), {"spec": {"schedulerName": "default-scheduler"}}))

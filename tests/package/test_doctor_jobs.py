@@ -96,8 +96,8 @@ QUEUES = {
     "no default": ([queue("team"), pod("p")], "ok: 1 Queue,"),
     "the label of a Job": ([DEFAULT, *with_pods(job({"labels": {QUEUE: "typo"}}))], "typo does not exist (2 pending"),
     "a parent": ([DEFAULT, queue("team", parentQueue="default-queue"), pod("p")], "has child queues (team)"),
-    "no limit": (
-        [DEFAULT, queue("team", resources={"gpu": {"quota": 4}})],
+    "a limit of 0": (
+        [DEFAULT, queue("team", resources={"gpu": {"quota": 4, "limit": 0}})],
         "warning: queue team: spec.resources.gpu.l",
     ),
     "a misspelt class": (
@@ -256,8 +256,8 @@ def test_check_warns_of_unlikely_amounts(resources, said) -> None:
     assert said in said_by("check -", PLUGIN, *queues, queue("c", parentQueue="b", resources=half))
 
 
-def test_simulate_points_to_explain_which_raises_an_omitted_limit_to_the_quota() -> None:
-    objects = PLUGIN, ASKING, queue("default-queue", resources={"gpu": {"quota": 4}})
+def test_simulate_points_to_explain_which_raises_a_limit_of_0_to_the_quota() -> None:
+    objects = PLUGIN, ASKING, queue("default-queue", resources={"gpu": {"quota": 4, "limit": 0}})
 
     flag = "--explain default/p"
 

@@ -15,11 +15,11 @@ kind: Queue
 metadata: {name: apps}
 spec:
   resources:
-    gpu: {quota: 2, limit: -1, overQuotaWeight: 1}
+    gpu: {quota: 2}
 ---
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata: {name: research}
 spec:
   resources:
-    gpu: {quota: 2, limit: -1, overQuotaWeight: 1}
+    gpu: {quota: 2}

@@ -13,8 +13,13 @@ spec:
         operations: [CREATE, UPDATE]
   validations:
     {{- range list "gpu" "cpu" "memory" }}
-    - message: "spec.resources.{{ . }} has no limit, which means 0, so no pod that needs {{ . }} can start: write limit: -1 for none"
-      expression: "!object.?spec.?resources.?{{ . }}.hasValue() || has(object.spec.resources.{{ . }}.limit)"
+    - message: "spec.resources.{{ . }} has no limit and no quota, so no pod that needs {{ . }} can start: write a quota, or limit: -1"
+      expression: >-
+        !object.?spec.?resources.?{{ . }}.hasValue() || has(object.spec.resources.{{ . }}.limit) ||
+        has(object.spec.resources.{{ . }}.quota) && double(object.spec.resources.{{ . }}.quota) != 0.0
+        {{- if eq . "gpu" }} ||
+        object.spec.?deviceResources.orValue([]).exists(one, has(one.quota) && double(one.quota) != 0.0)
+        {{- end }}
     {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -26,6 +26,10 @@ spec:
     - name: allowed
       expression: >-
         {{ toJson (prepend $tenants.sharedQueues "") }} + [string(namespaceObject.metadata.labels['{{ $tenants.namespaceLabel }}'])]
+    # The queue of pods that name none.
+    - name: ofNamespace
+      expression: >-
+        'dra-scheduler.dev/queue' in namespaceObject.metadata.labels ? string(namespaceObject.metadata.labels['dra-scheduler.dev/queue']) : ''
     - name: isSemiPreemptible
       expression: >-
         oldObject != null && (oldObject.?spec.preemptibility.orValue('') == 'semi-preemptible' ||
@@ -35,7 +39,7 @@ spec:
     - name: isAdministrator
       expression: >-
         authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
-    # The role podgroups only follows a workload.
+    # The role podgroups only follows a workload, and the label of its namespace.
     - name: isGrouper
       expression: >-
         request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:dra-podgroups'
@@ -53,7 +57,8 @@ spec:
         oldObject == null ||
         ['kai.scheduler/queue', 'project'].all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
-        object.?spec.queue == oldObject.?spec.queue && (variables.isGrouper ||
+        (object.?spec.queue == oldObject.?spec.queue ||
+        variables.isGrouper && object.?spec.queue.orValue('') == variables.ofNamespace && variables.ofNamespace != '') && (variables.isGrouper ||
         ['kai.scheduler/preemptibility', 'priorityClassName', 'ray.io/priority-class-name'].all(key,
         object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         ['priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])) ||
@@ -87,12 +92,12 @@ spec:
         request.resource.resource != 'pods' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
         (oldObject == null ? '' : oldObject.metadata.?annotations['dra-scheduler.dev/guest'].orValue(''))
     {{- if not (has "default-queue" $tenants.sharedQueues) }}
-    # A label on the owner is not enough: without its owner, a pending pod falls to default-queue.
+    # A label on the owner is not enough: without it, a pending pod falls to its namespace's queue, or to default-queue.
     - message: pods in this namespace need the label kai.scheduler/queue
       expression: >-
         oldObject != null || request.resource.resource != 'pods' ||
         !(object.spec.schedulerName in {{ $scheduler.DRA_SCHEDULER_NAME | default "dra-scheduler" | nospace | splitList "," | toJson }}) ||
-        object.metadata.?labels['kai.scheduler/queue'].orValue('') != ''
+        object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' || variables.ofNamespace != ''
     {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -18,6 +18,7 @@ from dra_cli.emulation.loaded_manifests import FILE_SETTINGS, LoadedManifests, M
 from dra_cli.emulation.manifest_reader import Kept, ManifestReader, PodBudget
 from dra_cli.emulation.pod_disruption_budgets import with_budget_statuses
 from dra_cli.emulation.podgroups import dated_groups, derived_groups
+from dra_cli.emulation.running_pods import bound_in_namespace_queues
 from dra_cli.emulation.storage.volume_claim_templates import claims_for
 from dra_cli.emulation.storage.volume_controller import with_claims_bound
 from dra_cli.emulation.workload_pods import PodMaker
@@ -91,7 +92,8 @@ def _with_controllers(
     reader: ManifestReader, settings: SchedulerSettings, idle: Sequence[KubernetesObject]
 ) -> Iterator[KubernetesObject]:
     now, owners = time_after((*reader.values, *idle)), list(reader.add_absent_owners())
-    given = [one if isinstance(one, PodGroup) else created(one, now) for one in reader.values]
+    values = bound_in_namespace_queues(reader.values, reader.scheduler_names)
+    given = [one if isinstance(one, PodGroup) else created(one, now) for one in values]
     fractions = FractionAdmission(given, settings.gpu, reader.scheduler_names)
     pods = [pod for one in given if isinstance(one, Pod) for pod in _admitted(reader, fractions, one)]
     nodes = (value for value in given if isinstance(value, Node))

@@ -485,6 +485,7 @@ class Cluster:
 
     def _set_namespace(self, key: ObjectKey, value: Namespace | None) -> ClusterEvent:
         before = exchange(self.namespaces, key.name, value)
+        self.jobs.set_namespace_queue(key.name, "" if value is None else value.queue)
         if (before is not None and before.has_opted_in) != (value is not None and value.has_opted_in):
             # The pods that their controllers have yet to create get another scheduler.
             self.jobs.touch_namespace(key.name)

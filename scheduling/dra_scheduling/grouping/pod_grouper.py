@@ -34,11 +34,12 @@ from dra_scheduling.jobs.owners.owner_kinds import (
     is_never_stale,
     owner_kind,
 )
+from dra_scheduling.jobs.owners.unnamed_queues import unnamed_queue
 from dra_scheduling.jobs.priority_classes import DEFAULT_CLASSES, NAMED_CLASS_ANNOTATION, class_name
 from dra_scheduling.jobs.run_time_annotations import NO_TIMES, RELAYED_TIMES, TimeTerms, deadline_terms, time_terms
 from dra_scheduling.jobs.sources.kai_podgroups import SEGMENTS_ANNOTATION, job_of_group, spec_of
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, MANAGED_BY, PodGroup
+from dra_scheduling.model.crds.podgroups import MANAGED_BY, PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.format_versions import versioned
 from dra_scheduling.model.metadata.guest_pods import is_unqueued_guest
@@ -48,6 +49,7 @@ from dra_scheduling.model.metadata.workload_descriptions import (
     SURGE_ANNOTATION,
     Description,
 )
+from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_scheduling.model.workload_specs import CustomWorkload
@@ -116,19 +118,23 @@ class PodGrouper:
         return sorted({*self._wanted, *self._relayed})
 
     def apply(self, value: KubernetesObject) -> set[JobKey]:
-        """Take in an object; all but pods and their owners are ignored."""
+        """Take in an object; all but pods, their owners and namespaces are ignored."""
         if isinstance(value, Pod):
             if value.spec.scheduler_name in self._scheduler_names:
                 self._pods[value.key] = value
                 return self._regroup([value.key])
         elif isinstance(value, OwnerObject):
             return self._regroup(self._owners.set_owner(type(value), key_of(value), value.metadata))
+        elif isinstance(value, Namespace):
+            return self._set_namespace(value.name, value.queue)
         return set()
 
     def remove(self, value: KubernetesObject) -> set[JobKey]:
         """Forget an object."""
         if isinstance(value, OwnerObject):
             return self._regroup(self._owners.set_owner(type(value), key_of(value), None))
+        if isinstance(value, Namespace):
+            return self._set_namespace(value.name, "")
         if isinstance(value, Pod):
             self._pods.pop(value.key, None)
             self._owners.remove_pod(value.key)
@@ -231,6 +237,10 @@ class PodGrouper:
         except UngroupableError as error:
             return Ungroupable(self._wanted[key].owner, str(error))
 
+    def _set_namespace(self, name: str, queue: str) -> set[JobKey]:
+        is_changed = self._owners.set_namespace_queue(name, queue)
+        return {key for key in self._wanted if key.namespace == name} if is_changed else set()
+
     def _read(self, name: WorkloadKey, raw: Mapping[str, object]) -> CustomWorkload:
         bare = {**raw, "spec": {}, "status": {}}
         try:
@@ -321,6 +331,9 @@ class PodGrouper:
             owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
         if not terms.staleness_grace and is_never_stale(wanted.top or owner, terms.serves):
             terms = replace(terms, staleness_grace=NEVER_STALE)
+        if not terms.queue_name:
+            bound = (pod for pod in wanted.pods.values() if pod.spec.node_name)
+            terms = replace(terms, queue=unnamed_queue(min(bound, key=lambda pod: pod.rank, default=first), lineage))
         named = class_name(first, terms, default) or first.spec.priority_class_name
         return self.in_shard(_pod_group(key, owner, shape, terms, _times_of(chain), named))
 
@@ -408,7 +421,7 @@ def _pod_group(
     )
     spec = replace(
         spec_of(shape, terms.constraint),
-        queue=terms.queue_name or DEFAULT_QUEUE,
+        queue=terms.queue_name,
         priority_class_name=priority_class,
         preemptibility=terms.preemptibility,
         preemption_delay=terms.preemption_delay,

@@ -27,6 +27,7 @@ from dra_scheduling.jobs.job import (
 from dra_scheduling.jobs.job_names import WorkloadName, job_name, with_job_names
 from dra_scheduling.jobs.kept_queues import KeptQueues, is_loose
 from dra_scheduling.jobs.members.grants import GroupGrants, as_bound
+from dra_scheduling.jobs.members.group_queues import GroupQueues
 from dra_scheduling.jobs.members.leftover_names import LeftoverNames
 from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
 from dra_scheduling.jobs.members.membership import (
@@ -52,6 +53,7 @@ from dra_scheduling.jobs.members.rollouts import PodFacts, Rollouts
 from dra_scheduling.jobs.members.siblings import Siblings
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in, uid_prefix_for
 from dra_scheduling.jobs.members.sweep_limits import SweepLimits
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
 from dra_scheduling.jobs.owners.owner_kinds import application_of, is_vital, owner_kind
 from dra_scheduling.jobs.pod_replacements import (
@@ -136,6 +138,7 @@ class JobIndex:
         self.relatives = Relatives(self._lifecycles.batch_jobs)
         self.raised = RaisedMinimums(self._lifecycles, self.tally)
         self.groups: dict[JobKey, GroupObject] = {}
+        self._group_queues = GroupQueues(self.groups, self._owners.namespace_queue)
         self._leftovers = LeftoverNames(self.groups, self._owners, unread_kinds)
         self.kubernetes, self._unknown = KubernetesTrees(), UnknownGroupFields(features)
         self.kueue = KueueWorkloads(placements.is_committed, is_unread=KUEUE_WORKLOAD in unread_kinds)
@@ -160,8 +163,7 @@ class JobIndex:
         self._implied: dict[JobKey, Counter[Job]] = {}
         """The same definitions, counted: most members agree."""
         self._tallies: dict[JobKey, MemberTally] = {}
-        self._stand_ins: dict[JobKey, set[ObjectKey]] = {}
-        self._guests: dict[JobKey, set[ObjectKey]] = {}
+        self._stand_ins, self._guests = dict[JobKey, set[ObjectKey]](), dict[JobKey, set[ObjectKey]]()
         self._lone_jobs: dict[str, tuple[Pod, Lineage, Job]] = {}
         """By pod name, with what each was derived from. One attempt asks for its job a dozen times."""
         placements.pod_watchers.append(self._touch_member)
@@ -508,12 +510,29 @@ class JobIndex:
 
     def _follow_terms(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> None:
         self._settle_each([*self._grants.set_pod(key, pod, group), *self.remainder.set_member(key, pod, group)])
+        self._settle_each(self._group_queues.set_pod(key, pod, group if pod and self.is_ours(pod) else None))
 
     def set_owner(
         self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None, replicas: int | None = None
     ) -> None:
         """Take over the metadata of an owner of pods, or with None forget it."""
         self._regroup(self._pods(self._owners.set_owner(kind, key, meta, replicas)))
+
+    def set_namespace_queue(self, namespace: str, queue: str) -> None:
+        """Take over the queue that a namespace gives its waiting pods that name none; empty for none."""
+        if self._owners.set_namespace_queue(namespace, queue):
+            self._regroup(self._pods(key for key in self._placements.pods if key.namespace == namespace))
+            self._settle_each(list(self._by_namespace.get(namespace, ())))
+
+    def has_namespace_queue(self, pod: Pod) -> bool:
+        """Whether the pod is in the queue of its namespace, and neither it nor its owners name one."""
+        lineage, member = self._owners.lineage(pod), self.membership(pod)
+        group = self.groups.get(member.job) if member else None
+        if lineage.namespace_queue != self.job_of(pod).queue:
+            return False
+        if isinstance(group, PodGroup) and not group.is_managed:
+            return not group.spec.queue
+        return not lineage.terms.over(OwnerTerms.of(pod.metadata)).queue_name
 
     def set_queues(self, names: Collection[str], *, bounds_default: bool = False, spares_default: bool = False) -> None:
         """Note which Queues exist. Without any, a lone pod has its own priority, whatever its labels and owners say."""
@@ -801,7 +820,7 @@ class JobIndex:
         counts[implied] += 1
         kept = self.kept_queues.of(pod) if key.kind == VOLCANO_GROUP else ""
         if counts[implied] == 1 or (kept and key in self._jobs and self._jobs[key].queue != kept):
-            self._settle(key)
+            self._settle(key, pod)
 
     def _leave(self, pod: ObjectKey) -> None:
         self._touch_member(pod)
@@ -868,13 +887,13 @@ class JobIndex:
             if job.priority_class in {name, None}:
                 self._settle(key)
 
-    def _settle(self, key: JobKey) -> None:
+    def _settle(self, key: JobKey, joining: Pod | None = None) -> None:
+        """Derive a group's job again. The placements have not seen the member that is `joining`."""
         self.raised.forget(key)
         before = self._jobs.get(key)
         implied = min(self._implied.get(key, ()), key=_precedence, default=None)
         if implied is not None and any(one.queue != implied.queue for one in self._implied[key]):
-            kept = filter(None, map(self.kept_queues.of, self._pods(self._members[key])))
-            implied = replace(implied, queue=next(kept, implied.queue))
+            implied = replace(implied, queue=self._queue_of_members(key, joining) or implied.queue)
         sources = (self._memberships[pod].source for pod in self._members.get(key, ()))
         in_memory = implied if all(source is GroupSource.MEMORY for source in sources) else None
         if in_memory and isinstance(group := self.groups.get(key), PodGroup) and group.is_managed:
@@ -882,7 +901,7 @@ class JobIndex:
             self._jobs[key] = replace(in_memory, uid=group.metadata.uid)
         elif (job := self._described.get(key) or self.kueue.job(key)) is not None:
             implied = implied or Job(key=key)
-            queue = self._queue_of_running(key) or job.queue or implied.queue
+            queue = self._queue_of_running(key) or self._group_queues.of(key) or job.queue or implied.queue
             job = with_priority(
                 job if queue == job.queue else replace(job, queue=queue), implied, self.priority_classes
             )
@@ -904,6 +923,18 @@ class JobIndex:
         if (after and after.deadline) != (before and before.deadline):
             self.retime(self._members.get(key, ()))
         self._notify(key)
+
+    def _queue_of_members(self, key: JobKey, joining: Pod | None) -> str:
+        """Return the queue of a group whose members disagree: that of its bound ones. Empty if any will do."""
+        pods = self._pods(self._members[key])
+        if joining is not None:
+            pods = sorted((joining, *(pod for pod in pods if pod.key != joining.key)), key=member_rank)
+        kept = next(filter(None, map(self.kept_queues.of, pods)), "")
+        if kept or not self._owners.namespace_queue(key.namespace):
+            return kept
+        ours = list(filter(self.is_ours, pods))
+        deciding = [pod for pod in ours if pod.spec.node_name] or ours
+        return min((self._members[key][pod.key] for pod in deciding), key=_precedence).queue if ours else ""
 
     def _queue_of_running(self, key: JobKey) -> str:
         """Return the queue that the pods of a group of Volcano were bound in.

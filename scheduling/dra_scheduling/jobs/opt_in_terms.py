@@ -8,6 +8,7 @@ import msgspec
 from dra_scheduling.basics.label_syntax import is_label_key, is_label_value
 from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.namespaces import NAMESPACE_QUEUE_LABEL
 from dra_scheduling.model.node_selectors import Toleration
 
 DEVICE_RESOURCES = (
@@ -22,7 +23,7 @@ DEVICE_RESOURCES = (
 )
 """Not all extended resources: ordinary pods ask for some, such as the network interfaces of EKS."""
 RESOURCE_PATTERN = r"^[-a-z0-9.*]+/[-A-Za-z0-9_.*]+$"
-TENANT_LABEL = "dra-scheduler.dev/queue"
+TENANT_LABEL = NAMESPACE_QUEUE_LABEL
 EFFECTS = ("NoSchedule", "PreferNoSchedule", "NoExecute")
 
 

@@ -14,6 +14,7 @@ from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import has_fraction_claim, share_named
+from dra_scheduling.model.namespaces import NAMESPACE_QUEUE_LABEL
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.model.slices import DeviceClass
@@ -87,6 +88,13 @@ class MissingQueue(NamedTuple):
     """A job's queue does not exist, in a cluster that has others."""
 
     queue: str
+    namespace: str = ""
+    """The namespace whose label names it, if the job does not."""
+
+    @staticmethod
+    def of(jobs: JobIndex, pod: Pod) -> "MissingQueue":
+        """Return the mistake of a pod whose queue is missing."""
+        return MissingQueue(jobs.job_of(pod).queue, pod.metadata.namespace if jobs.has_namespace_queue(pod) else "")
 
     @property
     def cause(self) -> str:
@@ -97,6 +105,8 @@ class MissingQueue(NamedTuple):
     @property
     def remedy(self) -> str:
         """What mends it."""
+        if self.namespace:
+            return f"create it, or correct the label {NAMESPACE_QUEUE_LABEL} of namespace {self.namespace}"
         return f"create it, or name another one in the label {QUEUE_LABEL}"
 
     def __str__(self) -> str:

@@ -128,7 +128,7 @@ PLANNERS = (SCHEDULER, NODECLAIMS, KWOK, CLUSTER_API)
 
 REGISTRY: tuple[ApiKind, ...] = (
     _kind(Node, "v1", "nodes", (*NODE_ROLES, CLUSTER_API)),
-    _kind(Namespace, "v1", "namespaces", (SCHEDULER,)),
+    _kind(Namespace, "v1", "namespaces", GROUPERS),
     _kind(DeviceClass, "resource.k8s.io/v1", "deviceclasses", (*NODE_ROLES, CLUSTER_API)),
     _kind(ResourceSlice, "resource.k8s.io/v1", "resourceslices", NODE_ROLES),
     _kind(ResourceClaim, "resource.k8s.io/v1", "resourceclaims", (SCHEDULER, BINDER), "namespaced"),

@@ -92,6 +92,9 @@ class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
     errors: tuple[QueueProblem, ...] = ()
     unmatched: tuple[str, ...] = ()
     """Of an earlier spec: the models whose definition stays in force."""
+    unweighted: tuple[str, ...] = ()
+    """The resources whose weight is omitted. It is 1 here, and depends on the siblings in a tree."""
+    omits_gpu_limit: bool = False
 
     def allowance(self, resource: str) -> ResourceTerms:
         """Return the terms for a resource, named by the queue or not."""
@@ -138,7 +141,16 @@ def terms_of(queue: Queue) -> QueueTerms:
         max_run_time=_run_time(spec.max_run_time),
         errors=(*errors, *_runtime_errors(queue), *_policy_errors(spec)),
         unmatched=tuple(queue.metadata.annotations.get(UNMATCHED_MODELS, "").splitlines()),
+        unweighted=tuple(name for name, (_, entry) in written.items() if entry.over_quota_weight is None),
+        omits_gpu_limit=GPU in written and written[GPU][1].limit is None,
     )
+
+
+def limit_of(written: QueueResource | DeviceQuota) -> float:
+    """Return the limit. An omitted one is no limit beside a quota, and otherwise 0, as in KAI."""
+    if written.limit is None:
+        return NO_LIMIT if written.quota else 0.0
+    return written.limit
 
 
 def exact(number: float, unit: int = NANO_PER_UNIT) -> int:
@@ -147,12 +159,12 @@ def exact(number: float, unit: int = NANO_PER_UNIT) -> int:
 
 
 def _allowance(resource: str, written: QueueResource | DeviceQuota) -> ResourceTerms:
-    unit = SPEC_UNITS.get(resource, NANO_PER_UNIT)
-    quota, limit = (INFINITE if one == NO_LIMIT else exact(one, unit) for one in (written.quota, written.limit))
-    if not (written.limit == NO_LIMIT or written.limit >= 0):
+    unit, most, weight = SPEC_UNITS.get(resource, NANO_PER_UNIT), limit_of(written), written.over_quota_weight
+    quota, limit = (INFINITE if one == NO_LIMIT else exact(one, unit) for one in (written.quota, most))
+    if not (most == NO_LIMIT or most >= 0):
         # Read as 0, an invalid limit would void the quota.
         limit = quota
-    return ResourceTerms(quota, limit, exact(written.over_quota_weight))
+    return ResourceTerms(quota, limit, NANO_PER_UNIT if weight is None else exact(weight))
 
 
 def _device_quotas(queue: Queue) -> tuple[list[tuple[str, DeviceQuota]], list[QueueProblem]]:
@@ -196,11 +208,11 @@ def _definition_problem(entry: DeviceQuota) -> str:
 
 
 def _number_errors(path: str, written: QueueResource | DeviceQuota) -> Iterator[QueueProblem]:
-    for field, number in (("quota", written.quota), ("limit", written.limit)):
+    for field, number in (("quota", written.quota), ("limit", limit_of(written))):
         if number != NO_LIMIT and not (isfinite(number) and number >= 0):
             yield _invalid(f"{path}.{field}", f"expected -1 (unlimited) or at least 0, got {number:g}")
     weight = written.over_quota_weight
-    if not (isfinite(weight) and weight >= 0):
+    if weight is not None and not (isfinite(weight) and weight >= 0):
         yield _invalid(f"{path}.overQuotaWeight", f"expected at least 0, got {weight:g}")
 
 

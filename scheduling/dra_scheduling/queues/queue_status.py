@@ -37,6 +37,8 @@ class QueueFigures(msgspec.Struct, frozen=True, kw_only=True):
     requested: Amounts
     errors: tuple[QueueProblem, ...]
     warnings: tuple[QueueProblem, ...]
+    models: tuple[tuple[str, int], ...] = ()
+    """Its quotas of GPU models."""
 
 
 def figures_of(
@@ -49,6 +51,7 @@ def figures_of(
     """Return the figures of a queue. `classes` are all DeviceClasses, `unlisted` those that are free, by resource."""
     tree, charges = table.tree, table.charges
     terms, allocated, requested = tree.terms(queue), charges.charged(queue), charges.requested(queue)
+    models = [name for name in tree.models.of_gpu if name in tree.models.with_quota]
     resources = [
         name
         for name in table.shares
@@ -73,6 +76,7 @@ def figures_of(
             *unlisted_warnings(terms, unlisted),
             *model_warnings(tree, queue, gaps or {}),
         ),
+        models=tuple(sorted((name, quota) for name in models if (quota := table.deserved(queue).get(name)))),
     )
 
 
@@ -92,6 +96,8 @@ def queue_status(figures: QueueFigures, before: QueueStatus, now: str, gpu_setti
     for condition in _conditions(figures):
         conditions = with_condition(conditions, replace(condition, last_transition_time=now))
     gpus = (_rounded(one.get(GPU, 0)) for one in (figures.fair_share, figures.allocated, figures.requested))
+    quota, limit = (_rounded(one.get(GPU, 0)) for one in (figures.deserved, figures.limit))
+    models = ",".join(f"{name}={_rounded(amount)}" for name, amount in figures.models)
     return QueueStatus(
         child_queues=figures.children,
         allocated=quantities(figures.allocated),
@@ -100,14 +106,14 @@ def queue_status(figures: QueueFigures, before: QueueStatus, now: str, gpu_setti
         fair_share=quantities(figures.fair_share),
         conditions=conditions,
         users=before.users,
-        gpus=replace(ShownGPUs(*gpus), setting=gpu_setting),
+        gpus=replace(ShownGPUs(*gpus), setting=gpu_setting, quota=quota, limit=limit, models=models),
     )
 
 
 def _rounded(gpus: int) -> str:
     """Return GPUs with two decimals at most, and the smallest share as more than none."""
     hundredth = NANO_PER_UNIT // 100
-    return figure(GPU, max((gpus + hundredth // 2) // hundredth, bool(gpus)) * hundredth)
+    return figure(GPU, gpus if gpus >= INFINITE else max((gpus + hundredth // 2) // hundredth, bool(gpus)) * hundredth)
 
 
 def _inherited_errors(tree: QueueTree, queue: str) -> tuple[QueueProblem, ...]:

@@ -7,6 +7,7 @@ from dra_scheduling.basics.resources import CPU
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, figure
 from dra_scheduling.queues.models import ModelGap
+from dra_scheduling.queues.omitted_terms import writes_weight
 from dra_scheduling.queues.queue_spec import SPEC_UNITS, QueueProblem, QueueTerms
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.tree_repair import PARENT_PATH, SHOWN_NAMES
@@ -29,6 +30,7 @@ def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tup
         *_about_devices(tree, terms, classes),
         *_about_default(tree, terms),
         *_about_models(tree, terms),
+        *_about_weight(tree, terms),
     )
 
 
@@ -111,13 +113,21 @@ def _about_limits(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
         quota, limit, _ = terms.allowance(resource)
         subject = f"the {resource} limit of {figure(resource, limit)}"
         if limit < quota and (quota < INFINITE or not limit) and resource not in tree.models.only_limited:
-            advice = "" if limit else "; an omitted limit is 0, write -1 for none, and pause a queue by its stopPolicy"
+            advice = "" if limit else "; omit it for none, and pause a queue by its stopPolicy"
             message = f"{subject} is below the quota ({figure(resource, quota)}){advice}"
             yield QueueProblem("LimitBelowQuota", f"{path}.limit", message)
         above = tree.terms(terms.parent).allowance(resource).limit
         if above < limit < INFINITE:
             message = f"{subject} is above that of its parent {terms.parent} ({figure(resource, above)})"
             yield QueueProblem("LimitAboveParent", f"{path}.limit", message)
+
+
+def _about_weight(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
+    quota, limit, weight = terms.allowance(GPU)
+    if GPU in terms.unweighted and not weight and quota < limit:
+        other = next(name for name in tree.children(terms.parent) if writes_weight(tree.stated_terms(name), GPU))
+        message = f"its omitted gpu weight is 0, since its sibling {other} has one: write its own, even if that is 0"
+        yield QueueProblem("WeightOmitted", f"{terms.paths[GPU]}.overQuotaWeight", message)
 
 
 def _about_units(terms: QueueTerms) -> Iterator[QueueProblem]:

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, NODE_RESOURCES
+from dra_scheduling.queues.omitted_terms import with_omitted_terms
 from dra_scheduling.queues.queue_spec import ANNOTATION_PATH, POLICY_FIELDS, QueueProblem, QueueTerms, ResourceTerms
 
 ROOT = ""
@@ -44,6 +45,7 @@ class RepairedTree:
             self.terms[name] = replace(kept[name], errors=(_DELETED,))
         problems, cuts = _detached(self.terms) if kept else (self.detached, cuts)
         self.terms.update({name: _at_top(self.terms[name], problems[name]) for name in cuts})
+        self.terms = with_omitted_terms(self.terms)
 
     def _move(self, queue: QueueTerms) -> bool:
         """Give a queue its written parent if that does no harm; return whether it was done."""
@@ -81,8 +83,10 @@ def _mended(new: QueueTerms, old: QueueTerms) -> QueueTerms:
         fields = zip(("quota", "limit", "overQuotaWeight"), old.allowance(name), allowances[name], strict=True)
         allowances[name] = ResourceTerms(*(was if f"{path}.{field}" in bad else now for field, was, now in fields))
     earlier = {one.name: one for one in old.defined if one.name in old.unmatched}
+    still_omitted = (name for name in old.unweighted if f"{new.paths.get(name)}.overQuotaWeight" in bad)
     return replace(
         new,
+        unweighted=(*new.unweighted, *still_omitted),
         parent=old.parent,
         allowances=allowances,
         paths={**new.paths, **{name: old.paths[name] for name in lost}},

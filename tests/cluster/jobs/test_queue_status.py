@@ -111,7 +111,13 @@ def test_status_metrics_and_usage_follow_the_pods(world: World, scheduler: Runni
 
     wait_until(lambda: figures(team) == ["2", "2", "3", "Valid", "OverQuota"], "the team's status")
     wait_until(lambda: figures(top) == ["2", "2", "3", "Valid"], "the parent's status")
-    assert world.api.get(QUEUES, top)["status"]["gpus"].keys() == {"fairShare", "allocated", "requested"}
+    assert world.api.get(QUEUES, top)["status"]["gpus"].keys() == {
+        "quota",
+        "limit",
+        "fairShare",
+        "allocated",
+        "requested",
+    }
     wait_until(lambda: len(world.bound_pods()) == 2, "two bound pods")
     wait_until(lambda: events() == {"ParentNotFound", "Valid", "OverQuota"}, "the team's Events")
     wait_until(lambda: team in world.api.get(USAGES, "default").get("status", {}).get("queues", {}), "recorded usage")

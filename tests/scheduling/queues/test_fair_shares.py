@@ -145,7 +145,7 @@ def test_random_trees_in_any_order_get_the_shares_of_the_rational_solver() -> No
 
 
 def test_cpu_is_in_millicores_and_memory_in_millions_of_bytes() -> None:
-    terms = QueueResource(quota=1500, limit=-1)
+    terms = QueueResource(quota=1500, over_quota_weight=0)
     tree = tree_of(queue("a", resources=QueueResources(cpu=terms, memory=terms)))
     plenty = {"cpu": 9, "memory": 10**10, "gpu": 9}
 

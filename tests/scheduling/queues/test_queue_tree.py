@@ -44,7 +44,7 @@ PROBLEMS = {
     "False InvalidSpec: unknown field `limits`": [annotated('[{"name": "fpga", "limits": 1}]')],
     "False InvalidSpec: belong in spec.resources": [annotated('[{"name": "cpu"}]')],
     "False InvalidSpec: fpga is listed twice": [queue("q", device_resources=(FPGA, FPGA))],
-    "True LimitBelowQuota: an omitted limit is 0": [queue("q", 2, limit=0)],
+    "True LimitBelowQuota: omit it for none": [queue("q", 2, limit=0)],
     "True LimitAboveParent: its parent a (2)": [queue("a", limit=2), queue("a/q", limit=3)],
     "True ChildrenAboveParent: add up to 4": [queue("q", 3), queue("q/a", 2), queue("q/b", 2)],
     "True DeviceResourceUndefined: for fpga": [annotated('[{"name": "fpga"}]')],

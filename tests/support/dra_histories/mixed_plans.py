@@ -5,11 +5,12 @@ from random import Random
 
 from dra_histories.autoscaler import FIRST_AUTOSCALED, with_autoscaler
 from dra_histories.checker.events import SMALL_SECONDS, NodeSet, QueueSet
-from dra_histories.day_two_plans import with_day_two
+from dra_histories.day_two_plans import FIRST_DAY_TWO, with_day_two
 from dra_histories.failed_starts import FIRST_UNLUCKY, with_failed_starts
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
 from dra_histories.guest_plans import FIRST_GUESTS, with_guests
 from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
+from dra_histories.namespace_plans import with_namespace_queue
 from dra_histories.plans import Plan, Step, Wish, leaves_of, random_plan, random_queues, random_steps, random_wish
 from dra_histories.rival_plans import FIRST_SHARED, crowded_plan, with_rival
 from dra_histories.service_plans import FIRST_SERVICES, serving_plan, with_placeholders, with_services
@@ -27,7 +28,8 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
     if seed >= FIRST_SERVICES:
-        return with_day_two(_beside_services(seed), seed)
+        plan = with_day_two(_beside_services(seed), seed)
+        return with_namespace_queue(plan, seed) if seed >= FIRST_DAY_TWO else plan
     if seed >= FIRST_AGED:
         return aged_plan(seed)._replace(reclaim_delay=1800.0)
     if seed >= FIRST_MODELS:

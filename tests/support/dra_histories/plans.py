@@ -92,6 +92,7 @@ class Wish(NamedTuple):
     may_evict: bool = True
     leaves_launcher: bool = False
     """The launcher of an MPIJob names no scheduler, so the second one places it."""
+    is_queued_by_namespace: bool = False
 
 
 class Step(NamedTuple):

@@ -109,6 +109,9 @@ class Outside:
         elif step.verb == "restart":
             world.note(ev.Acted(step.verb))
             world.stop_operator(step.number)
+        elif step.verb == "relabel":
+            if all(one.node for one in world.pods.values() if one.owner.wish.is_queued_by_namespace):
+                world.label_namespace(step.target)
         elif step.verb in {"collide", "reject"}:
             world.failed_starts.arm(step)
         elif step.verb in {"quota", "mistype", "correct", "branch", "edit"}:

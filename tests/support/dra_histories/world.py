@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_histories.checker import events as ev
 from dra_histories.failed_starts import FailedStarts
-from dra_histories.manifests import RACK, START, classes, node_objects
+from dra_histories.manifests import NAMESPACE, RACK, START, classes, manifest, node_objects
 from dra_histories.stage import RESERVATIONS, Stage
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.inventory.nominations import nominees_of
@@ -125,6 +125,10 @@ class World:
         for group in api.of(PodGroup):
             if any(one.uid == meta["uid"] for one in group.metadata.owner_references):
                 api.remove(group)
+
+    def label_namespace(self, queue: str) -> None:
+        labels = {"dra-scheduler.dev/queue": queue} if queue else {}
+        self.save(manifest("v1", "Namespace", NAMESPACE, {"labels": labels}))
 
     def set_node(self, node: ev.NodeSet) -> None:
         self.note(node)

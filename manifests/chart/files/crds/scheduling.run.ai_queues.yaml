@@ -23,8 +23,9 @@ spec:
       additionalPrinterColumns:
         - {name: Parent, type: string, jsonPath: .spec.parentQueue}
         - {name: Priority, type: integer, jsonPath: .spec.priority}
-        - {name: GPU-Quota, type: number, jsonPath: .spec.resources.gpu.quota}
-        - {name: GPU-Limit, type: number, jsonPath: .spec.resources.gpu.limit}
+        - {name: GPU-Quota, type: string, jsonPath: .status.gpus.quota}
+        - {name: GPU-Limit, type: string, jsonPath: .status.gpus.limit}
+        - {name: Model-Quotas, type: string, jsonPath: .status.gpus.models}
         - {name: Fair-Share, type: string, jsonPath: .status.gpus.fairShare}
         - {name: Allocated, type: string, jsonPath: .status.gpus.allocated}
         - {name: Requested, type: string, jsonPath: .status.gpus.requested}
@@ -36,7 +37,8 @@ spec:
         - {name: Message, type: string, jsonPath: '.status.conditions[?(@.type=="Valid")].message', priority: 1}
       schema:
         openAPIV3Schema:
-          description: A tenant's part of the cluster. Pods name their queue in the label kai.scheduler/queue.
+          description: A tenant's part of the cluster. Pods name their queue in the label kai.scheduler/queue, or
+            have that in their namespace's label dra-scheduler.dev/queue.
           type: object
           x-kubernetes-validations:
             - rule: '!has(self.spec) || !has(self.spec.parentQueue) || self.spec.parentQueue != self.metadata.name'
@@ -106,7 +108,7 @@ spec:
                   type: object
                   properties:
                     gpu:
-                      description: In devices. If omitted, the queue gets no GPUs.
+                      description: In devices. If omitted, the queue gets no GPUs, unless it has a quota of a model.
                       type: object
                       properties: &terms
                         quota:
@@ -116,11 +118,13 @@ spec:
                             - rule: double(self) == -1.0 || double(self) >= 0.0
                               message: must be -1 (unlimited) or at least 0
                         limit:
-                          description: The most that the queue may hold. -1 is unlimited; 0 if omitted.
+                          description: The most that the queue may hold. -1 is unlimited. If omitted, unlimited beside a
+                            quota, and otherwise 0.
                           type: number
                           x-kubernetes-validations: *amount
                         overQuotaWeight:
-                          description: The queue's weight when the surplus is divided. 0 if omitted.
+                          description: The queue's weight when the surplus is divided. If omitted it is 1, or 0 where a
+                            sibling other than default-queue writes a weight above 0.
                           type: number
                           minimum: 0
                     cpu:
@@ -234,6 +238,15 @@ spec:
                   description: The figures for GPUs as rounded decimals, for people. Programs read the quantities.
                   type: object
                   properties:
+                    quota:
+                      description: The quota in force, which may follow from the quotas by model.
+                      type: string
+                    limit:
+                      description: The limit in force.
+                      type: string
+                    models:
+                      description: The quotas by model, such as a100=4,h100=8.
+                      type: string
                     fairShare:
                       description: The fair share.
                       type: string

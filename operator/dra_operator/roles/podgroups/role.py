@@ -26,13 +26,14 @@ from dra_scheduling.jobs.members.membership import is_relay
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_kinds import watched_owners
 from dra_scheduling.model.base import UNKNOWN_FIELDS, OwnerReference
-from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.podgroups import FORMER_QUEUE_ANNOTATION, NAMED_QUEUE_ANNOTATION, PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.workload_descriptions import (
     CONFIRMED_ANNOTATION,
     DESCRIPTION_ANNOTATION,
     SURGE_ANNOTATION,
 )
+from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import KubernetesObject, read_as, write, write_value
@@ -50,8 +51,6 @@ REVIEW_SECONDS = 0.004
 WARNING = "PodGrouperWarning"
 LEFT_TO_USERS = ("queue", "markUnschedulable", "schedulingBackoff", UNKNOWN_FIELDS)
 """As in KAI, these fields of an existing group are not overwritten, but for the queue of a relabelled gang."""
-NAMED_QUEUE_ANNOTATION = "dra-scheduler.dev/named-queue"
-"""The queue that the workload named last. It tells an edit of the label from an edit of the group."""
 NO_POD = "no pod yet"
 ANNOTATIONS = (*DERIVED_ANNOTATIONS, CONFIRMED_ANNOTATION, SURGE_ANNOTATION)
 MINIMUMS = ("minMember", "minSubGroup", "subGroups")
@@ -87,7 +86,7 @@ class PodGroupsRole:
         elif isinstance(value, PodGroup):
             self._grouper.set_stored(JobKey(*value.key), value)
             self._touch([JobKey(*value.key)])
-        elif isinstance(value, OwnerObject):
+        elif isinstance(value, OwnerObject | Namespace):
             self._owner_changed(self._grouper.apply(value))
         if (owner := value.metadata.controller) and (kind := self._grouper.kind_of(owner)):
             self._watches[kind].expect()
@@ -229,6 +228,7 @@ class PodGroupsRole:
         after = _managed(wanted, self._shard_label)
         if self._is_relabelled(wanted, stored):
             after["spec"]["queue"] = after["metadata"]["annotations"][NAMED_QUEUE_ANNOTATION] = wanted.spec.queue
+            after["metadata"]["annotations"][FORMER_QUEUE_ANNOTATION] = stored.spec.queue
         patch = _merge_patch(_managed(stored, self._shard_label), after)
         if not patch or not stored.is_managed:
             return None
@@ -240,7 +240,7 @@ class PodGroupsRole:
         return await self._api.request("PATCH", POD_GROUPS.object_path(wanted.key), patch, content_type=MERGE_PATCH)
 
     def _is_relabelled(self, wanted: PodGroup, stored: PodGroup) -> bool:
-        """Whether the workload names another queue than before, while all its pods wait."""
+        """Whether the workload or its namespace names another queue than before, while all its pods wait."""
         if stored.metadata.annotations.get(NAMED_QUEUE_ANNOTATION) in {None, wanted.spec.queue}:
             return False
         members = self._grouper.members(JobKey(*wanted.key))

@@ -28,6 +28,7 @@ from dra_scheduling.model.crds.podgroups import (
 )
 from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup
+from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -53,7 +54,7 @@ def cluster_with_jobs(
     """Return the same for any objects."""
     cluster = Cluster(scheduler_names, features)
     for value in objects:
-        if isinstance(value, (JobObject, OwnerObject, Pod, *also)):
+        if isinstance(value, (JobObject, OwnerObject, Pod, Namespace, *also)):
             cluster.apply(value)
     return cluster
 

@@ -1,6 +1,7 @@
 """The common mistakes that keep jobs waiting or let them fail: in queues, extended resources and gangs."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
 from typing import get_args
 
 from dra_cli.commands.check.failure_policies import counting_jobs
@@ -26,6 +27,7 @@ from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, JobObject
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.metadata.fractions import WHOLE_GPU
+from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import Shard
 from dra_scheduling.model.slices import DeviceClass
@@ -35,7 +37,7 @@ from dra_scheduling.queues.queue_warnings import parent_warning, queue_warnings
 from dra_scheduling.queues.quota_waits import QuotaWaitCause, stored_wait
 from dra_scheduling.wire import KubernetesObject
 
-JOB_KINDS = (Pod, *get_args(JobObject | OwnerObject))
+JOB_KINDS = (Pod, Namespace, *get_args(JobObject | OwnerObject))
 
 
 async def check_queues(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
@@ -73,7 +75,8 @@ def queue_findings(
     for name in sorted({DEFAULT_QUEUE, *waiting} - {""}):
         pods = waiting.get(name, ())
         if name not in tree.objects and tree.refusal(name):
-            found.append(_of_pods(MissingQueue(name).cause, MissingQueue(name).remedy, pods))
+            by_mistake = grouped_by(pods, partial(MissingQueue.of, state.jobs)) or {MissingQueue(name): []}
+            found += (_of_pods(one.cause, one.remedy, some) for one, some in by_mistake.items())
         elif pods and (text := parent_warning(tree, name)):
             found.append(Diagnosis(Health.WARNING, text, f"name one of its children: {some_of(tree.children(name))}"))
     return found or [Diagnosis(Health.OK, f"{counted(len(tree.objects), 'Queue')}, and no pod waits for a missing one")]

@@ -19,12 +19,13 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, JobObject
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.metadata.kept_queue import kept_queue
+from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.wire import KubernetesObject
 
 K = TypeVar("K", bound=KubernetesObject)
-KINDS = (Node, Pod, Queue, NodeClaim, BindRequest, *get_args(SpeakingObject | JobObject))
+KINDS = (Node, Pod, Namespace, Queue, NodeClaim, BindRequest, *get_args(SpeakingObject | JobObject))
 
 
 class _Division(NamedTuple):

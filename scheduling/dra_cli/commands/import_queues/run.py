@@ -116,7 +116,7 @@ def _of_cluster(arguments: argparse.Namespace) -> Iterator[Manifest]:
 
 
 def _manifest(queue: Queue) -> dict[str, object]:
-    """Return the Queue with all three numbers of each resource, since an omitted limit is easily read as none."""
+    """Return the Queue with all three numbers of each resource, since KAI's scheduler reads an omitted one as 0."""
     resources = queue.spec.resources
     named = {"gpu": resources.gpu, "cpu": resources.cpu, "memory": resources.memory} if resources else {}
     spec = write_value(queue.spec) | {"resources": {name: _numbers(one) for name, one in named.items() if one}}
@@ -129,4 +129,6 @@ def _manifest(queue: Queue) -> dict[str, object]:
 
 def _numbers(terms: QueueResource | DeviceQuota) -> dict[str, float]:
     named = {"quota": terms.quota, "limit": terms.limit, "overQuotaWeight": terms.over_quota_weight}
-    return {key: int(number) if number == int(number) else number for key, number in named.items()}
+    return {
+        key: int(number) if number == int(number) else number for key, number in named.items() if number is not None
+    }

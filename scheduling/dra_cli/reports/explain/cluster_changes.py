@@ -55,7 +55,7 @@ def missing_queue(cluster: Cluster, pod: Pod) -> MissingQueue | None:
     job, queues = cluster.jobs.job_of(pod), cluster.queues
     is_known = job.queue in queues.objects or queues.elsewhere(job.queue) or queues.refusal(job.queue) is None
     is_missing = queues and not job.manager and not is_known
-    return MissingQueue(job.queue) if is_missing and not is_system_pod(pod) else None
+    return MissingQueue.of(cluster.jobs, pod) if is_missing and not is_system_pod(pod) else None
 
 
 def missing_template(cluster: Cluster, pod: Pod) -> MissingTemplate | None:
@@ -102,7 +102,7 @@ def _limits_for(trial: JobTrial, demand: Amounts) -> Iterator[Proposal]:
         if one.is_exceeded_by(demand) and path.startswith("$.spec."):
             unit, field = SPEC_UNITS.get(one.resource, NANO_PER_UNIT), "limit" if one.reason == OVER_LIMIT else "quota"
             quota, limit, _ = cluster.queues.written_terms(one.queue).allowance(one.resource)
-            # Whoever has omitted the limit wants at least the quota.
+            # Whoever lifts a limit of 0 wants at least the quota.
             least = quota if not limit and quota < INFINITE else 0
             value = -(-max(least, one.used + demand[one.resource]) // unit)
             queues[one.queue] = _raised(queues.get(one.queue) or cluster.queues.objects[one.queue], one, field, value)

@@ -37,6 +37,7 @@ from dra_scheduling.model.crds.podgroups import (
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import share_named
+from dra_scheduling.model.namespaces import NAMESPACE_QUEUE_LABEL
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import Container, NodeAffinity, Pod, PodSpec, claim_keys
@@ -62,6 +63,7 @@ class RemedyKind(StrEnum):
 
     REMOVE_GATES = "RemoveGates"
     RECREATE_PODS = "RecreatePods"
+    CORRECT_NAMESPACE = "CorrectNamespace"
     CORRECT_QUEUE = "CorrectQueue"
     CREATE_QUEUE = "CreateQueue"
     SERVE_RESOURCE = "ServeResource"
@@ -132,7 +134,15 @@ def near_queue(cluster: Cluster, missing: str) -> str:
 
 def in_near_queue(trial: JobTrial, missing: str) -> Iterator[Proposal]:
     """Yield the queue with a similar name in place of a missing one."""
-    if name := near_queue(trial.cluster, missing):
+    name, jobs = near_queue(trial.cluster, missing), trial.cluster.jobs
+    if name and jobs.has_namespace_queue(trial.lead):
+        old = trial.cluster.namespaces[trial.lead.metadata.namespace]
+        new = replace(old, metadata=replace(old.metadata, labels={**old.metadata.labels, NAMESPACE_QUEUE_LABEL: name}))
+        group = jobs.groups.get(jobs.job_of(trial.lead).key)
+        edits = _of_group(group, queue=name).edits if isinstance(group, PodGroup) else ()
+        text = f"correct the label {NAMESPACE_QUEUE_LABEL} of namespace {old.name} to {name}"
+        yield Proposal(RemedyKind.CORRECT_NAMESPACE, text, TrialChange([Edit(old, new), *edits]))
+    elif name:
         change = _with_label(trial, QUEUE_LABEL, "queue", name)
         yield Proposal(RemedyKind.CORRECT_QUEUE, f"name the queue {name} instead of {missing}", change)
 

@@ -42,6 +42,7 @@ from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
+from dra_scheduling.queues.queue_spec import limit_of
 from dra_scheduling.wire import KubernetesObject
 
 Objects = Sequence[KubernetesObject]
@@ -167,7 +168,7 @@ def _entry_for(queue: Queue, model: str, field: str) -> DeviceQuota | None:
 
 def _changed(terms: Terms, field: str, change: AmountChange) -> Terms:
     """Return the terms with one number changed, and with the other moved so that the quota is within the limit."""
-    quota, limit = (inf if one == NO_LIMIT else one for one in (terms.quota, terms.limit))
+    quota, limit = (inf if one == NO_LIMIT else one for one in (terms.quota, limit_of(terms)))
     if field == "quota":
         quota = change.applied_to(quota)
         limit = max(limit, quota)

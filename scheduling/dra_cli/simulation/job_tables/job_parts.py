@@ -21,6 +21,7 @@ from dra_scheduling.model.crds.podgroups import PodGroup, PriorityClass
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob, OwnerObject, PodTemplate
@@ -43,6 +44,7 @@ JOB_KINDS: tuple[Kind, ...] = (
     *(kind for kind in get_args(OwnerObject) if kind not in MAIN_KINDS),
     Queue,
     LocalQueue,
+    Namespace,
     ResourceClaim,
     ResourceClaimTemplate,
     DeviceClass,
@@ -142,6 +144,8 @@ class JobParts:
             self.owners.apply_pod(value)
         elif kind is Pod:
             self.owners.remove_pod(key)
+        elif kind is Namespace:
+            self.owners.set_namespace_queue(key.name, value.queue if isinstance(value, Namespace) else "")
         elif kind is PriorityClass:
             exchange(self.priority_classes, key.name, value if isinstance(value, PriorityClass) else None)
         return []

@@ -9,6 +9,7 @@ from dra_cli.simulation.job_tables.rows import HIGHEST_PRIORITY
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.membership import gang_by_owners, lone_job
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
+from dra_scheduling.jobs.owners.unnamed_queues import unnamed_queue
 from dra_scheduling.jobs.priority_classes import with_priority
 from dra_scheduling.jobs.run_time_annotations import time_terms
 from dra_scheduling.jobs.sources.kai_podgroups import job_of_group
@@ -43,7 +44,11 @@ def observed_terms(parts: JobParts, namespace: str, pod: Pod, owner: WholeJob | 
     ours = (described.queue if described else "") or lineage.terms.over(OwnerTerms.of(pod.metadata)).queue_name
     theirs = group.spec.queue if isinstance(group, VolcanoPodGroup) else ""
     theirs = theirs or parts.cluster_queue(namespace, (owner or pod).metadata.labels.get(QUEUE_NAME_LABEL, ""))
-    by_default = pod.spec.scheduler_name not in {"", KUBE_SCHEDULER_NAME} and parts.find(Queue, "", DEFAULT_QUEUE)
+    names_scheduler = pod.spec.scheduler_name not in {"", KUBE_SCHEDULER_NAME}
+    is_unnamed = not (group.spec.queue if isinstance(group, PodGroup) else ours)
+    if names_scheduler and is_unnamed and (unnamed := unnamed_queue(pod, lineage)) != DEFAULT_QUEUE:
+        ours = unnamed
+    by_default = names_scheduler and parts.find(Queue, "", DEFAULT_QUEUE)
     # Only in our Queues does a kind have a default class, and a high priority keep a job within its quota.
     is_ours = not theirs and bool(ours or by_default)
     alone = lone_job(pod, lineage if is_ours else replace(lineage, default_class=""), parts.priority_classes)

@@ -16,6 +16,7 @@ from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL, Prio
 from dra_scheduling.model.crds.queues import NO_LIMIT, Queue, QueueResource, QueueResources
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.provisioning import nominated_nodeclaim
+from dra_scheduling.queues.queue_spec import limit_of
 from dra_scheduling.wire import write
 
 LEAST_GPUS = 8.0
@@ -126,7 +127,7 @@ def queue_sample(snapshot: Snapshot, queue: str = "") -> str:
     old = queues.get(name, Queue(ObjectMeta(name=name)))
     resources = old.spec.resources or QueueResources()
     gpu = resources.gpu or QueueResource(limit=NO_LIMIT, over_quota_weight=1)
-    quota, limit = (one if one == NO_LIMIT else max(2 * one, LEAST_GPUS) for one in (gpu.quota, gpu.limit))
+    quota, limit = (one if one == NO_LIMIT else max(2 * one, LEAST_GPUS) for one in (gpu.quota, limit_of(gpu)))
     spec = replace(old.spec, resources=replace(resources, gpu=replace(gpu, quota=quota, limit=limit)))
     metadata = ObjectMeta(name=name, labels=old.metadata.labels, annotations=old.metadata.annotations)
     text = StringIO()

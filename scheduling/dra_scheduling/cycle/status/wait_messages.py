@@ -137,7 +137,7 @@ def wait_message(
     """Return the message of the pod's condition `PodScheduled`."""
     pod, reason = outcome.pod, outcome.reasons[0].reason if outcome.reasons else ""
     if reason == NO_QUEUE:
-        mistake = in_other_shard(cluster, pod, other_shard) or MissingQueue(cluster.jobs.job_of(pod).queue)
+        mistake = in_other_shard(cluster, pod, other_shard) or MissingQueue.of(cluster.jobs, pod)
         return shortened(str(mistake), LONGEST_MESSAGE)
     named = partial(cluster.jobs.named, namespace=pod.metadata.namespace, reason=reason)
     if not isinstance(outcome, Refused):

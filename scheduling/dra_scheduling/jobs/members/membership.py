@@ -22,6 +22,7 @@ from dra_scheduling.jobs.job import (
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.jobs.owners.owner_kinds import family_of, is_cleanup, is_vital, labelled_family, owner_kind
+from dra_scheduling.jobs.owners.unnamed_queues import unnamed_queue
 from dra_scheduling.jobs.priority_classes import class_name, names_priority
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds import podgroups
@@ -217,12 +218,12 @@ def _without_gang(pod: Pod, lineage: Lineage, terms: OwnerTerms) -> Membership |
     owner, meta = lineage.subject, pod.metadata
     if (family := labelled_family(meta)) is not None and (application := family.application(pod, terms)):
         return Membership(JobKey(meta.namespace, application), GroupSource.MEMORY, place=MemberPlace(gang=application))
-    # Such a group only orders attempts and victims within a queue. Pods that name no queue stay as cheap as they were.
-    if not terms.queue:
+    # Such a group only orders attempts and victims within a queue. Pods without a queue stay as cheap as they were.
+    if owner is None or lineage.kind.grouped_by is not GroupedBy.OWNER:
         return None
-    if owner is not None and lineage.kind.grouped_by is GroupedBy.OWNER:
-        return Membership(group_key(meta.namespace, owner), GroupSource.MEMORY, owner)
-    return None
+    if not terms.queue and (terms.project or unnamed_queue(pod, lineage) == podgroups.DEFAULT_QUEUE):
+        return None
+    return Membership(group_key(meta.namespace, owner), GroupSource.MEMORY, owner)
 
 
 def lone_job(pod: Pod, lineage: Lineage, classes: Mapping[str, PriorityClass]) -> Job:
@@ -234,7 +235,7 @@ def lone_job(pod: Pod, lineage: Lineage, classes: Mapping[str, PriorityClass]) -
         key=JobKey(meta.namespace, meta.name, LONE_POD),
         uid=meta.uid,
         created=meta.creation_timestamp,
-        queue=terms.queue_name or podgroups.DEFAULT_QUEUE,
+        queue=terms.queue_name or unnamed_queue(pod, lineage),
         priority=pod.spec.priority if named is None else named.value,
         names_priority=names_priority(pod, terms, classes),
         preemptibility=terms.preemptibility,

@@ -8,8 +8,9 @@ from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
-from dra_scheduling.basics.mappings import move_member, remove_member
+from dra_scheduling.basics.mappings import exchange, move_member, remove_member
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT
 from dra_scheduling.jobs.families.family import TRAIN, GroupedBy, OwnerKind
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
@@ -45,7 +46,7 @@ class OwnerKey(NamedTuple):
 
 
 class Lineage(msgspec.Struct, frozen=True, kw_only=True):
-    """What the owners of a pod say about it.
+    """What the owners of a pod, and its namespace, say about it.
 
     `subject` is the owner that decides about the group, and `kind` its entry. `unseen` is an owner that could make the
     pod part of a gang and that is not known. `top` is the last owner that the references lead to. `created` is
@@ -61,6 +62,7 @@ class Lineage(msgspec.Struct, frozen=True, kw_only=True):
     created: str = ""
     is_top_unseen: bool = False
     """Whether `top` is a Deployment or CronJob that is not known, and might name a queue."""
+    namespace_queue: str = ""
 
 
 NO_LINEAGE = Lineage()
@@ -109,12 +111,14 @@ class OwnerIndex:
         self._families: dict[tuple[str, OwnerReference], _Family] = {}
         self._family_of: dict[ObjectKey, _Family] = {}
         self._readers: dict[OwnerKey, set[OwnerReference]] = {}
+        self._of_namespaces: dict[str, Lineage] = {}
+        """For each namespace that has a queue, the lineage of its pods without an owner."""
 
     def lineage(self, pod: Pod) -> Lineage:
         """Return the lineage of a pod, which need not have been applied."""
         controller = pod.metadata.controller
         if controller is None:
-            return NO_LINEAGE
+            return self._of_namespaces.get(pod.metadata.namespace, NO_LINEAGE)
         family = self._families.get((pod.metadata.namespace, controller))
         return self._walk(pod.metadata.namespace, controller)[0] if family is None else family.lineage
 
@@ -141,7 +145,7 @@ class OwnerIndex:
                 return family.lineage
             self.remove_pod(key)
         if controller is None:
-            return NO_LINEAGE
+            return self._of_namespaces.get(key.namespace, NO_LINEAGE)
         family = self._families.get((key.namespace, controller))
         if family is None:
             family = self._families[key.namespace, controller] = _Family(key.namespace, controller)
@@ -192,6 +196,20 @@ class OwnerIndex:
             terms, created = OwnerTerms.of(meta), meta.creation_timestamp
             self._owners[name] = _Owner(meta.uid, parent_of(meta), terms, times, replicas, created)
         return self._retrace(name, was_known=was_known)
+
+    def namespace_queue(self, namespace: str) -> str:
+        """Return the queue of a namespace, empty if it has none."""
+        return self._of_namespaces.get(namespace, NO_LINEAGE).namespace_queue
+
+    def set_namespace_queue(self, namespace: str, queue: str) -> bool:
+        """Take over the queue of a namespace; return whether that changes the lineage of its pods."""
+        if queue == self.namespace_queue(namespace):
+            return False
+        exchange(self._of_namespaces, namespace, Lineage(namespace_queue=queue) if queue else None)
+        for family in self._families.values():
+            if family.namespace == namespace:
+                family.lineage = replace(family.lineage, namespace_queue=queue)
+        return True
 
     def set_relay(self, key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
         """Take over the metadata of a relay, or with None forget it; return the pods whose lineage has changed."""
@@ -262,6 +280,7 @@ class OwnerIndex:
             top=owners[-1],
             created=created,
             is_top_unseen=is_top_unseen,
+            namespace_queue=self.namespace_queue(namespace),
         )
         return lineage, tuple(chain), times
 

@@ -17,6 +17,10 @@ LAST_START_ANNOTATION = "kai.scheduler/last-start-timestamp"
 PREEMPTIBLE, NON_PREEMPTIBLE, SEMI_PREEMPTIBLE = "preemptible", "non-preemptible", "semi-preemptible"
 PREEMPTIBILITIES = (PREEMPTIBLE, NON_PREEMPTIBLE, SEMI_PREEMPTIBLE)
 DEFAULT_QUEUE = "default-queue"
+NAMED_QUEUE_ANNOTATION = "dra-scheduler.dev/named-queue"
+"""On a derived group: the queue that its labels gave last. It tells an edit of a label from an edit of the group."""
+FORMER_QUEUE_ANNOTATION = "dra-scheduler.dev/former-queue"
+"""On a derived group that has followed a label: its queue until then, in which a pod may just have been bound."""
 DEFAULT_STALENESS_SECONDS = 60.0
 MANAGED_BY = {"app.kubernetes.io/managed-by": "dra-scheduler"}
 

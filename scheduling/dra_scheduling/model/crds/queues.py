@@ -18,11 +18,11 @@ BY_NAMESPACE, BY_LABEL = "Namespace", "Label"
 
 
 class QueueResource(Value, frozen=True):
-    """A queue's terms for one resource. -1 is unlimited, and an omitted field is 0, as in KAI."""
+    """A queue's terms for one resource. -1 is unlimited. None is an omitted field, which differs from a written 0."""
 
     quota: float = 0.0
-    limit: float = 0.0
-    over_quota_weight: float = 0.0
+    limit: float | None = None
+    over_quota_weight: float | None = None
 
 
 class QueueResources(Value, frozen=True):
@@ -78,6 +78,10 @@ class ShownGPUs(Value, frozen=True):
     requested: str = ""
     setting: str = ""
     """The scheduler's `DRA_GPU`, unless that is the default."""
+    quota: str = ""
+    limit: str = ""
+    models: str = ""
+    """The quotas by model, such as `a100=4,h100=8`."""
 
 
 class UserUsage(Value, frozen=True):

@@ -32,4 +32,9 @@ def test_the_whole_job_starts_with_each_remedy():
             seen[remedy["kind"]] += not wait["isForNextPod"]
 
     # A Job is no service. `test_rollouts.py` and `test_explain_services.py` follow those remedies.
-    assert set(+seen) == set(RemedyKind) - {RemedyKind.ALLOW_UNAVAILABLE, RemedyKind.BORROW}
+    # Nor has it a namespace's queue, which `test_explain_queues.py` corrects.
+    assert set(+seen) == set(RemedyKind) - {
+        RemedyKind.ALLOW_UNAVAILABLE,
+        RemedyKind.BORROW,
+        RemedyKind.CORRECT_NAMESPACE,
+    }

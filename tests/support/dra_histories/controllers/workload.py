@@ -91,7 +91,10 @@ class Workload:
     @property
     def named_queue(self) -> str:
         """The queue that its objects name. A pod that named one would be no guest."""
-        return "" if self.wish.source == GUEST or self.wish.queue == ev.DEFAULT_QUEUE else self.wish.queue
+        wish = self.wish
+        return (
+            "" if wish.source == GUEST or wish.queue == ev.DEFAULT_QUEUE or wish.is_queued_by_namespace else wish.queue
+        )
 
     @property
     def top_labels(self) -> dict[str, str]:
@@ -210,6 +213,9 @@ class Workload:
         meta["ownerReferences"] = [reference(owner)] if owner else []
         meta = self.kueue.marked(made, meta) if self.kueue else meta
         spec = {**template["spec"], "priority": VALUES[self.wish.priority]}
+        if self.wish.is_queued_by_namespace:
+            # The pod is stored under any label, and waits when that is corrected.
+            self.world.after(0, lambda: self.world.label_namespace(self.wish.queue))
         made = made._replace(is_broken=made.revision in self._broken)
         pod = LivePod(made, self, ObjectKey(self.namespace, made.pod), index)
         return pod, self.world.create(pod, manifest("v1", "Pod", made.pod, meta, spec=spec))
