@@ -102,8 +102,8 @@ def _about_models(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
     is_left_out = models and not any(name in terms.paths or terms.allowance(name).quota for name in models)
     if is_left_out and 0 < terms.allowance(GPU).quota < INFINITE:
         message = (
-            f"its gpu quota protects nothing on {in_short(models, SHOWN_NAMES)}, of which other queues have quotas; "
-            "write its own, even if that is 0"
+            f"its gpu quota protects no preemptible pod on {in_short(models, SHOWN_NAMES)}, "
+            "of which other queues have quotas; write its own, even if that is 0"
         )
         yield QueueProblem("NoQuotaOfModels", terms.paths.get(GPU, "$.spec"), message)
 

@@ -123,4 +123,4 @@ def test_check_warns_if_quotas_by_model_leave_a_queue_out(theirs, own, warns):
 
     said = dra("check", "-", "-o", "json", text=as_list([queue, other])).out
 
-    assert ("its gpu quota protects nothing on l4" in said) == warns
+    assert ("its gpu quota protects no preemptible pod on l4" in said) == warns
