@@ -29,6 +29,7 @@ class Member:
     is_leaving: bool = False
     created_at: float = 0.0
     assumed_at: float = inf
+    assumed_on: str = ""
     is_overdue: bool = False
     is_ready: bool = False
     run: tuple[float, float] = (inf, inf)
@@ -200,6 +201,7 @@ class Books:
                 del self.rollouts[event.workload]
             case ev.Assumed():
                 self.pods[event.pod].assumed_at, self.pods[event.pod].is_overdue = self.now, event.is_overdue
+                self.pods[event.pod].assumed_on = event.node
             case ev.Nominated():
                 pod = self.pods[event.pod]
                 pod.is_nominated, pod.nomination = bool(event.node), (self.now, event.node or pod.nomination[1])

@@ -25,7 +25,8 @@ class Claim(NamedTuple):
         if self.pods:
             return not self.pods.isdisjoint(gone)
         left, minimum = [one for one in self.gang.running if one not in gone], dict(self.members)
-        return not has(left, minimum) or gpus(core_of(left, minimum)) > self.gpus
+        has_lost = len(left) < len(self.gang.running)
+        return has_lost and (not has(left, minimum) or gpus(core_of(left, minimum)) > self.gpus)
 
 
 Choice = frozenset[Claim]

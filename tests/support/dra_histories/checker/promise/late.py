@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, ask_of
-from dra_histories.checker.books import Books, Gang, Member, gpus
+from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus
 from dra_histories.checker.exemptions import troubled_nodes
 from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, overrun_at
 from dra_histories.checker.promise.grants import Grants
@@ -58,12 +58,17 @@ def room_behind_earlier_jobs(
     }
     waiting = {gang: [one for one in gang.members if not (one.node or one.is_nominated)] for gang in reserved.values()}
     asks = (ask_of(books, gang) or Ask(gang, [gpus(pods)]) for gang, pods in waiting.items())
-    earlier = {one.gang: sum(one.sizes) for one in asks if is_within_quota(books, quotas, one)}
+    earlier = {one.gang: sum(one.sizes) for one in asks if is_within_quota(books, quotas, one) or _needs_none(one)}
     first = [amount for gang, amount in earlier.items() if gang.workload.queue == ask.job.queue]
     if not is_within_quota(books, quotas, ask._replace(sizes=[*ask.sizes, *first]), own):
         return None
     closed = [*(node for node, gang in reserved.items() if gang in earlier), *troubled_nodes(books)]
     return Room(books, ask, own, closed, leaving, [one for gang in earlier for one in waiting[gang]])
+
+
+def _needs_none(ask: Ask) -> bool:
+    """Whether the job is non-preemptible and asks for no GPUs. No queue here has a quota of CPUs."""
+    return not sum(ask.sizes) and ask.job.priority >= NON_PREEMPTIBLE
 
 
 def _is_earlier(books: Books, one: Gang, other: Gang) -> bool:

@@ -228,6 +228,9 @@ class Decision:
         reserved = {node: gang for node, gang in books.reserving.items() if gang is not self.gang}
         closed = {*reserved, *troubled_nodes(books)} - promised
         room = Room(books, self._ask._replace(sizes=sizes), self._own, closed, self._others)
+        for pod in (one for one in books.pods.values() if one.assumed_on and not one.node):
+            # The scheduler may know of the other scheduler's decision, from a claim or a nomination.
+            room.keep(pod.assumed_on, pod.made.gpus)
         for pod in self._displaced_by_others():
             room.keep(pod.nomination[1], max(pod.made.gpus - self._promised_to_others(pod.nomination[1]), 0))
         for node in () if self.is_within_quota else promised & reserved.keys():
