@@ -23,6 +23,7 @@ from dra_scheduling.model.crds.queues import (
     Queue,
     QueueResource,
     QueueSpec,
+    is_omitted,
 )
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, DeviceResource
 from kube_cel import admission_problem
@@ -141,14 +142,14 @@ def terms_of(queue: Queue) -> QueueTerms:
         max_run_time=_run_time(spec.max_run_time),
         errors=(*errors, *_runtime_errors(queue), *_policy_errors(spec)),
         unmatched=tuple(queue.metadata.annotations.get(UNMATCHED_MODELS, "").splitlines()),
-        unweighted=tuple(name for name, (_, entry) in written.items() if entry.over_quota_weight is None),
-        omits_gpu_limit=GPU in written and written[GPU][1].limit is None,
+        unweighted=tuple(name for name, (_, entry) in written.items() if is_omitted(entry.over_quota_weight)),
+        omits_gpu_limit=GPU in written and is_omitted(written[GPU][1].limit),
     )
 
 
 def limit_of(written: QueueResource | DeviceQuota) -> float:
     """Return the limit. An omitted one is no limit beside a quota, and otherwise 0, as in KAI."""
-    if written.limit is None:
+    if is_omitted(written.limit):
         return NO_LIMIT if written.quota else 0.0
     return written.limit
 
@@ -164,7 +165,7 @@ def _allowance(resource: str, written: QueueResource | DeviceQuota) -> ResourceT
     if not (most == NO_LIMIT or most >= 0):
         # Read as 0, an invalid limit would void the quota.
         limit = quota
-    return ResourceTerms(quota, limit, NANO_PER_UNIT if weight is None else exact(weight))
+    return ResourceTerms(quota, limit, NANO_PER_UNIT if is_omitted(weight) else exact(weight))
 
 
 def _device_quotas(queue: Queue) -> tuple[list[tuple[str, DeviceQuota]], list[QueueProblem]]:
@@ -212,7 +213,7 @@ def _number_errors(path: str, written: QueueResource | DeviceQuota) -> Iterator[
         if number != NO_LIMIT and not (isfinite(number) and number >= 0):
             yield _invalid(f"{path}.{field}", f"expected -1 (unlimited) or at least 0, got {number:g}")
     weight = written.over_quota_weight
-    if weight is not None and not (isfinite(weight) and weight >= 0):
+    if not (isfinite(weight) and weight >= 0):
         yield _invalid(f"{path}.overQuotaWeight", f"expected at least 0, got {weight:g}")
 
 

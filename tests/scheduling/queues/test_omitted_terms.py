@@ -1,10 +1,14 @@
 """A Queue with only a quota is whole, and a written 0 stays 0."""
 
+import copy
+
+import msgspec
 import pytest
 
 from dra_cases.queue_tables import table_of, tree_of
-from dra_scheduling.model.crds.queues import QueueStatus
+from dra_scheduling.model.crds.queues import QueueResource, QueueStatus
 from dra_scheduling.queues.amounts import INFINITE
+from dra_scheduling.queues.queue_spec import limit_of
 from dra_scheduling.queues.queue_status import figures_of, queue_status
 from dra_scheduling.queues.queue_warnings import queue_warnings
 from dra_scheduling.wire import read, write
@@ -84,3 +88,11 @@ def test_kubectl_shows_the_terms_in_force(fields, shown):
     gpus = queue_status(figures, QueueStatus(), "").gpus
 
     assert (gpus.quota, gpus.limit, gpus.models) == shown
+
+
+def test_programs_read_omitted_numbers_as_0_and_they_stay_omitted():
+    terms = copy.deepcopy(QueueResource(quota=4))
+    again = msgspec.json.decode(msgspec.json.encode(terms), type=QueueResource)
+
+    assert (terms.limit + 1, terms.over_quota_weight * 2) == (1, 0)
+    assert [limit_of(one) for one in (terms, again, QueueResource(quota=4, limit=0.0))] == [-1, -1, 0]

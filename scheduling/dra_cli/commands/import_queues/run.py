@@ -17,7 +17,7 @@ from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBILITY_LABEL, PREEMPTIBLE
-from dra_scheduling.model.crds.queues import DeviceQuota, Queue, QueueResource
+from dra_scheduling.model.crds.queues import DeviceQuota, Queue, QueueResource, is_omitted
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.queues.queue_spec import terms_of
 from dra_scheduling.wire import InvalidObjectError, read_as, write, write_value
@@ -130,5 +130,5 @@ def _manifest(queue: Queue) -> dict[str, object]:
 def _numbers(terms: QueueResource | DeviceQuota) -> dict[str, float]:
     named = {"quota": terms.quota, "limit": terms.limit, "overQuotaWeight": terms.over_quota_weight}
     return {
-        key: int(number) if number == int(number) else number for key, number in named.items() if number is not None
+        key: int(number) if number == int(number) else number for key, number in named.items() if not is_omitted(number)
     }

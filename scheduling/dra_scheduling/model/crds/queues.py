@@ -1,5 +1,7 @@
 """Queues (scheduling.run.ai/v2, with KAI's fields) and the record of their past usage."""
 
+from math import copysign
+
 from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.slices import DeviceSelector
@@ -17,12 +19,21 @@ STOP_POLICIES = (NO_STOP, HOLD, HOLD_AND_DRAIN)
 BY_NAMESPACE, BY_LABEL = "Namespace", "Label"
 
 
+OMITTED = -0.0
+"""An omitted number. Programs read it as 0, and its sign tells it from a written 0."""
+
+
+def is_omitted(number: float) -> bool:
+    """Whether the number is `OMITTED`."""
+    return number == 0 and copysign(1, number) < 0
+
+
 class QueueResource(Value, frozen=True):
-    """A queue's terms for one resource. -1 is unlimited. None is an omitted field, which differs from a written 0."""
+    """A queue's terms for one resource. -1 is unlimited."""
 
     quota: float = 0.0
-    limit: float | None = None
-    over_quota_weight: float | None = None
+    limit: float = OMITTED
+    over_quota_weight: float = OMITTED
 
 
 class QueueResources(Value, frozen=True):
