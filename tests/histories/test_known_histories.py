@@ -217,3 +217,11 @@ def test_a_surge_replica_stays_one_although_the_old_replica_was_created_anew_aft
     steps = stop(100, "Hold"), Step(150, "roll", "serve"), loss, stop(300, "None")
 
     assert judged(plan([4], [service], *steps, queues=[ev.QueueSet("a", 2)]))[1] == []
+
+
+def test_a_leader_gets_its_workers_although_a_rollout_has_begun_while_it_started():
+    service = Wish("serve", "LWS", "a", priority="build", size=2, is_staged=True, warm_up=100, surge=1)
+    history, found = judged(plan([4], [service], Step(5, "roll", "serve"), queues=[ev.QueueSet("a", 2)]))
+
+    assert found == []
+    assert min(time for time, one in history if isinstance(one, ev.Bound) and one.pod == "serve-0-1") == 100

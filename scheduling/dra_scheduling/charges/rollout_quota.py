@@ -51,10 +51,11 @@ class RolloutQuota:
                 self._uses[service] = self._summed(rollout)
                 self._to_come += self._uses[service].to_come
         key, own = (queue, resource), self._jobs.services.replica_of(pod)
-        if own is None or not self._charges.protection.is_surge(pod):
+        if own is None or own.service not in self._uses:
             return self._to_come[key]
         protected, cohorts, to_come = self._uses[own.service]
-        return self._to_come[key] - to_come[key] + cohorts[own.cohort][key] - protected[key]
+        unprotected = cohorts[own.cohort][key] - protected[key] if self._charges.protection.is_surge(pod) else 0
+        return self._to_come[key] - to_come[key] + unprotected
 
     def _charged(self, keys: Iterable[ObjectKey]) -> None:
         for pod in self._jobs.rollouts.pods(keys):
