@@ -152,7 +152,7 @@ class Election:
         return leases_path(self._namespace)
 
     def move_to(self, namespace: str) -> None:
-        """Compete for the Lease in this namespace from the next attempt on. A leader elsewhere steps back at once."""
+        """Compete for the Lease in this namespace after a pause. A leader elsewhere steps back at once."""
         self._next_namespace = namespace
         if namespace != self._namespace:
             self._leadership.step_back()
@@ -168,6 +168,9 @@ class Election:
         while True:
             if self._next_namespace != self._namespace:
                 self._move()
+                # The leader of the former namespace may not have seen the move yet.
+                await asyncio.sleep(self._seconds * RENEW_PART)
+                continue
             started = self._clock()
             try:
                 async with asyncio.timeout(self._seconds * RENEW_PART / 2):

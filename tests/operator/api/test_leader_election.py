@@ -311,12 +311,15 @@ async def test_a_leader_that_moves_steps_back_at_once_and_waits_for_the_lease_th
     visitor = world.two
     visitor.election.move_to("elsewhere")
     await visitor.turn()
+    assert not visitor.is_leading, "the leader of the former namespace needs time to step back"
+    await visitor.turn()
     await world.one.turn()
     assert (visitor.is_leading, world.one.is_leading) == (True, True)
 
     visitor.election.move_to("system")
     assert not visitor.is_leading
-    await visitor.turn()
+    for _ in range(2):
+        await visitor.turn()
     assert not visitor.is_leading
 
     await world.one.election.release()
