@@ -98,13 +98,13 @@ class EvictedPods:
         # The time of deletion is the end of the grace period.
         began = now if is_fresh else min(seconds_of(pod.metadata.deletion_timestamp) - pod.grace_seconds, now)
         time, places = time_of(began // 1), events.victim_annotations(pod)
-        owner, group = (places.get(name, "") for name in (events.VICTIM_OWNER, events.VICTIM_GROUP))
+        owner, group = (places.get(name, "")[:LONGEST_MESSAGE] for name in (events.VICTIM_OWNER, events.VICTIM_GROUP))
         eviction = PastEviction(
             time=time,
             until=time,
-            reason=reason,
+            reason=reason[:LONGEST_MESSAGE],
             message=message[:LONGEST_MESSAGE],
-            made_room_for=self._name_of(preemptor) if preemptor else "",
+            made_room_for=self._name_of(preemptor)[:LONGEST_MESSAGE] if preemptor else "",
             preemptor=str(preemptor or ""),
             pods=(EvictedPod(name=pod.key.name, uid=uid, node=pod.spec.node_name, owner=owner, group=group),),
         )

@@ -248,3 +248,10 @@ async def test_the_loop_sees_only_its_spec_come_and_go_and_the_history_outlasts_
             (ObjectChanged, ()),
             (ObjectRemoved, ()),
         ]
+
+
+@on_virtual_clock
+async def test_the_name_of_a_preemptor_cannot_fill_its_victims_record():
+    async with replica() as one:
+        one.see(pod("urgent-0", "x" * 100_000), promise(pod("a")), deleted(pod("a")))
+        assert [len(past.made_room_for) for past in await one.history()] == [512]
