@@ -21,7 +21,8 @@ class Listing(NamedTuple):
     """What a command has found.
 
     `items` are the records of JSON by name, and `blocks_of` shows some of them to people. `notes` follow those, or
-    `nothing` stands for both. Where `is_single`, JSON is the only item instead of a list.
+    `nothing` stands for both. Where `is_single`, JSON is the only item instead of a list. A `failure` is raised
+    once all that is printed.
     """
 
     items: Mapping[str, Item]
@@ -29,6 +30,7 @@ class Listing(NamedTuple):
     notes: Sequence[Block] = ()
     nothing: Sequence[Block] = ("none",)
     is_single: bool = False
+    failure: UnusableInputError | None = None
 
     @property
     def blocks(self) -> Sequence[Block]:
@@ -71,6 +73,8 @@ def run_listing(
     items = list(listing.items.values())
     emit(items[0] if listing.is_single else items, listing.blocks, arguments.output, sys.stdout)
     raise_if_any(snapshot.problems)
+    if listing.failure is not None:
+        raise listing.failure
     return DONE
 
 

@@ -179,4 +179,4 @@ def test_explain_answers_for_what_is_gone(name, is_known):
     ended = dra("explain", name, "-n", "a", "-f", "-", "--now", NOW, "-o", "table", text=as_list([write(history())]))
 
     line = "Evicted 7d ago, at 2025-12-25T12:00:00Z, for Job b/train (Reclaim). Pods: web-1."
-    assert (line in ended.out, ended.code == 0) == (is_known, is_known)
+    assert (line in ended.out, ended.code) == (is_known, 2)

@@ -66,7 +66,9 @@ def _listing(snapshot: Snapshot) -> Listing:
     namespace = own or (None if arguments.all_namespaces else arguments.namespace or snapshot.namespace)
     try:
         return _with_history(snapshot, *_of_existing(snapshot, name, namespace))
-    except UnusableInputError:
+    except UnusableInputError as error:
+        # Programs tell by the exit status that it is gone.
+        failure = error
         homes = {namespace} if namespace else {key.namespace for key in snapshot.by_key(EvictionRecord)}
         keys = (ObjectKey(one, name) for one in homes if name)
         found = {key: some for key in keys if (some := history_of(snapshot, partial(means, arguments.what), key))}
@@ -75,7 +77,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     ((key, history),) = found.items()
     title = f"{arguments.what} {key}"
     gone = _single(title, {"workload": title, "summary": "gone", "pods": []}, [f"Nothing is left of {title}."])
-    return _with_history(snapshot, gone, history)
+    return _with_history(snapshot, gone, history)._replace(failure=failure)
 
 
 def _exists(snapshot: Snapshot, name: str, namespace: str | None) -> bool:
