@@ -65,6 +65,9 @@ def partial_job(cluster: Cluster, pod: Pod) -> MissingGang | None:
     job = cluster.jobs.batch_job_of(pod)
     if job is None or (hint := missing_gang(cluster.jobs, pod, job)) is None:
         return None
+    # The group's counts spare a walk over a large Job for each of its waiting pods.
+    if (group := cluster.jobs.group_of(pod)) is not None and cluster.is_pending(pod):
+        return hint if any(cluster.jobs.tally(group).counts.values()) else None
     pods = [one for one in map(cluster.pod, cluster.jobs.pods_of_batch_job(job.key)) if one and not one.is_finished]
     is_placed = any(cluster.placements.is_committed(one.key) and not one.metadata.is_deleting for one in pods)
     return hint if is_placed and any(map(cluster.is_pending, pods)) else None
