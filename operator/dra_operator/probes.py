@@ -45,7 +45,10 @@ class HttpServer:
             await site.start()
         except OSError as error:
             await self.stop()
-            raise AddressInUseError(f"DRA_HTTP_ADDRESS={self._host}:{self._port}: {error.strerror}") from error
+            remedy = "if another operator runs on this machine, choose another port, or 0 for any"
+            raise AddressInUseError(
+                f"DRA_HTTP_ADDRESS={self._host}:{self._port}: {error.strerror}; {remedy}"
+            ) from error
         _log.info("serving /healthz, /readyz and /metrics", address=self.address)
 
     async def stop(self) -> None:

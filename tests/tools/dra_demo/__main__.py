@@ -134,7 +134,7 @@ def _leave_empty(screen: Screen, add_ons: Sequence[AddOn]) -> int:
     with ExitStack() as stack:
         plane = _started_plane(stack, screen, keeps=True)
         looks = _furnish(plane, screen, add_ons, keeps=True)
-        screen.heading("The scheduler is not installed yet: go on with docs/start/tutorial.md")
+        screen.heading("The scheduler is not installed yet: go on with the README, or docs/start/tutorial.md")
         _say_how_to_look_around(screen, plane, (), ("dra doctor --pre", "dra devices", *looks), keeps=True)
         stack.pop_all()
     return 0

@@ -140,6 +140,10 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     table = Table(headers=("PODS", "STATE"), rows=tuple((first_of(some), state) for state, some in by_state.items()))
     if not pending:
         keys, lines = _warnings(cluster, pods)
+        waiting = (pod for pod in pods if not (pod.spec.node_name or pod.is_finished))
+        if any(pod.spec.scheduler_name not in cluster.scheduler_names for pod in waiting):
+            name = min(cluster.scheduler_names)
+            lines.append(f"To schedule it here, set schedulerName: {name} in its pods, or let its namespace opt in.")
         return _single(title, {**item, **keys}, [f"{title}: {summary}", *lines, table])
     reported = (pod for pod in pending if written_reason([pod]))
     chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)

@@ -44,6 +44,7 @@ def test_both_commands_name_another_scheduler_and_agree_on_its_pending_pods(node
     gangs, explained = said("gangs", objects), said("explain workload w", objects)
 
     assert f"{pending} of 2 pods pending; its pods are left to default-scheduler" in explained
+    assert ("set schedulerName: dra-scheduler" in explained) == bool(pending)
     assert f" 2 {2 - pending} {pending} OtherScheduler" in gangs
     assert "its pods are left to default-scheduler" in gangs
     assert "not decided" not in gangs
