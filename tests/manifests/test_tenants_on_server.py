@@ -89,6 +89,11 @@ def new(kind: str, labels: Json) -> Json:
     return merged(OBJECTS[kind], {"metadata": {"name": next(NAMES), "labels": labels}})
 
 
+def pod_group(metadata: Json | None = None, **spec: str) -> Json:
+    kind = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup"}
+    return kind | {"metadata": {"name": next(NAMES), **(metadata or {})}, "spec": spec}
+
+
 def refusal(client: ApiClient, body: Json) -> str:
     try:
         client.apply(body)
@@ -132,6 +137,19 @@ def test_the_policy_holds_for_those_who_may_write_pod_groups(writer: ApiClient, 
     assert "may not use" in refusal(writer, group | {"spec": {"queue": "other"}})
     assert not refusal(writer, group | {"spec": {"queue": "own"}})
     assert "cannot be changed" in refusal(writer, group | {"spec": {"queue": "own", "preemptibility": "preemptible"}})
+
+
+@pytest.mark.parametrize("note", ["former-queue", "named-queue"])
+def test_only_the_role_notes_the_queues_that_a_group_had(admin: Administrator, writer: ApiClient, note: str) -> None:
+    role = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_service_account(OPERATOR_NAMESPACE, "dra-podgroups"))
+    group = pod_group(queue="own")
+    noted = merged(group, {"metadata": {"annotations": {f"dra-scheduler.dev/{note}": "default-queue"}}})
+
+    assert "only the role podgroups" in refusal(writer, noted)
+    assert not refusal(writer, group)
+    assert "only the role podgroups" in refusal(writer, noted)
+    assert not refusal(role, noted)
+    assert not refusal(writer, merged(noted, {"metadata": {"labels": {"app": "web"}}}))
 
 
 @pytest.mark.parametrize("where", ["job", "template", "nowhere"])
@@ -283,8 +301,38 @@ def test_without_shared_queues_a_pod_needs_a_queue_of_its_own_or_of_its_namespac
     wait_until(lambda: "may not use" in refusal(tenant, new("Pod", {QUEUE: "default-queue"})), "the stricter policy")
     assert not refusal(tenant, new("Pod", {QUEUE: "own"}))
     assert not refusal(tenant, new("Pod", {}))
+    on_node = {"spec": {"nodeName": "worker"}}
+    assert "need the label" in refusal(tenant, merged(new("Pod", {}), on_node))
+    assert not refusal(tenant, merged(new("Pod", {QUEUE: "own"}), on_node))
 
     admin.run("kubectl label --overwrite namespace default dra-scheduler.dev/queue=")
 
     wait_until(lambda: "need the label" in refusal(tenant, new("Pod", {})), "the empty label to count")
     assert not refusal(tenant, merged(new("Pod", {}), {"spec": {"schedulerName": "default-scheduler"}}))
+
+
+def test_with_a_label_of_its_own_the_policy_checks_the_queue_of_the_namespace(
+    admin: Administrator, tenant: ApiClient, writer: ApiClient
+) -> None:
+    def relabel(change: str) -> str:
+        return admin.attempt(f"kubectl label --overwrite namespace default {change} --as=tenant").stderr
+
+    admin.run(f"""
+        kubectl label --overwrite namespace default team=own dra-scheduler.dev/queue=other
+        kubectl create role labels --verb=get,patch --resource=namespaces
+        kubectl create rolebinding labels --role=labels --user=tenant
+        {HELM} --set-json 'tenants.sharedQueues=[]' --set tenants.namespaceLabel=team
+    """)
+
+    wait_until(lambda: "need the label" in refusal(tenant, new("Pod", {})), "the other label to count")
+    assert "needs spec.queue" in refusal(writer, pod_group())
+    assert not refusal(tenant, new("Pod", {QUEUE: "own"}))
+    assert not refusal(writer, pod_group(queue="own"))
+
+    # Pods that wait already would follow the label.
+    wait_until(lambda: "may not use" in relabel("dra-scheduler.dev/queue=third --dry-run=server"), "the second policy")
+    assert "may not use" in relabel("dra-scheduler.dev/queue-")
+    assert not relabel("app=web")
+    assert not relabel("dra-scheduler.dev/queue=own")
+    wait_until(lambda: not refusal(tenant, new("Pod", {})), "the namespace's own queue to count")
+    assert not refusal(writer, pod_group())

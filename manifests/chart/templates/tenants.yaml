@@ -30,6 +30,10 @@ spec:
     - name: ofNamespace
       expression: >-
         'dra-scheduler.dev/queue' in namespaceObject.metadata.labels ? string(namespaceObject.metadata.labels['dra-scheduler.dev/queue']) : ''
+    # Only a waiting pod reads the label of its namespace.
+    - name: unnamed
+      expression: >-
+        variables.ofNamespace == '' || object.?spec.nodeName.orValue('') != '' ? 'default-queue' : variables.ofNamespace
     - name: isSemiPreemptible
       expression: >-
         oldObject != null && (oldObject.?spec.preemptibility.orValue('') == 'semi-preemptible' ||
@@ -58,7 +62,8 @@ spec:
         ['kai.scheduler/queue', 'project'].all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
         (object.?spec.queue == oldObject.?spec.queue ||
-        variables.isGrouper && object.?spec.queue.orValue('') == variables.ofNamespace && variables.ofNamespace != '') && (variables.isGrouper ||
+        variables.isGrouper && object.?spec.queue.orValue('') == variables.ofNamespace && variables.ofNamespace != '' &&
+        variables.ofNamespace in variables.allowed) && (variables.isGrouper ||
         ['kai.scheduler/preemptibility', 'priorityClassName', 'ray.io/priority-class-name'].all(key,
         object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         ['priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])) ||
@@ -73,6 +78,12 @@ spec:
         oldObject == null ||
         object.metadata.?labels['dra-scheduler.dev/serves'] == oldObject.metadata.?labels['dra-scheduler.dev/serves'] &&
         object.metadata.?annotations['dra-scheduler.dev/granted'] == oldObject.metadata.?annotations['dra-scheduler.dev/granted'] ||
+        variables.isAdministrator
+    - message: only the role podgroups writes the annotations dra-scheduler.dev/former-queue and dra-scheduler.dev/named-queue
+      expression: >-
+        request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
+        ['dra-scheduler.dev/former-queue', 'dra-scheduler.dev/named-queue'].all(key,
+        object.metadata.?annotations[key].orValue('') == (oldObject == null ? '' : oldObject.metadata.?annotations[key].orValue(''))) ||
         variables.isAdministrator
     - message: the minimum of a semi-preemptible job cannot be raised (annotation kai.scheduler/batch-min-member)
       expression: >-
@@ -91,14 +102,17 @@ spec:
       expression: >-
         request.resource.resource != 'pods' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
         (oldObject == null ? '' : oldObject.metadata.?annotations['dra-scheduler.dev/guest'].orValue(''))
-    {{- if not (has "default-queue" $tenants.sharedQueues) }}
     # A label on the owner is not enough: without it, a pending pod falls to its namespace's queue, or to default-queue.
     - message: pods in this namespace need the label kai.scheduler/queue
       expression: >-
         oldObject != null || request.resource.resource != 'pods' ||
         !(object.spec.schedulerName in {{ $scheduler.DRA_SCHEDULER_NAME | default "dra-scheduler" | nospace | splitList "," | toJson }}) ||
-        object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' || variables.ofNamespace != ''
-    {{- end }}
+        object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' || variables.unnamed in variables.allowed
+    # The role's relays have no queue, and no members.
+    - message: a PodGroup in this namespace needs spec.queue
+      expression: >-
+        oldObject != null || request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
+        object.?spec.queue.orValue('') != '' || variables.unnamed in variables.allowed
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -106,4 +120,40 @@ kind: ValidatingAdmissionPolicyBinding
 spec:
   policyName: dra-scheduler-tenants
   validationActions: [Deny]
+{{- if ne $tenants.namespaceLabel "dra-scheduler.dev/queue" }}
+---
+# Waiting pods follow an edit of their namespace's queue, long after they were admitted.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+{{ include "dra.metadata" (dict "name" "dra-scheduler-tenant-namespaces") }}
+spec:
+  matchConstraints:
+    objectSelector:
+      matchExpressions:
+        - key: {{ $tenants.namespaceLabel }}
+          operator: Exists
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [namespaces, namespaces/status, namespaces/finalize]
+        operations: [UPDATE]
+  variables:
+    - name: queues
+      expression: >-
+        [object, oldObject].map(one, one.metadata.?labels['dra-scheduler.dev/queue'].orValue('')).map(queue,
+        queue == '' ? 'default-queue' : string(queue))
+  validations:
+    - message: this namespace may not use that queue (label dra-scheduler.dev/queue)
+      expression: >-
+        variables.queues[0] == variables.queues[1] || variables.queues[0] in {{ toJson (prepend $tenants.sharedQueues "") }} ||
+        variables.queues[0] == object.metadata.?labels['{{ $tenants.namespaceLabel }}'].orValue('') ||
+        authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+{{ include "dra.metadata" (dict "name" "dra-scheduler-tenant-namespaces") }}
+spec:
+  policyName: dra-scheduler-tenant-namespaces
+  validationActions: [Deny]
+{{- end }}
 {{- end }}

@@ -93,6 +93,10 @@ spec:
     - name: ofNamespace
       expression: >-
         'dra-scheduler.dev/queue' in namespaceObject.metadata.labels ? string(namespaceObject.metadata.labels['dra-scheduler.dev/queue']) : ''
+    # Only a waiting pod reads the label of its namespace.
+    - name: unnamed
+      expression: >-
+        variables.ofNamespace == '' || object.?spec.nodeName.orValue('') != '' ? 'default-queue' : variables.ofNamespace
     - name: isSemiPreemptible
       expression: >-
         oldObject != null && (oldObject.?spec.preemptibility.orValue('') == 'semi-preemptible' ||
@@ -121,7 +125,8 @@ spec:
         ['kai.scheduler/queue', 'project'].all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
         (object.?spec.queue == oldObject.?spec.queue ||
-        variables.isGrouper && object.?spec.queue.orValue('') == variables.ofNamespace && variables.ofNamespace != '') && (variables.isGrouper ||
+        variables.isGrouper && object.?spec.queue.orValue('') == variables.ofNamespace && variables.ofNamespace != '' &&
+        variables.ofNamespace in variables.allowed) && (variables.isGrouper ||
         ['kai.scheduler/preemptibility', 'priorityClassName', 'ray.io/priority-class-name'].all(key,
         object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         ['priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])) ||
@@ -136,6 +141,12 @@ spec:
         oldObject == null ||
         object.metadata.?labels['dra-scheduler.dev/serves'] == oldObject.metadata.?labels['dra-scheduler.dev/serves'] &&
         object.metadata.?annotations['dra-scheduler.dev/granted'] == oldObject.metadata.?annotations['dra-scheduler.dev/granted'] ||
+        variables.isAdministrator
+    - message: only the role podgroups writes the annotations dra-scheduler.dev/former-queue and dra-scheduler.dev/named-queue
+      expression: >-
+        request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
+        ['dra-scheduler.dev/former-queue', 'dra-scheduler.dev/named-queue'].all(key,
+        object.metadata.?annotations[key].orValue('') == (oldObject == null ? '' : oldObject.metadata.?annotations[key].orValue(''))) ||
         variables.isAdministrator
     - message: the minimum of a semi-preemptible job cannot be raised (annotation kai.scheduler/batch-min-member)
       expression: >-
@@ -154,6 +165,17 @@ spec:
       expression: >-
         request.resource.resource != 'pods' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
         (oldObject == null ? '' : oldObject.metadata.?annotations['dra-scheduler.dev/guest'].orValue(''))
+    # A label on the owner is not enough: without it, a pending pod falls to its namespace's queue, or to default-queue.
+    - message: pods in this namespace need the label kai.scheduler/queue
+      expression: >-
+        oldObject != null || request.resource.resource != 'pods' ||
+        !(object.spec.schedulerName in ["dra-scheduler"]) ||
+        object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' || variables.unnamed in variables.allowed
+    # The role's relays have no queue, and no members.
+    - message: a PodGroup in this namespace needs spec.queue
+      expression: >-
+        oldObject != null || request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
+        object.?spec.queue.orValue('') != '' || variables.unnamed in variables.allowed
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

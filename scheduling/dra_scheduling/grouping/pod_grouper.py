@@ -34,7 +34,7 @@ from dra_scheduling.jobs.owners.owner_kinds import (
     is_never_stale,
     owner_kind,
 )
-from dra_scheduling.jobs.owners.unnamed_queues import unnamed_queue
+from dra_scheduling.jobs.owners.unnamed_queues import holds_group, unnamed_queue
 from dra_scheduling.jobs.priority_classes import DEFAULT_CLASSES, NAMED_CLASS_ANNOTATION, class_name
 from dra_scheduling.jobs.run_time_annotations import NO_TIMES, RELAYED_TIMES, TimeTerms, deadline_terms, time_terms
 from dra_scheduling.jobs.sources.kai_podgroups import SEGMENTS_ANNOTATION, job_of_group, spec_of
@@ -96,8 +96,8 @@ class PodGrouper:
         self._shard_label = shard_label
         self._kinds = {(one.group, one.kind): one for one in kinds}
         self._scheduler_names = scheduler_names
-        self._owners = OwnerIndex()
         self._pods: dict[ObjectKey, Pod] = {}
+        self._owners = OwnerIndex(pods=self._pods)
         self._group_of: dict[ObjectKey, JobKey] = {}
         self._wanted: dict[JobKey, _Wanted] = {}
         self._relayed: dict[JobKey, OwnerReference] = {}
@@ -238,8 +238,8 @@ class PodGrouper:
             return Ungroupable(self._wanted[key].owner, str(error))
 
     def _set_namespace(self, name: str, queue: str) -> set[JobKey]:
-        is_changed = self._owners.set_namespace_queue(name, queue)
-        return {key for key in self._wanted if key.namespace == name} if is_changed else set()
+        pods = self._owners.pods_in(name) if self._owners.set_namespace_queue(name, queue) else ()
+        return {self._group_of[pod] for pod in pods if pod in self._group_of}
 
     def _read(self, name: WorkloadKey, raw: Mapping[str, object]) -> CustomWorkload:
         bare = {**raw, "spec": {}, "status": {}}
@@ -332,7 +332,7 @@ class PodGrouper:
         if not terms.staleness_grace and is_never_stale(wanted.top or owner, terms.serves):
             terms = replace(terms, staleness_grace=NEVER_STALE)
         if not terms.queue_name:
-            bound = (pod for pod in wanted.pods.values() if pod.spec.node_name)
+            bound = filter(holds_group, wanted.pods.values())
             terms = replace(terms, queue=unnamed_queue(min(bound, key=lambda pod: pod.rank, default=first), lineage))
         named = class_name(first, terms, default) or first.spec.priority_class_name
         return self.in_shard(_pod_group(key, owner, shape, terms, _times_of(chain), named))

@@ -125,7 +125,7 @@ class JobIndex:
     ) -> None:
         self._placements, self._grouping, self._unread_kinds = placements, grouping, unread_kinds
         self.is_ours, self._has_queues = is_ours, False
-        self._owners, self._siblings = OwnerIndex(self._keep_queues, self.retime), Siblings()
+        self._owners, self._siblings = OwnerIndex(self._keep_queues, self.retime, placements.pods), Siblings()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
         self.drivers, self.kept_queues = DriverIndex(placements.pods), KeptQueues()
         self.services, self.sweeps, self._grants = ServiceIndex(), SweepLimits(), GroupGrants()
@@ -138,13 +138,13 @@ class JobIndex:
         self.relatives = Relatives(self._lifecycles.batch_jobs)
         self.raised = RaisedMinimums(self._lifecycles, self.tally)
         self.groups: dict[JobKey, GroupObject] = {}
-        self._group_queues = GroupQueues(self.groups, self._owners.namespace_queue)
         self._leftovers = LeftoverNames(self.groups, self._owners, unread_kinds)
         self.kubernetes, self._unknown = KubernetesTrees(), UnknownGroupFields(features)
         self.kueue = KueueWorkloads(placements.is_committed, is_unread=KUEUE_WORKLOAD in unread_kinds)
         self.topologies: dict[str, Topology] = {}
         self.priority_classes, self._queue_count = dict[str, PriorityClass](), 0
         self.remainder = RemainderTerms(self._owners.lineage)
+        self._group_queues = GroupQueues(self.groups, self._owners.namespace_queue, self.remainder.ran_before)
         self.run_time_rules: Callable[[], Mapping[str, QueueRunTimes]] = dict
         self.watchers: list[JobWatcher] = []
         """Each is called with the pods whose job has changed although they have not."""
@@ -521,7 +521,7 @@ class JobIndex:
     def set_namespace_queue(self, namespace: str, queue: str) -> None:
         """Take over the queue that a namespace gives its waiting pods that name none; empty for none."""
         if self._owners.set_namespace_queue(namespace, queue):
-            self._regroup(self._pods(key for key in self._placements.pods if key.namespace == namespace))
+            self._regroup(self._pods(self._owners.pods_in(namespace)))
             self._settle_each(list(self._by_namespace.get(namespace, ())))
 
     def has_namespace_queue(self, pod: Pod) -> bool:

@@ -1,12 +1,15 @@
 """The label of a namespace is the queue of its waiting pods that name none, and never reaches a running one."""
 
+from collections import UserDict
+
 import pytest
 
 from dra_builders.foreign_jobs import COSCHEDULING_API, VOLCANO_API, in_group
 from dra_cases.foreign_site import ForeignSite
 from dra_histories.checker.events import QueueSet
 from dra_histories.manifests import manifest
-from dra_scheduling.model.crds.podgroups import FORMER_QUEUE_ANNOTATION, NAMED_QUEUE_ANNOTATION, PodGroup
+from dra_scheduling.grouping.pod_grouper import PodGrouper
+from dra_scheduling.model.crds.podgroups import FORMER_QUEUE_ANNOTATION, MANAGED_BY, NAMED_QUEUE_ANNOTATION, PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
 
@@ -16,9 +19,12 @@ MEMBER = {"annotations": {"pod-group-name": "g"}}
 GROUP_API = "scheduling.run.ai/v2alpha2"
 
 
+def namespace(name, queue):
+    return read(manifest("v1", "Namespace", name, {"labels": {"dra-scheduler.dev/queue": queue} if queue else {}}))
+
+
 def label(site, queue):
-    labels = {"dra-scheduler.dev/queue": queue} if queue else {}
-    site.put(read(manifest("v1", "Namespace", "default", {"labels": labels})))
+    site.put(namespace("default", queue))
 
 
 def queues_of(site, names):
@@ -135,12 +141,97 @@ def test_a_derived_group_gets_the_queue_of_its_namespace_unless_it_runs(node, ke
     assert [one.spec.queue for one in site.api.of(PodGroup)] == [queue]
 
 
-@pytest.mark.parametrize(("named", "queue"), [("poor", "team"), ("other", "poor")], ids=["by the role", "by hand"])
-def test_a_gang_that_was_being_bound_while_its_group_followed_the_label_keeps_its_queue(named, queue):
+@pytest.mark.parametrize(
+    ("named", "labels", "queue"),
+    [("poor", MANAGED_BY, "team"), ("other", MANAGED_BY, "poor"), ("poor", {}, "poor")],
+    ids=["by the role", "by hand", "not derived"],
+)
+def test_a_gang_that_was_being_bound_while_its_group_followed_the_label_keeps_its_queue(named, labels, queue):
     site, notes = ForeignSite(2, queues=QUEUES), {NAMED_QUEUE_ANNOTATION: named, FORMER_QUEUE_ANNOTATION: "team"}
-    site.save(manifest(GROUP_API, "PodGroup", "g", {"annotations": notes}, spec={"minMember": 1, "queue": "poor"}))
+    meta = {"annotations": notes, "labels": labels}
+    site.save(manifest(GROUP_API, "PodGroup", "g", meta, spec={"minMember": 1, "queue": "poor"}))
     site.pods("a", MEMBER)
 
     site.pods("a", {"annotations": {"pod-group-name": "g", "dra-scheduler.dev/queue": "team"}}, gpus=0, nodeName="n0")
 
     assert queues_of(site, "a") == [queue]
+
+
+@pytest.mark.parametrize(("queue", "labels"), [("", OTHER), ("team", OTHER), ("team", {})])
+def test_a_member_that_is_created_on_a_node_does_not_move_its_group(queue, labels):
+    site = ForeignSite(2, queues=QUEUES)
+    label(site, "team")
+    notes = {NAMED_QUEUE_ANNOTATION: "team", FORMER_QUEUE_ANNOTATION: "default-queue"}
+    meta = {"annotations": notes, "labels": MANAGED_BY}
+    site.save(manifest(GROUP_API, "PodGroup", "g", meta, spec={"minMember": 1, "queue": queue}))
+    site.pods("waiting", MEMBER)
+
+    site.pods("small", MEMBER | labels, gpus=0, nodeName="n0")
+
+    assert queues_of(site, "waiting small") == ["team", "team"]
+
+
+def test_nor_does_it_move_members_that_the_scheduler_has_bound():
+    site = ForeignSite(2, queues=QUEUES)
+    label(site, "team")
+    site.pods("running", **of_own_group(site))
+    site.run()
+
+    site.pods("small", MEMBER, gpus=0, nodeName="n0")
+
+    assert queues_of(site, "running") == ["team"]
+
+
+def test_nor_the_group_that_is_derived_for_it():
+    site = ForeignSite(2, queues=QUEUES)
+    label(site, "team")
+    site.save(manifest("batch/v1", "Job", "j", {"annotations": {"kai.scheduler/batch-min-member": "2"}}))
+    site.pods("a", owner="Job/j")
+    site.pods("b", OTHER, gpus=0, owner="Job/j", nodeName="n0")
+
+    site.derive_groups()
+
+    assert [one.spec.queue for one in site.api.of(PodGroup)] == ["team"]
+
+
+def test_a_labelled_member_from_before_the_upgrade_stays_in_the_default_queue():
+    site = ForeignSite(2, queues=QUEUES)
+    label(site, "team")
+    of_own_group(site)
+    site.pods("old", MEMBER | OTHER, gpus=0, nodeName="n0")
+
+    site.cluster.jobs.set_remainder(site.now + 60, is_on=True)
+
+    assert queues_of(site, "old") == ["default-queue"]
+
+
+class Unlisted(UserDict):
+    def __iter__(self):
+        raise AssertionError("all entries are read")
+
+
+def test_only_the_first_label_reads_the_pods_of_other_namespaces(monkeypatch):
+    site, grouper = ForeignSite(0, queues=QUEUES), PodGrouper(frozenset({"dra-scheduler"}))
+    site.save(manifest("batch/v1", "Job", "j", {"annotations": {"kai.scheduler/batch-min-member": "2"}}))
+    site.save(manifest("apps/v1", "ReplicaSet", "web"))
+    site.pods("early gone")
+    site.pods("member", owner="Job/j")
+    site.put(namespace("empty", "other"))
+    site.pods("late")
+    site.pods("owned", owner="ReplicaSet/web")
+    site.end("gone")
+    for one in (*site.objects, namespace("empty", "poor")):
+        grouper.apply(one)
+    (group,) = grouper.groups
+    jobs, told = site.cluster.jobs, set()
+    jobs.watchers.append(lambda pods: told.update(pod.metadata.name for pod in pods))
+    owners = jobs._owners  # noqa: SLF001  counts of work do not show a scan
+    for owner, name in ((site.cluster.placements, "pods"), (owners, "_families"), (grouper, "_wanted")):
+        monkeypatch.setattr(owner, name, Unlisted(getattr(owner, name)))
+
+    jobs.set_namespace_queue("empty", "poor")
+    assert (told, grouper.apply(namespace("empty", "team"))) == (set(), set())
+
+    jobs.set_namespace_queue("default", "team")
+    assert (told, grouper.apply(namespace("default", "team"))) == ({"early", "member", "late", "owned"}, {group})
+    assert queues_of(site, "early late owned") == ["team"] * 3

@@ -1,23 +1,38 @@
 """The queue of a PodGroup that has it from a label. An edit of the label reaches the group once none of it runs."""
 
 from collections.abc import Callable, Mapping
+from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import count_member, exchange
 from dra_scheduling.jobs.job import POD_GROUP, JobKey
 from dra_scheduling.jobs.owners.owner_index import NO_LINEAGE
-from dra_scheduling.jobs.owners.unnamed_queues import unnamed_queue
+from dra_scheduling.jobs.owners.unnamed_queues import holds_group, unnamed_queue
 from dra_scheduling.model.crds.podgroups import FORMER_QUEUE_ANNOTATION, NAMED_QUEUE_ANNOTATION, GroupObject, PodGroup
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Pod
+
+
+class _BoundIn(NamedTuple):
+    """In this order, a queue that the scheduler wrote on a member wins."""
+
+    is_assumed: bool
+    queue: str
 
 
 class GroupQueues:
     """The queues in which each PodGroup's running members were bound."""
 
-    def __init__(self, groups: Mapping[JobKey, GroupObject], namespace_queue: Callable[[str], str]) -> None:
-        self._groups, self._namespace_queue = groups, namespace_queue
-        self._members: dict[ObjectKey, tuple[JobKey, str]] = {}
-        self._counts: dict[JobKey, dict[str, int]] = {}
+    def __init__(
+        self,
+        groups: Mapping[JobKey, GroupObject],
+        namespace_queue: Callable[[str], str],
+        ran_before: Callable[[Pod], bool],
+    ) -> None:
+        """`ran_before` tells the pods of earlier releases, whose groups had the default queue whatever their labels."""
+        self._groups, self._namespace_queue, self._ran_before = groups, namespace_queue, ran_before
+        self._members: dict[ObjectKey, tuple[JobKey, _BoundIn]] = {}
+        self._counts: dict[JobKey, dict[_BoundIn, int]] = {}
 
     def of(self, key: JobKey) -> str:
         """Return the queue that a PodGroup has in place of the one in its spec, empty if there is none."""
@@ -25,16 +40,18 @@ class GroupQueues:
             return ""
         running, notes = self._counts.get(key, {}), group.metadata.annotations
         if not group.spec.queue:
-            return min(running, default=self._namespace_queue(key.namespace))
+            return min(running).queue if running else self._namespace_queue(key.namespace)
         # The role `podgroups` has followed the label while a member was being bound.
         former = notes.get(FORMER_QUEUE_ANNOTATION, "")
-        return former if former in running and notes.get(NAMED_QUEUE_ANNOTATION) == group.spec.queue else ""
+        has_followed = group.is_managed and notes.get(NAMED_QUEUE_ANNOTATION) == group.spec.queue
+        return former if has_followed and _BoundIn(is_assumed=False, queue=former) in running else ""
 
     def set_pod(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> list[JobKey]:
         """Take over a member, or with None forget it; return the groups for which `of` may have changed."""
         now = None
-        if pod and group and group.kind == POD_GROUP and pod.spec.node_name:
-            now = None if pod.is_finished or pod.metadata.is_deleting else (group, unnamed_queue(pod, NO_LINEAGE))
+        if pod and group and group.kind == POD_GROUP and (holds_group(pod) or self._ran_before(pod)):
+            bound_in = _BoundIn(not kept_queue(pod), unnamed_queue(pod, NO_LINEAGE))
+            now = None if pod.is_finished or pod.metadata.is_deleting else (group, bound_in)
         if (before := exchange(self._members, key, now)) == now:
             return []
         changed = [one[0] for one, step in ((now, 1), (before, -1)) if one and count_member(self._counts, *one, step)]

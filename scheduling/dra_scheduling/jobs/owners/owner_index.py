@@ -4,13 +4,13 @@ The scheduler watches no custom kind. What it knows of such an owner comes from 
 which the role `podgroups` repeats the owner's labels.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.basics.mappings import exchange, move_member, remove_member
+from dra_scheduling.basics.mappings import discard_member, exchange, move_member, remove_member
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT
 from dra_scheduling.jobs.families.family import TRAIN, GroupedBy, OwnerKind
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
@@ -96,12 +96,13 @@ class OwnerIndex:
         self,
         on_edit: Callable[[Iterable[ObjectKey], Lineage], object] = lambda _pods, _before: None,
         on_times: Callable[[Iterable[ObjectKey]], object] = lambda _pods: None,
+        pods: Collection[ObjectKey] = (),
     ) -> None:
         """`on_edit` gets the pods whose lineage an edit or a deletion has changed, and the lineage before.
 
-        `on_times` gets the pods whose `times` have changed.
+        `on_times` gets the pods whose `times` have changed. `pods` is a live view of those that have been applied.
         """
-        self._on_edit, self._on_times = on_edit, on_times
+        self._on_edit, self._on_times, self._pods = on_edit, on_times, pods
         self._owners: dict[OwnerKey, _Owner] = {}
         self.scalings = 0
         """How often the replicas of an owner have changed."""
@@ -113,6 +114,8 @@ class OwnerIndex:
         self._readers: dict[OwnerKey, set[OwnerReference]] = {}
         self._of_namespaces: dict[str, Lineage] = {}
         """For each namespace that has a queue, the lineage of its pods without an owner."""
+        self._by_namespace: dict[str, set[ObjectKey]] | None = None
+        """The pods. It is built when first asked for, so only where a namespace has a queue."""
 
     def lineage(self, pod: Pod) -> Lineage:
         """Return the lineage of a pod, which need not have been applied."""
@@ -144,6 +147,8 @@ class OwnerIndex:
             if family.controller == controller:
                 return family.lineage
             self.remove_pod(key)
+        if self._by_namespace is not None:
+            self._by_namespace.setdefault(key.namespace, set()).add(key)
         if controller is None:
             return self._of_namespaces.get(key.namespace, NO_LINEAGE)
         family = self._families.get((key.namespace, controller))
@@ -156,6 +161,8 @@ class OwnerIndex:
 
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget a pod."""
+        if self._by_namespace and key.namespace in self._by_namespace:
+            discard_member(self._by_namespace, key.namespace, key)
         family = self._family_of.pop(key, None)
         if family is not None:
             del family.pods[key]
@@ -167,6 +174,14 @@ class OwnerIndex:
         """Return the pods that have this owner in their lineage."""
         controllers = self._readers.get(OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key), ())
         return [pod for one in controllers for pod in self._families[key.namespace, one].pods]
+
+    def pods_in(self, namespace: str) -> Collection[ObjectKey]:
+        """Return the pods of a namespace, in no order."""
+        if self._by_namespace is None:
+            self._by_namespace = {}
+            for key in (*self._pods, *self._family_of):
+                self._by_namespace.setdefault(key.namespace, set()).add(key)
+        return self._by_namespace.get(namespace, ())
 
     def wanted_pods(self, pod: Pod) -> tuple[OwnerKey, int] | None:
         """Return the pod's topmost owner and its replicas, if it has any. A lower one shrinks in a rolling update."""
@@ -206,8 +221,8 @@ class OwnerIndex:
         if queue == self.namespace_queue(namespace):
             return False
         exchange(self._of_namespaces, namespace, Lineage(namespace_queue=queue) if queue else None)
-        for family in self._families.values():
-            if family.namespace == namespace:
+        for family in filter(None, map(self._family_of.get, self.pods_in(namespace))):
+            if family.lineage.namespace_queue != queue:
                 family.lineage = replace(family.lineage, namespace_queue=queue)
         return True
 

@@ -4,6 +4,7 @@ Only a waiting pod reads its namespace's label, so no edit of the label reaches 
 Nor does a guest read it: admission has set its terms, and marks no new pod of such a namespace as a guest.
 """
 
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.metadata.guest_pods import is_guest
@@ -14,6 +15,14 @@ from dra_scheduling.model.pods import Pod
 def unnamed_queue(pod: Pod, lineage: Lineage) -> str:
     """Return the queue that a bound pod was bound in, and for any other the `offered_queue`."""
     return (kept_queue(pod) or DEFAULT_QUEUE) if pod.spec.node_name else offered_queue(pod, lineage)
+
+
+def holds_group(pod: Pod) -> bool:
+    """Whether a group that names no queue has the `unnamed_queue` of this member, since it runs there.
+
+    A pod that was created on a node with a queue label was never in the default queue, so it takes no group there.
+    """
+    return bool(pod.spec.node_name and (kept_queue(pod) or not OwnerTerms.of(pod.metadata).queue_name))
 
 
 def offered_queue(pod: Pod, lineage: Lineage) -> str:
