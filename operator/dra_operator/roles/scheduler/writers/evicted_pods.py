@@ -26,7 +26,7 @@ DECIDED_SECONDS = 120.0
 REMOVAL_TAINTS = frozenset({DISRUPTED_TAINT.key, "ToBeDeletedByClusterAutoscaler"})
 
 
-class Intent(NamedTuple):
+class _Intent(NamedTuple):
     """Why the scheduler wants a pod gone, and until when that explains an eviction."""
 
     reason: str
@@ -41,7 +41,7 @@ class EvictedPods:
 
     def __init__(self, cache: Cache) -> None:
         self._cache = cache
-        self._intents: dict[str, Intent] = {}
+        self._intents: dict[str, _Intent] = {}
         self._promised: dict[ObjectKey, tuple[str, ...]] = {}
         self._ending: set[str] = set()
         """The pods that have been judged. One that has ended by itself is not evicted by a later drain."""
@@ -49,7 +49,7 @@ class EvictedPods:
     def decided(self, gangs: Iterable[EvictionRequest]) -> None:
         """Take note of the evictions that the scheduler carries out itself."""
         for gang in gangs:
-            intent = Intent(str(gang.cause), gang.message, gang.preemptor, wall_time() + DECIDED_SECONDS)
+            intent = _Intent(str(gang.cause), gang.message, gang.preemptor, wall_time() + DECIDED_SECONDS)
             self._intents |= {pod.metadata.uid: intent for pod in gang.pods}
 
     def promised(self, request: BindRequest, *, is_gone: bool = False) -> None:
@@ -65,7 +65,7 @@ class EvictedPods:
         for one in promise.victims:
             reason = promise.reason_for(one)
             message = events.MEANINGS.get(reason, "")
-            self._intents[one.uid] = Intent(reason, message, preemptor, float("inf"), one.violates_budget)
+            self._intents[one.uid] = _Intent(reason, message, preemptor, float("inf"), one.violates_budget)
 
     def removed(self, pod: Pod) -> None:
         """Forget a pod."""
