@@ -98,6 +98,9 @@ def test_a_small_pod_does_not_take_the_first_node_of_a_gang_also_over_a_restart(
         # The right comes later.
         operator, autoscaler = started(virtual), ClusterAutoscaler(cloud)
     gang(cloud, 2)
+    # A scan between the two marks would launch the nodes separately, and they would come together.
+    for name in ("train-0", "train-1"):
+        cloud.pending(name, "nodes")
     autoscaler.run(210)
     cloud.pod("small", limits={GPU: 1})
     cloud.pending("small", "held for", "train")
