@@ -9,7 +9,7 @@ before the lead time.
 """
 
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from math import inf
 
 from dra_scheduling.basics.mappings import exchange, move_member
@@ -19,6 +19,7 @@ from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.jobs.system_pods import is_agent
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.state.cluster_clock import ClusterClock
 from dra_scheduling.state.maintenance_window import DEFAULT_LEAD_SECONDS, MAINTENANCE_AT, MaintenanceWindow, window_of
 
 STEP_SECONDS = 60
@@ -33,11 +34,11 @@ def counted_start(time: float) -> float:
 
 
 class PlannedMaintenance:
-    """The windows of all nodes. None restricts until somebody sets the time, `now`."""
+    """The windows of all nodes. None counts until the clock is set."""
 
-    def __init__(self, jobs: JobIndex) -> None:
-        self._jobs = jobs
-        self.now, self.lead_seconds = -inf, DEFAULT_LEAD_SECONDS
+    def __init__(self, jobs: JobIndex, clock: ClusterClock | None = None) -> None:
+        self._jobs, self._clock = jobs, clock or ClusterClock()
+        self.lead_seconds = DEFAULT_LEAD_SECONDS
         self.announced: dict[str, MaintenanceWindow] = {}
         self.by_node: dict[str, MaintenanceWindow] = {}
         """Those of the `announced` windows that are not over."""
@@ -46,14 +47,21 @@ class PlannedMaintenance:
         self.outdated: set[str] = set()
         """The nodes that time has changed, and that have yet to be applied again."""
         self._objects: dict[str, Node] = {}
-        self._starts: tuple[float, ...] = ()
-        self._is_move = False
         self.is_ignored = False
         """Whether a trial asks what would fit without any maintenance. Shares do not change."""
         self._was_short: dict[JobKey, set[bool]] = {}
         """By gang, the answers of `_is_short` that are in the tolerations of its members."""
         self.touched_gangs: set[JobKey] = set()
         jobs.group_watchers.append(self._touch_gang)
+
+    @property
+    def now(self) -> float:
+        """The time of the clock, or until that is set, one before all windows."""
+        return self._clock.now if self._clock.now < inf else -inf
+
+    @now.setter
+    def now(self, now: float) -> None:
+        self._clock.now = now
 
     def set_node(self, name: str, node: Node | None) -> bool:
         """Follow a node, None if it is gone; return whether that adds or removes one of the `windows`."""
@@ -73,6 +81,8 @@ class PlannedMaintenance:
     def advance(self, now: float, pending: Iterable[Pod]) -> list[Node]:
         """Set the time, and return the nodes whose answers to these pods, or to any, change with that."""
         before, self.now = self.now, now
+        if not self.windows:
+            return []
         changed = {one for one in self.windows if self._phase(one, before) != self._phase(one, now)}
         near = [one for one in self.restricting() if now < one.start and one not in changed]
         for pod in pending if near and counted_start(before) != counted_start(now) else ():
@@ -93,26 +103,28 @@ class PlannedMaintenance:
         """Return the windows that restrict their nodes now, sorted."""
         return sorted([one for one in self.windows if self._restricts(one, self.now)])
 
-    @contextmanager
-    def starting_at(self, *times: float, is_move: bool = False) -> Iterator[None]:
-        """Within the block, a node takes only the pods that it would take at all these times. Shares do not change."""
-        before, self._starts, self._is_move = (self._starts, self._is_move), times, is_move
-        try:
-            yield
-        finally:
-            self._starts, self._is_move = before
+    def openings(self) -> dict[float, set[str]]:
+        """Return the nodes of the windows that have an end, by that time, the earliest first."""
+        found: dict[float, set[str]] = {}
+        for one in sorted((one for one in self.windows if self.now < one.end < inf), key=lambda one: one.end):
+            found.setdefault(one.end, set()).update(self.windows[one])
+        return found
+
+    def starting_at(self, *times: float, is_move: bool = False) -> AbstractContextManager[None]:
+        """Return `ClusterClock.starting_at`."""
+        return self._clock.starting_at(*times, is_move=is_move)
 
     def closed_to(self, pod: Pod) -> list[MaintenanceWindow]:
         """Return the windows whose nodes refuse the pod, sorted."""
         if self.is_ignored:
             return []
-        if self._is_move:
+        if self._clock.is_move:
             soon = self.now + self.lead_seconds + MOVE_SECONDS
             return sorted([one for one in self.windows if one.start <= soon])
         # Once the missing members are placed, the surplus must not follow them.
         is_whole = (job := self._jobs.job_of(pod)).is_gang and not self._is_short(job, with_unbound=True)
         closed = self._refusing if is_whole else self._closed
-        return sorted({one for time in self._starts or (self.now,) for one in closed(pod, self.windows, time)})
+        return sorted({one for time in self._clock.starts or (self.now,) for one in closed(pod, self.windows, time)})
 
     def last_resort_of(self, pod: Pod) -> list[MaintenanceWindow]:
         """Return the windows in which the pod may still run, if it passes them for the sake of its gang."""
@@ -121,6 +133,14 @@ class PlannedMaintenance:
     def refuses(self, node: str, pod: Pod, time: float) -> bool:
         """Whether the node would refuse the pod at that time."""
         return node in self.by_node and not self.is_ignored and bool(self._closed(pod, (self.by_node[node],), time))
+
+    def nodes_refusing(self, pods: Iterable[Pod], time: float) -> set[str]:
+        """Return the nodes that would refuse all of these pods at that time."""
+        windows = [] if self.is_ignored else list(self.windows)
+        for pod in pods:
+            if not (windows := self._closed(pod, windows, time)):
+                break
+        return {node for one in windows for node in self.windows[one]}
 
     def is_under_way(self, node: str) -> bool:
         """Whether the node's window has begun, and is not over."""

@@ -89,6 +89,7 @@ from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook
+from dra_scheduling.state.cluster_clock import ClusterClock
 from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.held_room import HeldRoom
 from dra_scheduling.state.hold_book import HoldBook
@@ -179,7 +180,8 @@ class Cluster:
             features,
         )
         self.opt_in.is_guest, self._remainder_since = self.jobs.remainder.is_guest, dict[str, float]()
-        self.maintenance = PlannedMaintenance(self.jobs)
+        self.clock = ClusterClock()
+        self.maintenance = PlannedMaintenance(self.jobs, self.clock)
         self.jobs.run_time_rules = lambda: self.queues.run_times
         self.run_limits = RunLimits(self.jobs, self.placements)
         self.faults = FaultyPods(self.pools, self.ledger, self.claims, self.placements, self.jobs)
@@ -213,7 +215,7 @@ class Cluster:
         self.users = UserShares(self.charges)
         self.gpu_sharing = GpuSharing(self.pools, self.classes, self.inventory.instance_types, gpu)
         self.gang_nodes = GangNodes(self.jobs, self.changes, self.holds)
-        self.reservations = ReservedNodes(self.holds, self.charges, self.shares, self.ledger)
+        self.reservations = ReservedNodes(self.holds, self.charges, self.shares, self.ledger, self.clock)
         reserved = self.reservations
         self.limits = QueueLimits(self.charges, self.journal, reserved.quotas_closed_to, reserved.kept_quotas)
         self._awaited_pods = AwaitedPods(self.reservations, self.changes)
@@ -222,7 +224,7 @@ class Cluster:
         view = RuleView(self.topology, self.volumes, self._images, self.limits.headroom, self.gang_nodes)
         self.failed_starts = FailedStarts(self.jobs)
         view = view._replace(waste=self.waste, reservations=self.reservations, failed_starts=self.failed_starts)
-        self.rejections = KubeletRejections()
+        self.rejections = KubeletRejections(self.clock)
         names, self.contested = self.scheduler_names, ContestedRoom()
         self.inbound = InboundPods(names, yield_seconds, self.pools, self.classes) if yield_seconds else None
         """The unbound pods of other schedulers, where we yield to them."""
@@ -261,12 +263,37 @@ class Cluster:
         return self._handlers(kind).remove(key) | self.charges.observed(kind)
 
     def set_time(self, now: float, apply: Callable[[Node], object] | None = None) -> None:
-        """Let maintenance come closer, begin and end. The nodes that this changes are applied again, or passed on."""
+        """Set the clock. The nodes that this closes or opens to some pods are applied again, or passed on."""
         if nodes := self.maintenance.advance(now, self.placements.unbound.values()):
             self.charges.touch_pending()
         for node in nodes:
             (apply or self.apply)(node)
         self.maintenance.outdated.clear()
+
+    @property
+    def depends_on_start(self) -> bool:
+        """Whether it matters to some node when a pod starts and how long it runs."""
+        return bool(self.maintenance.windows)
+
+    def refuses_at(self, node: str, pod: Pod, time: float | None = None) -> bool:
+        """Whether the node is closed to the pod if that starts then, or now."""
+        return self.maintenance.refuses(node, pod, self.maintenance.now if time is None else time)
+
+    def nodes_closed_at(self, pods: Iterable[Pod], time: float) -> set[str]:
+        """Return the nodes that are closed to all of these pods if they start then."""
+        return self.maintenance.nodes_refusing(pods, time)
+
+    def is_closed(self, node: str) -> bool:
+        """Whether the node is closed for now, however briefly a pod would run."""
+        return self.maintenance.is_under_way(node)
+
+    def is_closing(self, node: str) -> bool:
+        """Whether the node is closed, or will be too soon for a pod whose run time is unknown."""
+        return bool(self.maintenance.barrier_on(node))
+
+    def openings(self) -> dict[float, set[str]]:
+        """Return the nodes that are or will be closed until a known time, by that time, the earliest first."""
+        return self.maintenance.openings()
 
     def use_remainder(self, *, is_on: bool) -> None:
         """Let work without a written quota have what the written quotas leave, or else keep all that it gets."""

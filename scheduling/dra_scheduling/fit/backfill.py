@@ -26,6 +26,7 @@ from dra_scheduling.model.crds.holds import RESERVATION, Hold, ReservationTerms,
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE, NO_AMOUNTS, NODE_RESOURCES, Amounts, has_devices
 from dra_scheduling.queues.fair_shares import FairShares, ShareTable
+from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
 from dra_scheduling.state.hold_book import HoldBook
 
 _Key = tuple[str, str, str]
@@ -196,15 +197,20 @@ class ReservedAccess(NamedTuple):
     """The nodes of closed reservations on which it may evict an overrun."""
 
 
-class ReservedNodes(OldReservedNodes):
-    """An index of the reservations in the book of holds. Until `now` is set, no pod counts as ending in time."""
+class ReservedNodes(ClockReader, OldReservedNodes):
+    """An index of the reservations in the book of holds. Until the clock is set, no pod counts as ending in time."""
 
     def __init__(
-        self, book: HoldBook, charges: ClusterCharges, shares: FairShares, ledger: Ledger | None = None
+        self,
+        book: HoldBook,
+        charges: ClusterCharges,
+        shares: FairShares,
+        ledger: Ledger | None = None,
+        clock: ClusterClock | None = None,
     ) -> None:
+        super().__init__(clock)
         self._book, self._charges, self._shares = book, charges, shares
         self.sources, self.ledger = charges.sources, ledger or Ledger()
-        self.now = inf
         self.terms: dict[_Key, ReservationTerms] = {}
         """By the key of each job that has a reservation."""
         self.quotas: dict[_Key, Hold] = {}
@@ -212,11 +218,11 @@ class ReservedNodes(OldReservedNodes):
         self.kept_quotas: set[str] = set()
         """The queues in which such a job keeps room in the quota from all pods."""
         self.is_protected: Callable[[Pod, float], bool] = lambda _pod, _now: True
-        """Whether a budget or the back-off may keep a pod from being evicted. It is set together with `now`."""
+        """Whether a budget or the back-off may keep a pod from being evicted. `inform_reservations` sets it."""
         self.may_preempt: Callable[[Pod], bool] = lambda _pod: False
-        """Whether nothing in a pod's own terms keeps it from evicting others. It is set together with `now`."""
+        """Whether nothing in a pod's own terms keeps it from evicting others. `inform_reservations` sets it."""
         self.is_overrun: Callable[[str], bool] | None = None
-        """Whether the pod with a UID has outrun its queue's `maxRunTime`. It is set together with `now`."""
+        """Whether the pod with a UID has outrun its queue's `maxRunTime`. `inform_reservations` sets it."""
         self.may_evict = False
         """Whether eviction is on."""
         self.wait_seconds = -1.0

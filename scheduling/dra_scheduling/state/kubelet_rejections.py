@@ -12,13 +12,13 @@ a lacking resource, a failed device plugin, node pressure or a shutdown.
 """
 
 from collections.abc import Iterable, Iterator
-from math import inf
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import grouped, move_member
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import ADMISSION_ERROR, OUT_OF, Pod
+from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
 from dra_scheduling.state.node_state import charge_of
 
 MOST_REJECTIONS = 3
@@ -56,11 +56,11 @@ class Avoidance(NamedTuple):
     reason: str
 
 
-class KubeletRejections:
-    """The rejections by node. No node is avoided until somebody sets the time, `now`."""
+class KubeletRejections(ClockReader):
+    """The rejections by node. No node is avoided until the clock is set."""
 
-    def __init__(self) -> None:
-        self.now = inf
+    def __init__(self, clock: ClusterClock | None = None) -> None:
+        super().__init__(clock)
         self._by_node: dict[str, dict[str, KubeletRejection]] = {}
         self._avoided: dict[str, dict[Concerned, Avoidance]] = {}
         self._nodes_of: dict[Concerned, set[str]] = {}

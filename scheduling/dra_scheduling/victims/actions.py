@@ -102,7 +102,7 @@ def find_victims(
     # Each round closes the nodes of at least one more window.
     while result.victims and (start := missed_start(cluster, result.victims, now)) and start not in starts:
         starts.append(start)
-        with cluster.maintenance.starting_at(*starts):
+        with cluster.clock.starting_at(*starts):
             if (later := waiting_preemptor(cluster, preemptor.pods)) is None:
                 return SearchResult(steps=result.steps)
             job = msgspec.structs.replace(preemptor, classes=later.classes, demands=later.demands)

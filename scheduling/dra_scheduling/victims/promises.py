@@ -112,16 +112,16 @@ def moves_last_replica(cluster: Cluster, promises: Sequence[Promise]) -> bool:
 
 def has_lost_node(cluster: Cluster, promise: Promise) -> bool:
     """Whether the promised node is gone, or refuses the pod whoever leaves: it was cordoned, tainted or relabeled."""
-    node, pod, planned = promise.assignment.node, promise.assignment.pod, cluster.maintenance
-    return not is_usable(cluster, node, pod) or planned.refuses(node, pod, planned.now)
+    node, pod = promise.assignment.node, promise.assignment.pod
+    return not is_usable(cluster, node, pod) or cluster.refuses_at(node, pod)
 
 
 def missed_start(cluster: Cluster, found: Victims, now: float) -> float | None:
-    """Return by when the victims are gone, if a maintenance would keep the job from their place by then."""
-    if not cluster.maintenance.windows:
+    """Return by when the victims are gone, if their place would be closed to the job by then."""
+    if not cluster.depends_on_start:
         return None
     time = expiry(found, now) + detach_seconds(cluster, found)
-    return time if any(cluster.maintenance.refuses(one.node, one.pod, time) for one in found.assignments) else None
+    return time if any(cluster.refuses_at(one.node, one.pod, time) for one in found.assignments) else None
 
 
 def is_half_evicted(cluster: Cluster, promises: Sequence[Promise]) -> bool:

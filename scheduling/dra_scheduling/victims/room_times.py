@@ -183,13 +183,12 @@ class RoomTimes:
         return None
 
     def _closed_by_then(self, room: FreeRoom) -> set[str]:
-        """Return the nodes that a maintenance closes to the job before the room is free, if the room is on any."""
-        planned, pods = self._cluster.maintenance, self._preemptor.pods
-        if not (windows := {planned.by_node[node]: node for node in room.pods if node in planned.by_node}):
+        """Return the nodes that close to the job before the room is free, if the room is on any."""
+        if not self._cluster.depends_on_start:
             return set()
         time = max([self.now, *(one.time for one in room.ends if one.time < inf)])
-        closed = (one for one, node in windows.items() if all(planned.refuses(node, pod, time) for pod in pods))
-        return {node for one in closed for node in planned.windows[one]}
+        closed = self._cluster.nodes_closed_at(self._preemptor.pods, time)
+        return set() if closed.isdisjoint(room.pods) else closed
 
     def _confirmed(self, room: FreeRoom) -> FreeRoom | None:
         """Return the room with the job's placement in it, None if the rules refuse that."""

@@ -143,7 +143,7 @@ def maintenance_cause(trial: JobTrial) -> str:
     planned = trial.cluster.maintenance
     if not planned.restricting():
         return ""
-    with planned.starting_at(-math.inf):
+    with trial.cluster.clock.starting_at(-math.inf):
         placed = trial.placement().assignments
     if not (closed := sorted({one.node for one in placed if planned.refuses(one.node, one.pod, planned.now)})):
         return ""

@@ -180,21 +180,18 @@ def most_telling(kept: ExplainCache, pending: Sequence[Pod]) -> Pod:
 @contextmanager
 def as_the_loop_has_it(cluster: Cluster, pod: Pod, now: float) -> Iterator[None]:
     """Within the block, outdated holds have ended, the pod's stand-ins exist, and new nodes are held for gangs."""
-    before, held_nodes = cluster.reservations.now, cluster.gang_nodes.holds
+    held_nodes = cluster.gang_nodes.holds
     expired = [one for one in cluster.holds if one.until is not None and one.until <= now]
     cluster.holds.lift(expired)
-    rejections_time, cluster.rejections.now = cluster.rejections.now, now
-    cluster.reservations.now = now
     inform_reservations(cluster)
     try:
-        with standing_in(cluster, filter(cluster.is_pending, [pod])):
+        with cluster.clock.showing(now), standing_in(cluster, filter(cluster.is_pending, [pod])):
             pods = (one for claim in cluster.inventory.claims.values() for one in cluster.nominated_pods(claim))
             cluster.gang_nodes.update(node_holds(cluster, filter(cluster.is_pending, pods), {}, now))
             yield
     finally:
         cluster.gang_nodes.update(held_nodes)
         cluster.holds.put(*expired)
-        cluster.reservations.now, cluster.rejections.now = before, rejections_time
 
 
 def _with_supply(cluster: Cluster, explanation: Explanation, now: str) -> Explanation:

@@ -96,7 +96,7 @@ class Prechecks:
     def _for_nodes(self, equal: WaitingSet) -> Hashable:
         """Return what nodes read of the set's pods, apart from reservations and limits."""
         key = equal.likeness
-        return (key.pods, key.run_time) if self._cluster.maintenance.windows else key.pods
+        return (key.pods, key.run_time) if self._cluster.depends_on_start else key.pods
 
     def _beside_reservations(self, equal: WaitingSet, ask: _Ask, without: PrecheckResult) -> PrecheckResult:
         reserved = self._cluster.reservations

@@ -136,6 +136,6 @@ def _may_combine(cluster: Cluster, job: Job, found: CombinedMove) -> bool:
     return (
         any(one.subgroup not in leaves for one in found.places)
         and nodes.isdisjoint(one.node for one in victims)
-        and not any(map(cluster.maintenance.barrier_on, nodes))
+        and not any(map(cluster.is_closing, nodes))
         and not budgets_left(cluster).refusals((*running, *found.pods))
     )

@@ -140,7 +140,7 @@ def find_relocation(
             trial.rollback(start)
             if not (pods := [pod for part in some for pod in part]):
                 return None
-            with cluster.maintenance.starting_at(is_move=True):
+            with cluster.clock.starting_at(is_move=True):
                 places = _places(cluster, trial, job, (pods, pending), broken, budget)
             is_whole = all(one.is_satisfied(jobs.tally(job).counts) for one in broken)
             return Relocation(pods, places) if is_whole else None

@@ -141,10 +141,6 @@ class Reservations(LoopPart):
         )
         return {"reserve": state}
 
-    def advance(self, now: float) -> None:
-        """Let the rules know the time, from which they tell whether a pod ends in time."""
-        self._reserved.now = now
-
     def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Take the reservations from the book again after another replica may have changed them."""
         self._is_starting = is_leading and self._is_on

@@ -1,4 +1,4 @@
-"""Lets the loop see a node as changed when its maintenance comes closer, begins or ends."""
+"""Sets the cluster's clock. The loop sees a node as changed when its maintenance comes closer, begins or ends."""
 
 from collections.abc import Callable, Mapping, Sized
 from math import inf
@@ -21,7 +21,7 @@ class MaintenanceClock(LoopPart):
     def advance(self, now: float) -> None:
         """Let time pass. An event that has waited for a plan does not turn it back."""
         if not self._planned.windows:
-            self._planned.now = now
+            self._cluster.clock.now = now
         elif now > self._planned.now:
             self._cluster.set_time(now, lambda node: self._observe(ObjectChanged(node), now))
 

@@ -105,7 +105,7 @@ def forecast(
     placed = (pod for pod in placements.pods.values() if placements.is_committed(pod.key)) if waiting else ()
     ends = [(when, pod) for pod in placed if (when := _end(cluster, pod, now)) < inf]
     is_timed = any(not (pod.metadata.is_deleting or placements.is_victim(pod.metadata.uid)) for _, pod in ends)
-    reopens = any(one.end < inf for one in cluster.maintenance.restricting())
+    reopens = any(cluster.is_closing(min(nodes)) for nodes in cluster.openings().values())
     if not (is_timed or reopens) and all(run_time_of(cluster.jobs, one.pods[0]).end(now) is None for one in waiting):
         return Forecast()
     # Answers that were found here would save the loop steps, and a replay of its recording would then differ.
@@ -146,14 +146,14 @@ class _Forecaster:
 
     def run(self, waiting: Collection[WaitingJob], ends: Iterable[tuple[float, Pod]]) -> Forecast:
         holds = [(max(one.until, self._time), one) for one in self._cluster.holds if one.until is not None]
-        windows = [(one.end, None) for one in self._cluster.maintenance.windows if self._time < one.end < inf]
+        windows = [(time, None) for time in self._cluster.openings() if self._time < time]
         self._ends = sorted([*ends, *holds, *windows], key=itemgetter(0))
         self._queues = self._attempts.by_queue(waiting, self._steps // 8)
         self._steps -= self._attempts.steps
         self._take_over(waiting)
         while self._steps > 0:
             del self._ends[: self._release(0, self._time)]
-            with self._cluster.maintenance.starting_at(self._time):
+            with self._cluster.clock.starting_at(self._time):
                 self._attempt_all()
             if not self._ends or not self._queues:
                 break
@@ -373,7 +373,7 @@ class _Forecaster:
         while index < len(self._ends) and self._steps > floor and attempt.line not in self._reserved:
             time = self._ends[index][0]
             index = self._release(index, time)
-            with self._cluster.maintenance.starting_at(time):
+            with self._cluster.clock.starting_at(time):
                 assignments = self._place(attempt, closed) if self._has_node(attempt, closed) else ()
             if assignments:
                 self._reserved[attempt.line] = _Room(attempt, frozenset(one.node for one in assignments), time, -inf)
@@ -391,7 +391,7 @@ class ForecastAttempts:
         self._cluster = cluster
         self._kinds: dict[Hashable, tuple[int, str, Amounts]] = {}
         self._classes: set[PodClass] = set()
-        self._has_windows = bool(cluster.maintenance.windows)
+        self._has_windows = cluster.depends_on_start
         """Whether classes change with the time."""
         self.steps = 0
         self.is_cut = False

@@ -60,7 +60,7 @@ def unused_nodes_for(cluster: Cluster, pod: Pod) -> Iterator[tuple[NodeClaim, No
     for claim, state in cluster.nodes_made_for(pod):
         if state.node.is_being_set_up or state.node.spec.unschedulable or is_to_go(claim):
             continue
-        if cluster.maintenance.barrier_on(state.node.name):
+        if cluster.is_closing(state.node.name):
             continue
         is_as_planned = all(taint in claim.spec.taints for taint in state.node.spec.taints)
         if is_as_planned and all(charge.is_daemon for charge in state.charges.values()):

@@ -111,7 +111,7 @@ class Trials:
         jobs: dict[JobKey, list[Pod]] = {}
         found: dict[str, Assignment] = {}
         self.steps += EVICTION_STEPS * len(victims)
-        with self.undone(), self._cluster.maintenance.starting_at(is_move=True):
+        with self.undone(), self._cluster.clock.starting_at(is_move=True):
             for pod in victims:
                 jobs.setdefault(self._cluster.jobs.job_of(pod).key, []).append(pod)
                 self._statement.evict(pod, EvictedAs.GONE)

@@ -245,3 +245,13 @@ def test_what_a_queue_holds_on_a_closing_node_counts_against_its_share_of_the_ot
     loop = settled(nodes, {name: said | GPU for name, said in pods.items()}, quotas={"a": 0, "b": 0})
 
     assert (loop.victims, gpus(loop.cluster.shares.current().fair_share("b"))) == ([], 5)
+
+
+def test_one_call_sets_the_time_for_all_rules():
+    cluster = cluster_of(timed({"nodes": {"n": maintenance(1, 2)}, "pods": {"p": {}}}))
+    (pod,) = cluster.pending()
+    assert not cluster.refuses_at("n", pod)
+
+    cluster.set_time(NOW)
+
+    assert (cluster.refuses_at("n", pod), cluster.reservations.now, cluster.rejections.now) == (True, NOW, NOW)
