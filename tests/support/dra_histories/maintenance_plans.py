@@ -6,7 +6,7 @@ from dra_histories.checker.events import NodeSet
 from dra_histories.plans import Plan, Step
 
 ANNOUNCE, REOPEN = "announce", "reopen"
-"""The second changes no object. It tells the checker that the window is over."""
+"""The second tells the checker that the window is over. A soak may play it sooner, which calls the window off."""
 WINDOW_SECONDS = 200
 
 
@@ -23,6 +23,8 @@ def with_maintenance(plan: Plan, seed: int) -> Plan:
 def maintained(node: NodeSet, step: Step, now: float) -> NodeSet:
     """Return the node after such a step. Whatever else is done to a node calls its maintenance off."""
     if step.verb == REOPEN:
-        return node._replace(is_cordoned=False) if node.maintenance else node
+        if not node.maintenance:
+            return node
+        return node._replace(is_cordoned=False, maintenance=node.maintenance if node.maintenance[1] <= now else ())
     start = int(now) + step.number
     return node if node.is_cordoned else node._replace(is_cordoned=True, maintenance=(start, start + WINDOW_SECONDS))

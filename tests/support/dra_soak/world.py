@@ -14,6 +14,7 @@ from dra_histories.manifests import DRIVER, RACK, classes, node_objects
 from dra_histories.plans import TRAIN
 from dra_histories.world import LivePod
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
+from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_UNTIL
 from dra_soak.claim_controller import ClaimController
 from dra_soak.cluster_objects import MACHINE, fabric, shared_claim
 from dra_soak.fraction_policy import with_fraction_claim
@@ -108,7 +109,10 @@ class SoakWorld:
         was_dead = self._is_dead(node.name)
         self.note(node)
         self._nodes[node.name], self.racks[node.name] = node, f"r{node.rack}"
-        self.save(node_objects(node)[0])
+        stored = self.save(node_objects(node)[0])
+        if not node.maintenance and MAINTENANCE_AT in stored["metadata"].get("annotations", {}):
+            # Saving keeps the annotations, since the operator writes some.
+            self.stored.patch(stored, {"metadata": {"annotations": {MAINTENANCE_AT: None, MAINTENANCE_UNTIL: None}}})
         self._publish(node.name)
         for pod in [one for one in self.pods.values() if one.node == node.name]:
             if node.is_dead:
