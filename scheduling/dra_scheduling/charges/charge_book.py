@@ -4,7 +4,7 @@ Nothing is ever booked here. Commitments and claims report what they touch, and 
 the next read. A rollback touches the same ones, so it needs no inverse, and a trial that reads no charge derives none.
 """
 
-from collections.abc import Callable, Collection, Hashable, Iterable
+from collections.abc import Callable, Collection, Container, Hashable, Iterable
 
 from msgspec.structs import replace
 
@@ -45,11 +45,12 @@ class ChargeBook:
 
     touched_gpus: set[ObjectKey] | None = None
     """The pods and claims with GPUs whose entries were derived again. `ModelsInUse` sets it, and takes them."""
+    without_request: Container[ObjectKey] = ()
+    """The pending pods that have no entry, as the index of blocked pods says."""
 
     def __init__(self, reader: EntryReader, journal: Journal, last: Iterable[LastCharge] = ()) -> None:
         self.reader = reader
         self.is_preemptible: IsPreemptible = as_its_job
-        self.is_paused: Callable[[ObjectKey], bool] = lambda _pod: False
         self.watcher: Callable[[Iterable[ObjectKey]], object] = lambda _pods: None
         """Is called with the pods whose entries, or whose claims with a charge, were derived again."""
         self.sums = QueueSums()
@@ -158,7 +159,7 @@ class ChargeBook:
 
     def _refresh_pod(self, key: ObjectKey) -> None:
         now = self.reader.of_pod(key, self.is_preemptible)
-        if now is not None and now.own.payer.stage is Stage.PENDING and self.is_paused(key):
+        if now is not None and now.own.payer.stage is Stage.PENDING and key in self.without_request:
             now = None
         before = exchange(self.pods, key, now)
         if self._has_queues:

@@ -1,11 +1,13 @@
 """The charges of a cluster's queues, as others read them. Without Queues all figures but `in_use` are empty."""
 
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_amounts, plus
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.blocked.blocked_pods import BlockedPods
+from dra_scheduling.blocked.reasons import QUEUE_PAUSED
 from dra_scheduling.charges.capacity import Capacity, ResourceView
 from dra_scheduling.charges.card_index import CardIndex
 from dra_scheduling.charges.charge_book import ChargeBook
@@ -27,7 +29,6 @@ from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.metadata.grant import Grant
-from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, OWN_PODS, Amounts, DeviceResource
@@ -54,8 +55,7 @@ class ClusterCharges:
         self._models: ModelsInUse | None = None
         self._capacity: Capacity | None = None
         self._requests: UsableRequests | None = None
-        self.is_stuck: Callable[[Pod], bool] = lambda _pod: False
-        """Whether a pending pod lacks a PersistentVolumeClaim."""
+        self._blocked: BlockedPods | None = None
         self._tree_revision = self._class_revision = self._revision = 0
         self._usable: tuple[int, Amounts] = (-1, NO_AMOUNTS)
         self._measured_at, self._measured = -1, tuple[object, ...]()
@@ -67,7 +67,6 @@ class ClusterCharges:
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
         self.pauses = PausedQueues(sources, journal)
-        self.pauses.watchers.append(self._follow_pauses)
         self.protection = ProtectedPods(sources)
         self.protection.watchers.append(self._touch_keys)
         sources.jobs.watchers.append(self._touch_pods)
@@ -75,6 +74,12 @@ class ClusterCharges:
         sources.placements.pod_watchers.append(self.touch_pod)
         if sources.holds is not None:
             sources.holds.watchers.append(self._touch_hold)
+
+    def use_blocked(self, blocked: BlockedPods) -> None:
+        """Leave out of shares what this index says, before any Queue is known. It needs the `pauses`."""
+        self._blocked = blocked
+        blocked.watchers.append(self._follow_blocked)
+        self.pauses.watchers.append(lambda pods, _workloads: blocked.outdate(pods))
 
     @property
     def revision(self) -> int:
@@ -340,9 +345,10 @@ class ClusterCharges:
 
     def paused_demand(self, pods: Iterable[Pod]) -> Amounts:
         """Return what those of the pods ask for that a pause keeps out of all other figures."""
-        if (book := self.book()) is None or not self.pauses.policies:
+        if (book := self.book()) is None or not self.pauses.policies or self._blocked is None:
             return {}
-        entries = [one for pod in pods if pod.key not in book.pods and (one := book.reader.of_pod(pod.key))]
+        paused = (pod.key for pod in pods if QUEUE_PAUSED in self._blocked.reasons.get(pod.key, ()))
+        entries = [one for key in paused if key not in book.pods and (one := book.reader.of_pod(key))]
         users = {key: user for one in entries for key, user in one.claims.items() if key not in book.claims}
         claims = [it.own for key, user in users.items() if (it := book.reader.of_claim(key, (user,), None))]
         return sum_of(one.demand.expected for one in [one.own for one in entries] + claims)
@@ -406,9 +412,6 @@ class ClusterCharges:
         if book is None:
             return ClusterEvent.NOTHING
         self._is_demand_stale |= kind is ResourceClaimTemplate
-        if kind is PersistentVolumeClaim and self._requests is not None:
-            self._requests.are_volumes_changed = True
-            self._revision += 1
         if kind is InstanceType:
             book.reader.estimator.shares.follow_instance_types()
         # Not `book()`: the tree and the capacity wait for a reader, or a burst of their objects would be quadratic.
@@ -427,6 +430,8 @@ class ClusterCharges:
             self._touch_pods(planned.take_changed_members())
         if self.pauses.policies or self.sources.tree.paused:
             self.pauses.settle()
+        if (blocked := self._blocked) is not None and (blocked.touched or blocked.touched_gangs):
+            blocked.settle()
         book = self._book
         if book is None or self._capacity is None:
             if not self._journal.is_open:
@@ -562,8 +567,9 @@ class ClusterCharges:
         for key in keys:
             self.touch_pod(key)
 
-    def _follow_pauses(self, keys: set[ObjectKey], _workloads: set[str]) -> None:
+    def _follow_blocked(self, keys: set[ObjectKey]) -> None:
         if self._book is not None:
+            self._revision += 1
             self._book.touched_pods |= keys
 
     def _touch_hold(self, before: Hold | None, now: Hold | None) -> None:
@@ -595,7 +601,9 @@ class ClusterCharges:
             reader = self._new_reader(DeviceMeasure(resources, self.sources.classes))
             book = self._book = ChargeBook(reader, self._journal, last)
             book.is_preemptible, book.watcher = self.protection.is_preemptible, self.protection.touch
-            book.is_paused = self.pauses.was_waiting
+            if self._blocked is not None:
+                self._blocked.follow()
+                book.without_request = self._blocked.without_request
             self._follow_requests(book)
         self._followed = book
         book.follow_tree()
@@ -603,7 +611,7 @@ class ClusterCharges:
     def _follow_requests(self, book: ChargeBook) -> None:
         """Begin anew with all that depends on what DeviceClasses select."""
         index = CardIndex(self.sources, book.reader.measure)
-        self._requests = UsableRequests(book, index, self.is_stuck)
+        self._requests = UsableRequests(book, index, self._blocked.lacks_share if self._blocked else lambda _pod: False)
         if self._capacity is not None:
             self._capacity.watcher = index.follow
         if book.reader.measure.models:

@@ -237,9 +237,7 @@ class EntryReader(OldTuple, frozen=True, gc=True):
 
     def _counts(self, pod: Pod, commitment: Commitment | None, *, is_ours: bool) -> bool:
         if is_ours:
-            return commitment is not None or not (
-                pod.is_finished or pod.metadata.is_deleting or pod.spec.scheduling_gates
-            )
+            return commitment is not None or not (pod.is_finished or pod.metadata.is_deleting)
         state = None if commitment is None else self.sources.nodes.get(commitment.node)
         return state is not None and has_capacity(state.node)
 

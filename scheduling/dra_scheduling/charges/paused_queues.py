@@ -16,6 +16,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.blocked.reasons import QUEUE_PAUSED
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.job import Job, JobKey
@@ -26,8 +27,6 @@ from dra_scheduling.model.crds.queues import HOLD
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.queue_spec import QueueTerms
-
-QUEUE_PAUSED = "QueuePaused"
 
 
 class PausedPod(NamedTuple):

@@ -45,10 +45,12 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import SIZE_ALTERNATIVE
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import GPU, INFINITE, NO_AMOUNTS, NODE_RESOURCES, Amounts, DeviceResource, figure
-from dra_scheduling.queues.queue_tree import INVALID_QUEUE
+from dra_scheduling.queues.queue_tree import INVALID_QUEUE, NO_QUEUE
 from dra_scheduling.queues.tree_repair import ROOT
 
 OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE = "OverLimit", "NonPreemptibleOverQuota", "ClaimOfAnotherQueue"
+OF_LIMITS = frozenset({OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE, NO_QUEUE, INVALID_QUEUE})
+"""The reasons for which `QueueLimits` refuses a pod."""
 FREES_QUOTA = (
     ClusterEvent.CHARGES | ClusterEvent.QUEUES | ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CLASSES
 )

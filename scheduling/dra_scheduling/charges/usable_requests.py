@@ -47,16 +47,12 @@ class UsableRequests:
         self._limits: _Limits | None = None
         self._revisions: object = None
         self._bottlenecks: list[Bottleneck] | None = None
-        self.are_volumes_changed = False
         self.is_outdated = False
         """Set it if touched queues have other room, although no pod may have changed."""
 
     def waiting(self) -> WaitingRequests:
         """Return the sums of the pending pods, as the book is now."""
         book, revisions = self._book, (self.index.revision, self._tree.revision)
-        if self.are_volumes_changed:
-            book.changed_pods |= self._waiting.with_storage
-            self.are_volumes_changed = False
         if book.changed_pods or revisions != self._revisions or self.is_outdated:
             self.is_outdated = False
             if revisions != self._revisions:

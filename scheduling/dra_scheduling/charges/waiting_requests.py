@@ -1,7 +1,7 @@
 """What pending pods can claim: nothing if they can never start, and otherwise only the cards that they could use.
 
-A pod can never start if no node would hold it, its queues never have room for it, or a PersistentVolumeClaim is
-missing. A gang cannot if that is so of its minimum.
+A pod can never start if no node would hold it, its queues never have room for it, or the index of blocked pods
+says so. A gang cannot if that is so of its minimum.
 
 Nor can a gang whose minimum exceeds the devices, those of each required topology domain, or its queue's limit.
 """
@@ -12,7 +12,6 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import add_count, exchange, keep_bounded, move_member, plus
-from dra_scheduling.basics.unknown_fields import UNKNOWN_FIELD, field_problem
 from dra_scheduling.charges.card_index import ALL_CARDS, KEPT_ANSWERS, CardIndex, Cards, Wish
 from dra_scheduling.charges.card_users import CardUser, DeviceNeed, UserReader
 from dra_scheduling.charges.charge_book import ChargeBook
@@ -20,10 +19,9 @@ from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.device_measure import ONE_DEVICE
 from dra_scheduling.charges.entries import PodEntry
 from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, Payer, QueueSums, Stage
-from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.run_times import too_long_refusal
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE, OWN_PODS, Amounts
 
 NO_CARD = Wish()
@@ -49,7 +47,6 @@ class WaitingRequests:
         self._book, self._index, self._reader, self._is_stuck = book, index, reader, is_stuck
         self._sources, self._tree = book.reader.sources, book.reader.sources.tree
         self.users: dict[ObjectKey, CardUser] = {}
-        self.with_storage: set[ObjectKey] = set()
         self.confined: dict[Place, dict[str, int]] = {}
         """By queue, the claims of pods that can use only some cards of a resource."""
         self.optional, self.ruled_out = QueueSums(), QueueSums()
@@ -103,7 +100,6 @@ class WaitingRequests:
 
     def _remove(self, key: ObjectKey) -> _Unit:
         unit = self._units.pop(key)
-        self.with_storage.discard(key)
         if not add_count(self._members[unit], self.users.pop(key), -1) and not self._members[unit]:
             del self._members[unit]
             if self._doubtful:
@@ -117,24 +113,12 @@ class WaitingRequests:
         gang = job.key if job is not None and job.is_gang else None
         if not (user.needs or gang):
             return None
-        if pod.has_storage:
-            self.with_storage.add(key)
-            user = replace(user, wish=NO_CARD) if self._is_stuck(pod) else user
-        if self._awaits_field(pod, job) or too_long_refusal(self._sources.jobs, pod):
+        if self._is_stuck(pod):
             user = replace(user, wish=NO_CARD)
         self.users[key] = user
         self._units[key] = unit = user.queue, gang or user
         add_count(self._members.setdefault(unit, {}), user, 1)
         return unit
-
-    def _awaits_field(self, pod: Pod, job: Job | None) -> bool:
-        """Whether the pod, a claim or its group has an unknown field. It must not shrink the shares of others."""
-        if job is not None and job.fault is not None and job.fault.reason == UNKNOWN_FIELD:
-            return True
-        fields = pod.spec.unknown_fields
-        for claim in map(self._sources.claims.get, claim_keys(pod).values()) if pod.spec.resource_claims else ():
-            fields += claim.spec.unknown_fields if claim and claim.status.allocation is None else ()
-        return bool(fields and field_problem("", fields, self._sources.pools.features))
 
     def _note_doubt(self, unit: _Unit, *, is_doubtful: bool) -> None:
         queue = unit[0]

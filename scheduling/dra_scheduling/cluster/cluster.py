@@ -20,6 +20,8 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.blocked.blocked_pods import BlockedPods
+from dra_scheduling.blocked.checks import BlockSources
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
@@ -61,7 +63,6 @@ from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums
 from dra_scheduling.jobs.opt_in import OptIn
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.ready_backoff import FailedStarts
-from dra_scheduling.jobs.run_times import too_long_refusal
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DailyUsage, DeviceUsage
@@ -77,11 +78,12 @@ from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.namespaces import Namespace
+from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES, Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
-from dra_scheduling.model.storage import StorageObject
+from dra_scheduling.model.storage import StorageClass, StorageObject
 from dra_scheduling.model.workloads import DaemonSet, ReplicaSet, SelectingObject, StatefulSet
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.queues.fair_shares import FairShares
@@ -207,8 +209,12 @@ class Cluster:
             self.journal,
             gpu,
         )
-        self.pauses = self.charges.pauses
-        self.charges.is_stuck = self.volumes.lacks_claim
+        self.pauses, self.failed_starts = self.charges.pauses, FailedStarts(self.jobs)
+        parts = self.placements, self.jobs, self.claims, self.volumes, self.queues, self.failed_starts
+        self.blocked = BlockedPods(
+            BlockSources(*parts, self.pauses.refusal, features, self.scheduler_names), self.journal
+        )
+        self.charges.use_blocked(self.blocked)
         self.shares = FairShares(
             self.queues, self.charges, self.charges.usable, self.charges.smallest_parts, self.charges
         )
@@ -222,7 +228,6 @@ class Cluster:
         self.driver_admission = DriverAdmission(self.charges, self.reservations, self.changes)
         self.waste = DeviceWaste(self.pools, self.ledger)
         view = RuleView(self.topology, self.volumes, self._images, self.limits.headroom, self.gang_nodes)
-        self.failed_starts = FailedStarts(self.jobs)
         view = view._replace(waste=self.waste, reservations=self.reservations, failed_starts=self.failed_starts)
         self.rejections = KubeletRejections(self.clock)
         names, self.contested = self.scheduler_names, ContestedRoom()
@@ -264,6 +269,7 @@ class Cluster:
 
     def set_time(self, now: float, apply: Callable[[Node], object] | None = None) -> None:
         """Set the clock. The nodes that this closes or opens to some pods are applied again, or passed on."""
+        self.blocked.advance(now)
         if nodes := self.maintenance.advance(now, self.placements.unbound.values()):
             self.charges.touch_pending()
         for node in nodes:
@@ -328,7 +334,7 @@ class Cluster:
             DeviceUsage: _set_by(self._set_device_usage),
             DailyUsage | LocalQueue: _set_by(lambda _key, _value: ClusterEvent.NOTHING),
             HoldSet: _set_by(self.stored_holds.set_object),
-            StorageObject: _set_by(partial(self.volumes.set_object, kind)),
+            StorageObject: _set_by(partial(self._set_storage, kind)),
             SelectingObject: _set_by(partial(self._set_selecting, kind)),
             JobObject: _Handlers(self.jobs.apply, partial(self.jobs.remove, kind)),
             NodeClaim: _set_by(self._set_nodeclaim),
@@ -356,12 +362,16 @@ class Cluster:
         """Yield the pods that the NodeClaim names and that exist and may start, in the order of their planning."""
         for nominee in nominees_of(claim):
             pod = self.pod(nominee.key)
-            if pod and pod.metadata.uid == nominee.uid and not (self.is_pending(pod) and self.policy_refusal(pod)):
+            if (
+                pod
+                and pod.metadata.uid == nominee.uid
+                and (not self.is_pending(pod) or self.blocked.asks_for_nodes(pod))
+            ):
                 yield pod
 
     def policy_refusal(self, pod: Pod) -> Refusal | None:
-        """Return why a policy of its queue keeps an unbound pod from starting, so that nothing is kept for it."""
-        return self.pauses.refusal(pod) or too_long_refusal(self.jobs, pod)
+        """Return why a policy of its queue keeps an unbound pod from starting. `blocked` has all reasons."""
+        return self.blocked.checks.of_policy(pod)
 
     def nodes_made_for(self, pod: Pod) -> Iterator[tuple[NodeClaim, NodeState]]:
         """Yield the NodeClaims that name the pod and have become nodes, with these."""
@@ -586,6 +596,11 @@ class Cluster:
         change = self.claims.remove(key) if claim is None else self.claims.apply(claim)
         self.faults.claim_changed(before, claim)
         return change
+
+    def _set_storage(self, kind: type[StorageObject], key: ObjectKey, value: StorageObject | None) -> ClusterEvent:
+        if kind in {PersistentVolumeClaim, StorageClass}:
+            self.blocked.touch_volumes(None if kind is StorageClass else key)
+        return self.volumes.set_object(kind, key, value)
 
     def _set_slice(self, key: ObjectKey, value: ResourceSlice | None) -> ClusterEvent:
         before = self.pools.pool_of_slice(key.name)

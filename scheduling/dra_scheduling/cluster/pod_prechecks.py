@@ -2,14 +2,12 @@
 
 from collections.abc import Iterator, Mapping
 
-from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims, admin_refusal, leftover_refusal, resolve
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims, admin_refusal, resolve
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.basics.unknown_fields import field_refusal
 from dra_scheduling.cluster.admitted_devices import beyond_admission
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.devices.node_allocatable_resources import is_mapped
-from dra_scheduling.fit.plugins.scheduling_gates import gate_refusal
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.best_node import helped_by
 from dra_scheduling.jobs.job import Job
@@ -20,17 +18,9 @@ from dra_scheduling.model.pods import Pod
 def usable_claims(cluster: Cluster, pod: Pod, known_job: Job | None = None) -> ResolvedClaims | Refusal:
     """Return the claims of a pod that waits for a node, or the first thing that somebody else has to do before."""
     claims, job = cluster.claims, known_job or cluster.jobs.group_of(pod)
-    if job is not None and (of_job := job.fault or cluster.failed_starts.refusal(job)):
-        return of_job
-    has_policies = cluster.queues.paused or cluster.queues.run_times
-    if has_policies and not pod.spec.scheduling_gates and (of_queue := cluster.policy_refusal(pod)):
-        return of_queue
-    leftovers = claims.special_claims_of(pod)
-    refusal = gate_refusal(pod) or (leftover_refusal(pod, leftovers) if leftovers else None)
-    if refusal is None and pod.spec.unknown_fields:
-        refusal = field_refusal("the pod", pod.spec.unknown_fields, cluster.features, ClusterEvent.POD)
-    if refusal is None and job is not None and job.admitted_by:
-        refusal = cluster.jobs.excess(pod) or beyond_admission(cluster, pod)
+    if blocking := cluster.blocked.checks.before_claims(pod, job):
+        return blocking[0]
+    refusal = beyond_admission(cluster, pod) if job is not None and job.admitted_by else None
     if refusal is None and cluster.placements.plans.is_awaiting:
         refusal = _promised_away(cluster, pod)
     if refusal is None and cluster.jobs.drivers.drivers:

@@ -224,6 +224,8 @@ class Scheduler(OldScheduler):
         loop = self._loop
         loop.cooldown.advance(now)
         loop.cluster.jobs.services.tenures.advance(now)
+        if loop.plan is None and now > loop.cluster.blocked.now:
+            loop.cluster.blocked.advance(now)
         self._advanced_to = now if loop.plan is None else None
         for part in self._hooks.advancing if loop.plan is None else ():
             if change := part.advance(now):

@@ -93,6 +93,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     paused_searches: dict[str, PausedSearch] = field(default_factory=dict)
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
     shares: Shares = field(default_factory=dict)
+    blocked_since: tuple[tuple[ObjectKey, float], ...] = ()
     victim_changes: VictimChangeState = VictimChangeState()
     node_claims: tuple[NodeClaim, ...] = ()
     mix: MixState = MixState()

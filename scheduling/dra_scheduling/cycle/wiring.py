@@ -100,6 +100,7 @@ class Wiring:
         forced = CooldownHolds(cluster, settings.cooldown_seconds, known.forced_deletions)
         cluster.ledger.restore_charges(known.charges)
         cluster.charges.restore(known.last_charges)
+        cluster.blocked.restore(known.blocked_since)
         cluster.run_limits.update(known.overruns.checked_at)
 
         self.vanished = VanishedSlices(cluster, settings.republish_seconds, known.vanished_pools)

@@ -10,12 +10,13 @@ from functools import partial
 from typing import NamedTuple
 
 from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.blocked.gang_shapes import Levels
 from dra_scheduling.gangs.domain_room import RoomTree, fullest_first
 from dra_scheduling.gangs.gang_proofs import room_shortage
 from dra_scheduling.gangs.member_view import MemberView
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import MemberKind, Shortfall
-from dra_scheduling.gangs.topology_domains import DomainPath, Levels, enclosing, nodes_in, paths_of, pinned_domains
+from dra_scheduling.gangs.topology_domains import DomainPath, enclosing, nodes_in, paths_of, pinned_domains
 from dra_scheduling.state.gang_refusals import Obstacle, TriedDomain
 from dra_scheduling.topology.node_sets import NodeMask, Partition
 

@@ -11,9 +11,10 @@ from typing import NamedTuple
 
 from dra_scheduling.allocation.claims.validation import class_selector_texts, selector_texts
 from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.blocked.gang_shapes import Levels
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.device_criteria import Selection, selection
-from dra_scheduling.gangs.topology_domains import DomainPath, Levels, named_levels, path_of
+from dra_scheduling.gangs.topology_domains import DomainPath, named_levels, path_of
 from dra_scheduling.model.claims import EXACT_COUNT
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys

@@ -10,13 +10,14 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
+from dra_scheduling.blocked.gang_shapes import Levels, too_few_pods, unknown_subgroup
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains, AntiAffinityDomains
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.foreign_members import foreign_members
-from dra_scheduling.gangs.topology_domains import Levels, levels_of
+from dra_scheduling.gangs.topology_domains import levels_of
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.members.membership import member_rank
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
@@ -130,8 +131,7 @@ class NextStep:
         """Return what is to be placed, or what the job has to wait for."""
         cluster, job, self.hints = self._cluster, self.job, hints
         if not self._path:
-            message = job.key.sentence(f'has no subgroup "{self._leaf}" that pods can join')
-            return Refusal(reason="SubGroupUnknown", message=message, wake=ClusterEvent.POD)
+            return unknown_subgroup(job, self._leaf)
         for group in job.root.walk():
             if group.constraint.is_set:
                 levels = levels_of(cluster, job, group.constraint)
@@ -158,7 +158,7 @@ class NextStep:
         return None if self._unit is None or self._unit.is_satisfied(counts) else self._too_few(self._unit, counts)
 
     def _too_few(self, group: MemberGroup, counts: Mapping[str, int]) -> Refusal:
-        refused = list(filter(None, map(self._cluster.policy_refusal, self.pods)))
+        refused = list(filter(None, map(self._cluster.blocked.checks.of_policy, self.pods)))
         if refused and (len(refused) == len(self.pods) or refused[0].reason == TOO_LONG):
             return refused[0]
         if stand_in := next((pod for pod in self.pods if pod.key in self.unready and is_stand_in(pod)), None):
@@ -166,18 +166,10 @@ class NextStep:
             why = self.unready[stand_in.key]
             lead = self.job.key.sentence(f"waits for pod {stand_in.metadata.name}: ")
             return framed(replace(why, wake=why.wake | ClusterEvent.MEMBERS, facts=replace(why.facts, lead=lead)), lead)
-        while child := next((one for one in group.children if not one.is_satisfied(counts)), None):
-            group = child
-        # Without the present number: each new pod would rewrite the condition of all others.
-        which = f"subgroup {group.name}" if group.name else "it"
-        message = self.job.key.sentence(
-            f"waits for pods: {which} needs {group.total or group.minimum}, and fewer are ready to be scheduled"
-        )
+        remark = ""
         if others := self._awaited_schedulers():
-            message += (
-                f"; some are left to {min(others)}: if it does not bind them, recreate all pods for one scheduler"
-            )
-        return Refusal(reason="GangIncomplete", message=message, wake=ClusterEvent.POD | ClusterEvent.MEMBERS)
+            remark = f"; some are left to {min(others)}: if it does not bind them, recreate all pods for one scheduler"
+        return too_few_pods(self.job, group, counts, remark)
 
     def _awaited_schedulers(self) -> set[str]:
         """Return the other schedulers that have pending members. These count towards the minimum once bound."""

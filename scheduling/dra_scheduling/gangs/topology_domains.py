@@ -1,9 +1,9 @@
 """The domains of a Topology. A domain is a path of label values, so equally named racks of two blocks are two racks."""
 
 from collections.abc import Iterable
-from typing import NamedTuple
 
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.blocked.gang_shapes import Levels, levels_in, unknown_topology
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.crds.podgroups import TopologyConstraint
@@ -12,38 +12,15 @@ from dra_scheduling.topology.node_sets import NodeMask, Partition
 DomainPath = tuple[str, ...]
 
 
-class Levels(NamedTuple):
-    """The node labels of a topology, the widest first. `required` and `preferred` are depths, 0 for none."""
-
-    labels: tuple[str, ...]
-    required: int
-    preferred: int
-
-
 def levels_of(cluster: Cluster, job: Job, constraint: TopologyConstraint) -> Levels | Refusal:
     """Return the levels that a constraint of the job names, or the refusal of its members."""
     found = named_levels(cluster, constraint)
-    if isinstance(found, Levels):
-        return found
-    return Refusal(reason="TopologyUnknown", message=f"{job.key}: {found}", wake=ClusterEvent.POD)
+    return found if isinstance(found, Levels) else unknown_topology(job, found)
 
 
 def named_levels(cluster: Cluster, constraint: TopologyConstraint) -> Levels | str:
     """Return the levels that a constraint names, or in words what does not exist."""
-    names = constraint.required_topology_level, constraint.preferred_topology_level
-    if not constraint.topology:
-        labels = aliases = tuple(dict.fromkeys(filter(None, names)))
-    elif topology := cluster.jobs.topologies.get(constraint.topology):
-        labels = tuple(level.node_label for level in topology.spec.levels)
-        aliases = tuple(level.alias for level in topology.spec.levels)
-    else:
-        return f"Topology {constraint.topology} does not exist"
-    depths = {name: depth for known in (aliases, labels) for depth, name in enumerate(known, start=1)} | {"": 0}
-    for name in names:
-        if name not in depths:
-            return f"Topology {constraint.topology} has no level {name}, only {', '.join(labels)}"
-    required, preferred = depths[names[0]], depths[names[1]]
-    return Levels(labels, required, preferred if preferred > required else 0)
+    return levels_in(cluster.jobs.topologies, constraint)
 
 
 def path_of(cluster: Cluster, labels: tuple[str, ...], node: str) -> DomainPath:

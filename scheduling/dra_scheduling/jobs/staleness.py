@@ -2,7 +2,7 @@
 
 import math
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import grouped_by
@@ -19,6 +19,7 @@ STALE, BELOW_MINIMUM, SUBGROUP_BELOW_MINIMUM = "Stale", "BelowMinimum", "SubGrou
 """A condition of PodGroups, and its reasons."""
 MOVED = "GangMoved"
 """The reason of the eviction of a gang that has new places, and need not wait for its grace period."""
+IsHeld = Callable[[Pod], bool]
 
 
 def grace_of(job: Job, default: float = DEFAULT_STALENESS_SECONDS) -> float:
@@ -42,14 +43,19 @@ def stale_parts(
     return {name: pods for name, pods in found.items() if pods}
 
 
+def _is_gated(pod: Pod) -> bool:
+    return bool(pod.spec.scheduling_gates)
+
+
 class Losses:
     """The parts of a gang that have lost a member, and why the clock of some does not run.
 
     Only a Binding makes a part whole: a member whose binds fail again and again must not restart the clock.
+    `is_held` is `delays_staleness` of the index of blocked pods; its default is for programs of earlier releases.
     """
 
-    def __init__(self, jobs: JobIndex, job: Job, reached: ReachedMinimums) -> None:
-        self._jobs, self._job, self._reached = jobs, job, reached
+    def __init__(self, jobs: JobIndex, job: Job, reached: ReachedMinimums, is_held: IsHeld = _is_gated) -> None:
+        self._jobs, self._job, self._reached, self._is_held = jobs, job, reached, is_held
         self._bound = running_members(jobs, job)
         self.parts = stale_parts(jobs, job, self._bound, reached)
         self._members = [pod for pod in jobs.members(job) if not is_stand_in(pod)] if self.parts else []
@@ -77,10 +83,10 @@ class Losses:
         return in_update | self.completed_by(leaving)
 
     def held_back(self, now: float) -> set[str]:
-        """Return the parts whose replacements are gated, or are not created yet because their owner backs off."""
+        """Return the parts whose replacements are held, or are not created yet because their owner backs off."""
         alive = (pod for pod in self._members if not pod.is_finished and not pod.metadata.is_deleting)
         pending = [pod for pod in alive if not pod.spec.node_name]
-        short = self.parts.keys() - self.completed_by(pod for pod in pending if not pod.spec.scheduling_gates)
+        short = self.parts.keys() - self.completed_by(pod for pod in pending if not self._is_held(pod))
         backs_off = any(map(self._jobs.replacement_seconds, self._members))
         if backs_off:
             # A surplus pod that has no room does not end the wait for the replacements.
@@ -112,9 +118,11 @@ class Losses:
         return {one.name for one in root.walk() if not one.is_satisfied(best)}
 
 
-def stale_condition(jobs: JobIndex, job: Job, reached: ReachedMinimums, now: float = -math.inf) -> Condition | None:
+def stale_condition(
+    jobs: JobIndex, job: Job, reached: ReachedMinimums, now: float = -math.inf, is_held: IsHeld = _is_gated
+) -> Condition | None:
     """Return the condition of a gang while the grace period of one of its parts runs."""
-    losses = Losses(jobs, job, reached)
+    losses = Losses(jobs, job, reached, is_held)
     if not losses.parts or jobs.tally(job).victims:
         return None
     noted = noted_since(jobs, job)

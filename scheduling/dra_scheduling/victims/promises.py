@@ -98,7 +98,7 @@ def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
         or any(seconds_of(one.expires) <= now for one in terms)
         or not all(is_leaving(cluster, uid) for uid in awaited)
         or moves_last_replica(cluster, promises)
-        or any(cluster.policy_refusal(one.assignment.pod) for one in promises)
+        or not all(cluster.blocked.keeps_promise(one.assignment.pod) for one in promises)
     )
 
 

@@ -104,10 +104,6 @@ class VolumeBook:
         """Return where the pod's volumes are counted, None if nowhere."""
         return self._uses.get(pod)
 
-    def lacks_claim(self, pod: Pod) -> bool:
-        """Whether the pod names a claim that does not exist, and that no controller is about to create."""
-        return any(not one.is_ephemeral and one.key not in self.claims for one in volume_claims(pod))
-
     def shared_claims(self, pod: Pod) -> tuple[ObjectKey, ...]:
         """Return the claims of the pod that another placed pod uses."""
         keys = (entry.key for entry in volume_claims(pod))

@@ -97,19 +97,21 @@ class PodVolumes(NamedTuple):
 def pod_volumes(book: VolumeBook, pod: Pod) -> PodVolumes | Refusal:
     """Return the claims of the pod, or why one of them keeps it off every node."""
     entries = volume_claims(pod)
-    for entry in entries:
-        if (refusal := _claim_refusal(book, pod, entry)) is not None:
-            return refusal
+    if (refusal := _refusal_of(book, pod, entries)) is not None:
+        return refusal
     bound, delayed = [], []
     for key, volume in {entry.key: entry.volume for entry in entries}.items():
         claim = book.claims[key]
         if claim.is_bound:
             bound.append(_bound(volume, book.volumes.get(claim.spec.volume_name)))
-        elif (refusal := _unbound_refusal(book, claim)) is not None:
-            return refusal
         else:
             delayed.append(unbound_claim(book, volume, claim))
     return PodVolumes(tuple(bound), tuple(sorted(delayed, key=lambda one: one.size)))
+
+
+def claims_refusal(book: VolumeBook, pod: Pod) -> Refusal | None:
+    """Return only the refusal of `pod_volumes`, which costs less."""
+    return _refusal_of(book, pod, volume_claims(pod))
 
 
 def volume_refusal(reason: str, message: str, more: ClusterEvent = ClusterEvent.NOTHING) -> Refusal:
@@ -158,6 +160,17 @@ def with_claim_names(book: VolumeBook, pod: Pod, reasons: tuple[Reason, ...]) ->
 def _worded(parts: tuple[tuple[str, str], ...], names: dict[str, str]) -> str:
     message = "".join(text + (volume and volume_title(volume) + names.get(volume, "")) for text, volume in parts)
     return " ".join(message.split())
+
+
+def _refusal_of(book: VolumeBook, pod: Pod, entries: tuple[PodVolumeClaim, ...]) -> Refusal | None:
+    for entry in entries:
+        if (refusal := _claim_refusal(book, pod, entry)) is not None:
+            return refusal
+    for entry in entries:
+        claim = book.claims[entry.key]
+        if not claim.is_bound and (refusal := _unbound_refusal(book, claim)) is not None:
+            return refusal
+    return None
 
 
 def _claim_refusal(book: VolumeBook, pod: Pod, entry: PodVolumeClaim) -> Refusal | None:

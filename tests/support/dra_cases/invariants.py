@@ -4,6 +4,7 @@ from collections.abc import Callable, Collection, Sequence
 from random import Random
 from typing import TypeVar
 
+from dra_builders.obstacles import assert_blocked
 from dra_builders.shorthand import Json
 from dra_builders.worlds import node
 from dra_cases.gpu_clusters import cluster_with
@@ -58,6 +59,7 @@ def checked_cycle(
 def assert_consistent(cluster: Cluster, objects: Collection[KubernetesObject]) -> None:
     """Fail unless charges equal the ledger, no device is in two claims, and no trial has left anything."""
     assert_charges(cluster)
+    assert_blocked(cluster)
     allocations = filter(None, (one.status.allocation for one in objects if isinstance(one, ResourceClaim)))
     taken = [result.device_id for one in allocations for result in one.devices.results if not result.share_id]
     assert len(taken) == len(set(taken)), taken

@@ -132,6 +132,8 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         elif isinstance(value, VolumeAttachment) or (
             placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim)
         ):
+            if isinstance(value, Pod) and not value.spec.node_name:
+                self._retry_refused((value,))
             waiting = self._awaiting(value)
             due = [one for one in waiting if not placements.awaits_victims(one)] + self._unsafe_moves()
             self._touched.update(one.assignment.pod.metadata.uid for one in waiting)
@@ -145,7 +147,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
 
     def _retry_refused(self, pods: Sequence[Pod]) -> None:
         for one in self.held_by(pods):
-            if self._cluster.policy_refusal(one.assignment.pod) or has_lost_node(self._cluster, one):
+            if not self._cluster.blocked.keeps_promise(one.assignment.pod) or has_lost_node(self._cluster, one):
                 self._pods.queue.retry_at(one.assignment.pod.metadata.uid, 0.0)
 
     def _service_changed(self, _: object) -> None:

@@ -1,4 +1,4 @@
-"""Finds the members that only an unknown field may keep waiting. Evicting their gang would not mend that."""
+"""Finds the members that wait for something which evicting their gang would not mend, such as an unknown field."""
 
 from collections.abc import Container, Iterable
 
@@ -14,7 +14,10 @@ from dra_scheduling.state.node_state import NodeState
 
 
 def awaits_field(cluster: Cluster, pods: Iterable[Pod]) -> bool:
-    """Whether one of these pending pods, its claims, their classes or a pool that it could use has such a field."""
+    """Whether one of these pending pods is blocked so, or a class or pool that it could use has an unknown field."""
+    pods = list(pods)
+    if any(map(cluster.blocked.prevents_staleness, pods)):
+        return True
     for one in dict.fromkeys(present_class(cluster, pod) for pod in pods):
         if any(why.reason == UNKNOWN_FIELD for why in _refusals_of(cluster, one)):
             return True

@@ -29,7 +29,6 @@ from dra_scheduling.jobs.staleness import grace_of, stale_parts
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
-from dra_scheduling.provisioning.gangs.waiting import pending_members
 from dra_scheduling.settings.table import AutoscalerMode
 from dra_scheduling.victims.eviction_backoff import group_record_key, is_being_evicted, next_lone_start
 
@@ -78,7 +77,7 @@ class IdleLeaders(GangTimers):
         if job is None or not leaves or not (leaders := running_members(jobs, job)):
             return
         # A pod in another leaf follows no leader: it may be the growth of a gang that works.
-        pending = (pod for pod in pending_members(cluster, job) if not is_stand_in(pod))
+        pending = (pod for pod in jobs.members(job) if cluster.is_pending(pod) and not is_stand_in(pod))
         later = [pod for pod in pending if jobs.leaf_of(job, pod) in leaves]
         since = max((seconds_of(pod.metadata.creation_timestamp) or now for pod in later), default=now)
         since = max(since, *(start_of(pod, now) for pod in leaders))

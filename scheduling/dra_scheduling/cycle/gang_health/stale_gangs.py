@@ -207,7 +207,8 @@ class StaleGangs(GangTimers):
         self._cluster.charges.settle_protection()
         granted = self._cluster.charges.protection.as_granted(job)
         reached = reached_minimums(self._cluster.jobs, granted, self._reached.get(job.key))
-        exchange(self._reached, job.key, reached)
+        if exchange(self._reached, job.key, reached) != reached:
+            self._cluster.blocked.touch_gang(job.key)
         return reached
 
     def _check(self, key: JobKey) -> Iterator[EvictionRequest]:
@@ -217,7 +218,7 @@ class StaleGangs(GangTimers):
         if job is None or (grace := self._grace_of(job)) == math.inf or (reached := self._note_reached(job)) is None:
             self._reached.pop(key, None)
             return
-        losses = Losses(cluster.jobs, job, reached)
+        losses = Losses(cluster.jobs, job, reached, cluster.blocked.delays_staleness)
         placed = cluster.jobs.placed(job) if losses.parts else []
         if not placed or is_shared(cluster, job):
             return
@@ -251,9 +252,9 @@ class StaleGangs(GangTimers):
         return ends.keys() | losses.being_replaced(self.now, stale)
 
     def _awaiting_fields(self, job: Job, parts: set[str]) -> set[str]:
-        """Return the parts whose replacements wait for an unknown field. No watcher reports the end of that."""
+        """Return the parts whose replacements wait for what no eviction mends. No watcher reports the end of that."""
         names = (one.name for one in job.root.walk() if one.name in parts)
-        pending = zip(names, self._pending(job, parts), strict=True)
+        pending = zip(names, self._pending(job, parts, with_blocked=True), strict=True)
         if found := {name for name, pods in pending if awaits_field(self._cluster, pods)}:
             self._check_by(job.key, self.now + RETRY_SECONDS)
         return found
@@ -270,10 +271,13 @@ class StaleGangs(GangTimers):
             for pods in self._pending(job, {part}):
                 yield from self._delayed.placed_by(job, pods, self.now, until)
 
-    def _pending(self, job: Job, parts: set[str]) -> Iterator[list[Pod]]:
+    def _pending(self, job: Job, parts: set[str], *, with_blocked: bool = False) -> Iterator[list[Pod]]:
         """Yield the members without a place, for each of the parts."""
         cluster = self._cluster
-        pending = [pod for pod in pending_members(cluster, job) if not cluster.placements.takes_room(pod.metadata.uid)]
+        members = (
+            filter(cluster.is_pending, cluster.jobs.members(job)) if with_blocked else pending_members(cluster, job)
+        )
+        pending = [pod for pod in members if not cluster.placements.takes_room(pod.metadata.uid)]
         for group in (one for one in job.root.walk() if one.name in parts):
             leaves = {leaf.name for leaf in group.leaves()}
             yield [pod for pod in pending if cluster.jobs.leaf_of(job, pod) in leaves]

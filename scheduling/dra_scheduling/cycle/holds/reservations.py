@@ -290,7 +290,7 @@ class Reservations(LoopPart):
             # The pods that an earlier leader has refused reserve before any pod is placed.
             self._is_starting = False
             for pod in filter(self._has_no_place, filter(was_refused, self._cluster.pending())):
-                if not self._cluster.policy_refusal(pod):
+                if self._cluster.blocked.keeps_promise(pod):
                     self._overdue.refused(pod, now)
         self._adopt(now)
         if self._overdue.advance(now):

@@ -18,14 +18,13 @@ from enum import IntEnum, auto
 from math import inf
 
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.blocked.reasons import REASONS, Nodes
 from dra_scheduling.charges.demand import ChargeRange
-from dra_scheduling.charges.paused_queues import QUEUE_PAUSED
-from dra_scheduling.charges.queue_limits import CLAIM_OF_ANOTHER_QUEUE, OVER_LIMIT, OVER_QUOTA
+from dra_scheduling.charges.queue_limits import OF_LIMITS
 from dra_scheduling.charges.queue_sums import ChargeEntry, Payer, QueueSums, Stage
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory.foreign_launches import NOT_TRIGGERED, TRIGGERED
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.run_times import TOO_LONG
 from dra_scheduling.model.crds.holds import whole_amounts
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, claim_keys
@@ -33,9 +32,7 @@ from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED
 from dra_scheduling.state.assignments import Nominated, Refused, Waiting
 
-OF_QUEUES = frozenset(
-    {OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE, TOO_LONG, QUEUE_PAUSED, "QueueDoesNotExist", "QueueInvalid"}
-)
+OF_QUEUES = OF_LIMITS | {reason for reason, row in REASONS.items() if row.nodes is Nodes.FORBIDDEN}
 COUNTED_SECONDS = 900.0
 """The length of a turn. A pod that got no node in this time may never get one, and must let the others ask."""
 _OVERTIME_SECONDS = 60.0

@@ -38,18 +38,18 @@ class ShareChanges(LoopPart):
         self._revisions: object = None
 
     def next_time(self) -> float | None:
-        """Return 0 if the shares may have changed since the last look, otherwise None."""
-        if self._pending is not None and not self._pending:
+        """Return 0 if the shares may have changed since the last look, else when a blocked pod loses its own."""
+        if (self._pending is not None and not self._pending) or not self._cluster.queues:
             return None
-        return 0.0 if self._cluster.queues and self._revisions != self._cluster.shares.revisions else None
+        return 0.0 if self._revisions != self._cluster.shares.revisions else self._cluster.blocked.next_time()
 
     def saved(self) -> Mapping[str, object]:
-        """Return the shares of the last look."""
-        return {"shares": self.state}
+        """Return the shares of the last look, and since when pods are blocked."""
+        return {"shares": self.state, "blocked_since": self._cluster.blocked.state}
 
     def look(self) -> ClusterEvent:
         """Return `SHARES` if they have changed since the last look."""
-        if self.next_time() is None:
+        if self.next_time() != 0.0:
             return ClusterEvent.NOTHING
         before, self.state = self.state, self._cluster.shares.current().shares
         self._revisions = self._cluster.shares.revisions

@@ -79,7 +79,7 @@ def group_report(
     reached = reached_minimums(jobs, granted, cluster.reached_minimums.get(job.key)) if may_be_stale else None
     if reached is None:
         return report
-    stale = staleness.stale_condition(jobs, job, reached, now)
+    stale = staleness.stale_condition(jobs, job, reached, now, cluster.blocked.delays_staleness)
     return replace(report, stale=stale and _named(cluster, job, stale), reached=reached.condition)
 
 

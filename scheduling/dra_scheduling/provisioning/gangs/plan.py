@@ -17,9 +17,10 @@ from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
 from dra_scheduling.basics.mappings import grouped, grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, ZONE_LABEL, Requirements
+from dra_scheduling.blocked.gang_shapes import Levels
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains
-from dra_scheduling.gangs.topology_domains import DomainPath, Levels, levels_of
+from dra_scheduling.gangs.topology_domains import DomainPath, levels_of
 from dra_scheduling.inventory import MachineTable
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.model.node_selectors import NodeSelectorRequirement, NodeSelectorTerm

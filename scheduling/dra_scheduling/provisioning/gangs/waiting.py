@@ -29,8 +29,8 @@ def gangs_of(cluster: Cluster, pods: Iterable[Pod]) -> Iterable[Job]:
 
 
 def pending_members(cluster: Cluster, job: Job) -> list[Pod]:
-    """Return the members that wait for a place."""
-    return [pod for pod in filter(cluster.is_pending, cluster.jobs.members(job)) if not cluster.policy_refusal(pod)]
+    """Return the members that wait for a place, and for which nodes are kept."""
+    return list(filter(cluster.blocked.asks_for_nodes, filter(cluster.is_pending, cluster.jobs.members(job))))
 
 
 def awaits_nodes(cluster: Cluster, job: Job) -> bool:

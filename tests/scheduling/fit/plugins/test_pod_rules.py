@@ -2,7 +2,7 @@ import msgspec
 
 from dra_builders.values import pod
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.fit.plugins.scheduling_gates import gate_refusal
+from dra_scheduling.blocked.checks import gate_refusal
 from dra_scheduling.model.pods import PodSchedulingGate, PodSpec
 
 

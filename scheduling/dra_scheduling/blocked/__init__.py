@@ -1,0 +1,1 @@
+"""Which pending pods no free room would let start, and what follows from each reason."""

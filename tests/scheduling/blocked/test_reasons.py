@@ -1,0 +1,246 @@
+"""Every reason for which a pod is blocked has a row, and the scheduler does what each column of that row says."""
+
+import ast
+import importlib
+from pathlib import Path
+
+import pytest
+
+import dra_scheduling
+from dra_builders.gpu_worlds import GPU_NAME, NOW
+from dra_builders.obstacles import OBSTACLES, Scene, assert_blocked, group_of, join
+from dra_cases.gpu_clusters import gpus, objects, objects_of
+from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.blocked.reasons import REASONS, Nodes, Share, Stale
+from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
+from dra_scheduling.wire import read
+
+LIBRARY, HOUR = Path(dra_scheduling.__file__).parent, 3600
+CHECKS = (
+    "blocked/*.py",
+    "jobs/**/*.py",
+    "allocation/claims/pod_claims.py",
+    "volumes/pod_volumes.py",
+    "charges/paused_queues.py",
+    "cluster/*.py",
+    "gangs/shortfall.py",
+    "gangs/topology_domains.py",
+    "basics/unknown_fields.py",
+)
+"""Where a pod is refused before any node is looked at."""
+WITHOUT_ROW = {
+    "ClaimAllocatedElsewhere": "it is about a node",
+    "ClaimNotShareable": "it ends with the pod that has the claim",
+    "ClaimBeingReleased": "it ends with an eviction that is under way",
+    "AdminAccessNotAllowed": "admin access is not charged",
+    "NoSharedDevice": "it explains a ClaimNotCreated",
+    "TooManyDrivers": "free room ends it",
+}
+each_reason = pytest.mark.parametrize("reason", REASONS)
+
+
+def pod(name: str, created: float = NOW, node: str = "", queue: str = "c") -> dict:
+    meta = {"name": name, "namespace": "default", "uid": name, "creationTimestamp": time_of(created)}
+    containers = [{"name": "main", "resources": {"limits": {GPU_NAME: "4"}}}]
+    spec = {"schedulerName": "dra-scheduler", "containers": containers, "nodeName": node}
+    status = {"phase": "Running", "startTime": time_of(created)} if node else {}
+    labels = {"labels": {"kai.scheduler/queue": queue}}
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": meta | labels, "spec": spec, "status": status}
+
+
+def queue(name: str, quota: int) -> dict:
+    spec = {"resources": {"gpu": {"quota": quota, "limit": -1, "overQuotaWeight": 1}}}
+    return {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": name}, "spec": spec}
+
+
+class Site(VictimWorld):
+    """A node with 8 GPUs and the queues `a`, `b` and `c`."""
+
+    def __init__(self, *raws: dict, quota: int = 0) -> None:
+        room = {"cpu": "64", "memory": "64Gi", "pods": "110", GPU_NAME: "8"}
+        node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n"}, "status": {"allocatable": room}}
+        self.queue = queue("c", quota)
+        super().__init__([*objects_of(), *map(read, (node, queue("a", 2), queue("b", 2), self.queue, *raws))])
+        self.run()
+
+    @property
+    def blocked(self):
+        return self.scheduler.cluster.blocked
+
+    def add(self, *raws: dict) -> None:
+        self.put(*map(read, raws))
+        self.run()
+        assert_blocked(self.scheduler.cluster)
+
+    def block(self, reason: str, raw: dict, group: dict | None = None) -> None:
+        OBSTACLES[reason](scene := Scene(raw, self.queue, group))
+        self.add(self.queue, *scene.manifests)
+
+    def asked(self) -> tuple[float, float]:
+        """Return the GPUs that `c` requests, and those that it claims."""
+        charges = self.scheduler.cluster.charges
+        return gpus(charges.requested("c")), gpus(charges.claimed("c"))
+
+
+def borrowers() -> list[dict]:
+    return [pod(f"old-{index}", NOW - HOUR, "n", "a") for index in range(2)]
+
+
+def reasons_in(path: Path) -> set[str]:
+    """Return the reasons that the module passes to `Refusal`, or to one of its functions that make one."""
+    tree = ast.parse(path.read_text())
+    module = importlib.import_module(".".join(path.relative_to(LIBRARY.parent).with_suffix("").parts))
+    functions = (one for one in ast.walk(tree) if isinstance(one, ast.FunctionDef) and one.args.args)
+    makers = {one.name for one in functions if one.args.args[0].arg == "reason"}
+    calls = [one for one in ast.walk(tree) if isinstance(one, ast.Call) and isinstance(one.func, ast.Name)]
+    given = [one.args[0] for one in calls if one.func.id in makers]
+    given += (it.value for one in calls if one.func.id == "Refusal" for it in one.keywords if it.arg == "reason")
+    named = (getattr(module, one.id, None) for one in given if isinstance(one, ast.Name))
+    return {*filter(None, named), *(one.value for one in given if isinstance(one, ast.Constant))}
+
+
+def test_every_reason_has_a_row_and_every_row_an_obstacle():
+    found = {reason for pattern in CHECKS for path in LIBRARY.glob(pattern) for reason in reasons_in(path)}
+
+    assert found - WITHOUT_ROW.keys() == REASONS.keys() == OBSTACLES.keys()
+
+
+@each_reason
+def test_the_index_gives_the_reason_that_the_pod_is_told(reason):
+    site = Site()
+
+    site.block(reason, pod("p"))
+
+    refusal = site.blocked.reason(site.find(Pod, "p"))
+    assert (refusal.reason, site.placed) == (reason, {})
+    assert refusal.message in site.says["p"]
+
+
+@each_reason
+def test_the_share(reason):
+    site, share = Site(), REASONS[reason].share
+    site.block(reason, pod("p"))
+    requested = 0 if share is Share.NO_REQUEST else 4
+
+    site.run(59)
+    assert site.asked() == (requested, 4 if share is Share.FOR_A_MINUTE else 0)
+    site.run(1)
+    assert site.asked() == (requested, 0)
+
+
+@each_reason
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_pod_that_has_been_blocked_for_a_day_keeps_nobody_from_reclaiming(reason, restarts):
+    site = Site(*borrowers())
+    site.block(reason, pod("p", NOW - 24 * HOUR))
+    if restarts:
+        site.restart()
+
+    site.add(pod("new", queue="b"))
+
+    assert (len(site.victims), set(site.requests)) == (1, {"new"})
+
+
+@each_reason
+def test_the_promise(reason):
+    site = Site(*borrowers(), pod("p"), quota=4)
+    assert set(site.requests) == {"p"}
+
+    site.block(reason, pod("p"))
+    site.run(10)
+
+    assert ("p" in site.requests) == REASONS[reason].keeps_promise
+
+
+@each_reason
+def test_the_nodes(reason):
+    site, nodes = Site(*borrowers()), REASONS[reason].nodes
+    planned = objects({"pods": {"p": {}}, "nodeclaims": {"on-its-way": {"pods": ["p"]}}})
+    raw = pod("p")
+    raw["metadata"]["uid"] = next(one for one in planned if isinstance(one, Pod)).metadata.uid
+    site.put(*(one for one in planned if not isinstance(one, Pod)))
+
+    site.block(reason, raw)
+
+    cluster = site.scheduler.cluster
+    assert any(cluster.nominated_pods(cluster.inventory.claims["on-its-way"])) == (nodes is Nodes.KEPT)
+    assert (reason in OF_QUEUES) == (nodes is Nodes.FORBIDDEN)
+
+
+@each_reason
+def test_the_staleness_of_a_gang_whose_replacement_has_no_room_either(reason):
+    group = group_of("g", "c", 2, time_of(NOW - HOUR))
+    site = Site(group, *(join(pod(name, NOW - HOUR, "n"), "g") for name in ("stays", "lost")))
+    site.drop(Pod, "lost")
+    site.put(read(pod("other", NOW, "n", "a")))
+    if reason == "PodGroupNotCreated":
+        site.drop(PodGroup, "g")
+    if reason == "WorkloadNotAdmitted":
+        # Kueue marks all pods of a gang.
+        site.block(reason, join(pod("stays", NOW - HOUR, "n"), "g"), group)
+
+    site.block(reason, join(pod("p"), "g"), group)
+
+    found = Stale.NEVER
+    for stale, seconds in ((Stale.AT_ONCE, 300), (Stale.LATER, LAUNCH_SECONDS)):
+        for _ in range(10):
+            site.run(seconds / 10)
+        found = stale if site.stranded and found is Stale.NEVER else found
+    assert found is REASONS[reason].stale
+
+
+def test_the_loop_wakes_up_when_the_minute_is_over():
+    site = Site(*borrowers())
+    site.block("ClaimNotCreated", pod("p"))
+    site.add(pod("new", queue="b"))
+    site.run(59)
+    assert (site.victims, site.scheduler.next_time()) == ([], NOW + 60)
+
+    site.run(1)
+
+    assert len(site.victims) == 1
+
+
+@pytest.mark.parametrize("resumes", [False, True])
+def test_an_old_pod_that_was_ready_has_a_whole_minute(resumes):
+    site = Site(*borrowers(), pod("p", NOW - HOUR))
+    site.block("StaleExtendedResourceClaim", pod("p", NOW - HOUR))
+    if resumes:
+        site.resume()
+
+    site.run(59)
+    assert site.asked() == (4, 4)
+    site.run(1)
+    assert site.asked() == (4, 0)
+
+
+@pytest.mark.parametrize(
+    "reason", ["ClaimBeingDeleted", "ClaimConsumersFull", "VolumeClaimUnusable", "StaleExtendedResourceClaim"]
+)
+def test_the_share_is_back_once_the_object_in_the_way_is_mended(reason):
+    site = Site(*borrowers())
+    OBSTACLES[reason](scene := Scene(pod("p", NOW - HOUR), site.queue))
+    site.add(*scene.manifests)
+    assert site.asked() == (4, 0)
+
+    (mended,) = scene.others
+    mended["metadata"] = {name: mended["metadata"][name] for name in ("name", "namespace", "uid")}
+    mended["metadata"]["annotations"] = {"pv.kubernetes.io/bind-completed": "yes"}
+    site.add(mended | {"status": {}, "spec": mended["spec"] | ({"volumeName": "v"} if "Volume" in reason else {})})
+
+    assert site.asked() == (4, 4)
+
+
+def test_a_gang_claims_a_share_only_while_all_that_it_needs_are_ready():
+    first, second = (join(pod(name, NOW - HOUR), "g") for name in "pq")
+    site = Site(*borrowers(), group_of("g", "c", 2, time_of(NOW - HOUR)), first)
+    assert site.asked() == (4, 0)
+
+    site.add(second | {"spec": second["spec"] | {"schedulingGates": [{"name": "example.com/gate"}]}})
+    assert site.asked() == (4, 0)
+    site.add(second)
+    assert site.asked() == (8, 8)
