@@ -4,6 +4,7 @@ from random import Random
 
 from dra_guarantee.draft import CLAIM, TEAM, Draft
 from dra_guarantee.kinds import KINDS, Make, job
+from dra_histories.blocked_plans import with_obstacle
 from dra_histories.checker.events import DEFAULT_QUEUE, NodeSet
 from dra_histories.plans import RIVAL, TRAIN, Plan, Wish
 
@@ -35,7 +36,7 @@ def world_of(seed: int) -> Plan:
         for wish in dice.sample(ours, len(ours) // 2):
             draft.change(wish, has_claims=True)
     _add_split_gpus(draft, Random(f"split {seed}"))
-    return draft.plan()
+    return with_obstacle(draft.plan(), seed)
 
 
 def _add_split_gpus(draft: Draft, dice: Random) -> None:

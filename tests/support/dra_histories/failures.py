@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from itertools import groupby
 
+from dra_histories.blocked_plans import BLOCK
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import violations
 from dra_histories.checker.promise.reader import Promise, as_invariant
@@ -49,7 +50,9 @@ def story(plan: Plan, invariant: str, judge: Callable[[Plan], Judged] = judged) 
     """Return the history up to the violation, a line for what happens at once."""
     history, found = judge(plan)
     violation = next(one for one in found if one.invariant == invariant)
-    lines = [_fields(one) for one in plan.wishes] + [str(one) for one in plan.steps if invariant == CRASH]
+    lines = [_fields(one) for one in plan.wishes] + [
+        str(one) for one in plan.steps if invariant == CRASH or one.verb == BLOCK
+    ]
     before = [(time, one) for time, one in history if time <= violation.time and not isinstance(one, ev.Submitted)]
     for (time, kind), run in groupby(before, key=lambda entry: (entry[0], type(entry[1]))):
         lines.append(f"{time:7.1f}s {kind.__name__:9} {', '.join(told(event) for _, event in run)}")

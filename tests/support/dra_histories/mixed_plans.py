@@ -4,6 +4,7 @@ from math import inf
 from random import Random
 
 from dra_histories.autoscaler import FIRST_AUTOSCALED, with_autoscaler
+from dra_histories.blocked_plans import with_obstacle
 from dra_histories.checker.events import SMALL_SECONDS, NodeSet, QueueSet
 from dra_histories.day_two_plans import FIRST_DAY_TWO, with_day_two
 from dra_histories.failed_starts import FIRST_UNLUCKY, with_failed_starts
@@ -26,7 +27,11 @@ VERBS = {"crash": 2, "scale": 1, "quota": 1, "lose": 1, "cordon": 1, "die": 3, "
 MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 
-def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
+def plan_of(seed: int) -> Plan:
+    return with_obstacle(_of_range(seed), seed)
+
+
+def _of_range(seed: int) -> Plan:  # noqa: PLR0911  one for each range
     if seed >= FIRST_SERVICES:
         plan = with_day_two(_beside_services(seed), seed)
         return with_namespace_queue(plan, seed) if seed >= FIRST_DAY_TWO else plan
@@ -45,9 +50,9 @@ def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
         return with_autoscaler(random_plan(seed), seed)
     if seed >= FIRST_SHARED:
         first = (0, FIRST_MIXED, FIRST_GUESTS, FIRST_AUTOSCALED, FIRST_SLOW)[seed % 5]
-        return with_rival(crowded_plan(seed) if seed % 2 else plan_of(first + (seed - FIRST_SHARED) // 2), seed)
+        return with_rival(crowded_plan(seed) if seed % 2 else _of_range(first + (seed - FIRST_SHARED) // 2), seed)
     if seed >= FIRST_GUESTS:
-        return with_guests(plan_of((0, FIRST_MIXED, FIRST_FOREIGN)[seed % 3] + seed - FIRST_GUESTS), seed)
+        return with_guests(_of_range((0, FIRST_MIXED, FIRST_FOREIGN)[seed % 3] + seed - FIRST_GUESTS), seed)
     if seed >= FIRST_FOREIGN:
         return with_foreign_jobs(mixed_plan(seed) if seed % 3 else random_plan(seed), seed)
     return mixed_plan(seed) if seed >= FIRST_MIXED else random_plan(seed)

@@ -5,6 +5,7 @@ from functools import partial
 
 from dra_histories.as_manifests import AsManifests
 from dra_histories.autoscaler import Autoscaler
+from dra_histories.blocked_plans import BLOCK, blocked_objects
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import card
 from dra_histories.controllers.deployments import Deployment
@@ -22,6 +23,7 @@ from dra_histories.manifests import mig_classes, queue_object
 from dra_histories.plans import Plan, Step
 from dra_histories.stage import settings_of
 from dra_histories.world import World
+from dra_scheduling.wire import read
 from dra_soak.cluster_objects import MACHINE, instance_type, node_pool
 from dra_soak.late_scheduler import LateScheduler
 
@@ -77,6 +79,8 @@ def play(plan: Plan, watch: Callable[[World], None] = lambda _: None) -> ev.Hist
     while len(history) < MOST_EVENTS and idle < MOST_IDLE_TURNS and history[-1][0] < last + LONGEST_UNREST:
         end, known = max(last, history[-1][0]) + rest, len(history)
         watch(world)
+        if not (idle or world.down_until):
+            world.stage.check_blocked()
         if not world.advance(end):
             return [*history, (end, ev.Stopped(reserved=world.stage.reserved()))]
         idle = idle + 1 if known == len(history) else 0
@@ -106,6 +110,9 @@ class Outside:
             self._workloads[wish.name] = CONTROLLERS[wish.kind](world, wish)
             self._workloads[wish.name].sync()
             self._workloads[wish.name].wake()
+        elif step.verb == BLOCK:
+            for raw in blocked_objects(step):
+                world.stage.api.put(read(raw))
         elif step.verb == "restart":
             world.note(ev.Acted(step.verb))
             world.stop_operator(step.number)

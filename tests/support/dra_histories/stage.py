@@ -8,6 +8,7 @@ from random import Random
 
 from msgspec.structs import replace
 
+from dra_builders.obstacles import assert_blocked
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.evictions import SimulatedEvictions
@@ -146,6 +147,11 @@ class Stage(SimulatedCluster):
             for one in holds
         )
         return tuple(sorted(found))
+
+    def check_blocked(self) -> None:
+        """Fail if the index of blocked pods differs from a recount. Older commits have none."""
+        if hasattr(self.cluster, "blocked") and not self._scheduler.is_busy:
+            assert_blocked(self.cluster)
 
     def hold_kinds(self) -> set[str]:
         return {one.kind for one in getattr(self.cluster, "holds", ())}
