@@ -12,6 +12,7 @@ from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import on_new_nodes
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.job_terms import waiting_terms
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.devices.ledger import special_holder
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -198,7 +199,7 @@ def _asked(cluster: Cluster, pod: Pod, resolved: ResolvedClaims | Refusal) -> Pe
     if isinstance(pod_class, Refusal):
         return pod_class
     job = cluster.jobs.job_of(pod) if cluster.queues else None
-    payer = job and (job.queue, cluster.charges.is_preemptible(pod, job))
+    payer = job and waiting_terms(cluster, job, pod).quota
     return PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features, payer)
 
 

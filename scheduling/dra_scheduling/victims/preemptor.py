@@ -11,6 +11,7 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.placeholders import placeholder_charges
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.job_terms import job_terms
 from dra_scheduling.cluster.pod_prechecks import usable_claims
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.shortfall import NextStep
@@ -95,8 +96,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         """A value that is equal for jobs whose searches give the same result."""
         job, pod = self.job, self.pods[0]
         own = job.key if job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage else None
-        policy = self.is_preemptible, self.outranks_equals, self.prohibition, self.is_system, job.manager
-        return own, self.classes, self.count, job.queue, job.priority, job.preemptibility, policy
+        policy = self.outranks_equals, self.prohibition, self.is_system
+        return own, self.classes, self.count, job_terms(job, is_preemptible=self.is_preemptible), policy
 
     @property
     def never_preempts(self) -> bool:

@@ -11,6 +11,7 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import controller_of
+from dra_scheduling.cluster.job_terms import waiting_terms
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cycle.pending.queue_state import EquivalenceKey
 from dra_scheduling.jobs.job import Job
@@ -56,7 +57,7 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     rights = (*serves, "yielded") if has_yielded(cluster, pods[0]) else serves
     return EquivalenceKey(
         pods=digest_of((sorted(filter(None, members)), job.root, *shared, *rolled)),
-        terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own, *user, *rights)),
+        terms=digest_of((waiting_terms(cluster, job, pods[0]), policies, job.key.kind, own, *user, *rights)),
         run_time=repr(sorted({tuple(run_time_of(jobs, pod)) for pod in pods})),
         is_own=own is not None,
     )

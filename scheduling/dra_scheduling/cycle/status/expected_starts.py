@@ -22,6 +22,7 @@ from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.job_terms import waiting_terms
 from dra_scheduling.cluster.pod_prechecks import present_class, usable_claims
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.allocate import other_members
@@ -422,8 +423,7 @@ class ForecastAttempts:
         is_unique = has_places or (job.is_gang and cluster.jobs.tally(job).counts.total() > 0)
         equivalence = (
             pod.key if is_unique else None,
-            job.queue,
-            cluster.charges.is_preemptible(pod, job),
+            waiting_terms(cluster, job, pod).quota,
             job.root,
             self._has_windows and frozenset(run_time_of(cluster.jobs, one) for one in pods),
             *classes,
