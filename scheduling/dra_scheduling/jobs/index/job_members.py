@@ -1,0 +1,145 @@
+"""The members of a job, and their counts. Their state is read from the placements, so it follows a statement."""
+
+from collections import Counter
+from collections.abc import Collection, Sequence
+
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.jobs.index.job_lookup import JobLookup
+from dra_scheduling.jobs.job import (
+    LONE_POD,
+    Job,
+    JobKey,
+    LaterMembers,
+)
+from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
+from dra_scheduling.jobs.members.membership import (
+    GroupSource,
+    has_completed,
+)
+from dra_scheduling.model.crds import podgroups
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+
+
+class JobMembers(JobLookup):
+    """The questions about a job's pods."""
+
+    _tallies: dict[JobKey, MemberTally]
+    _guests: dict[JobKey, set[ObjectKey]]
+
+    def leaf_of(self, job: Job, pod: Pod) -> str:
+        """Return the name of the leaf that a member belongs to; the job may have no leaf of that name."""
+        if not job.root.children:
+            return ""
+        member = self._memberships.get(pod.key) or self._former_membership(pod)
+        if member is None:
+            return pod.metadata.labels.get(podgroups.SUBGROUP_LABEL, "")
+        return job.leaf_at(member.subgroup, member.replica, member.place.replica)
+
+    def members(self, job: Job) -> list[Pod]:
+        """Return the job's pods in any state, in scheduling order."""
+        return self._pods(self._keys(job))
+
+    def size(self, job: Job) -> int:
+        """Return the number of the job's pods in any state."""
+        return len(self._keys(job))
+
+    def placed(self, job: Job) -> list[Pod]:
+        """Return the members that are bound or being bound, and neither terminating nor finished."""
+        return sorted((pod for pod, _ in self.places(job)), key=lambda pod: pod.rank)
+
+    def places(self, job: Job) -> list[tuple[Pod, str]]:
+        """Return the `placed` members with their nodes, in no fixed order."""
+        at = self._placements
+        found = ((at.pods[key], at.node_of(key)) for key in filter(at.is_committed, self._keys(job)))
+        return [one for one in found if not one[0].metadata.is_deleting]
+
+    def counts(self, job: Job) -> Counter[str]:
+        """Return, by leaf, how many members count towards the minimum: those that are placed or have succeeded."""
+        return self.tally(job).counts.copy()
+
+    def tally(self, job: Job) -> MemberTally:
+        """Return the counts of the job's members. They hold until the next change of a pod."""
+        tally = self._tallies.get(job.key)
+        if tally is None or (tally.job is not job and not tally.counts_for(job)):
+            tally = MemberTally(job, self._keys(job))
+            if job.key in self._members:
+                self._tallies[job.key] = tally
+        tally.job = job
+        tally.refresh(self._counted)
+        tally.set_gone(self._lifecycles.members_of(job.key).gone)
+        return tally
+
+    def completed(self, job: Job) -> Counter[str]:
+        """Return, by leaf, how many members have done their work, whether or not their pods still exist."""
+        pods = filter(None, map(self._placements.pods.get, self._keys(job)))
+        present = Counter(self.leaf_of(job, pod) for pod in pods if has_completed(pod) and not self.is_left_over(pod))
+        return present + self.completed_and_gone(job)
+
+    def completed_and_gone(self, job: Job) -> Counter[str]:
+        """Return, by leaf, the completed members that only the status of their Jobs knows of."""
+        found = Counter[str]()
+        for subgroup, count in self._lifecycles.members_of(job.key).gone.items():
+            found[job.leaf_at(subgroup, 0, "")] += count
+        return found
+
+    def is_left_over(self, pod: Pod) -> bool:
+        """Whether the pod is of an earlier run of its workload, so that it no longer counts towards the minimum."""
+        member = self._memberships.get(pod.key)
+        if member is not None and member.source is GroupSource.ADMISSION:
+            # The minimum has left out those that finished before the admission, and those that are not replaced.
+            job = self._jobs.get(member.job) if pod.is_finished else None
+            return job is not None and (
+                "" < pod.status.start_time < job.last_start or self.kueue.is_reclaiming(pod.key)
+            )
+        return member is not None and not self._lifecycles.members_of(member.job).is_current(member.place)
+
+    def started_at(self, job: Job) -> float:
+        """Return when the job started, in seconds since 1970: by its group or its first pod; 0 if unknown."""
+        times = [when for pod in self.placed(job) if (when := seconds_of(pod.status.start_time))] or [0.0]
+        # The group's owner can write its time, and must not extend a min-runtime with that.
+        return min(max(seconds_of(job.last_start), min(times)), max(times))
+
+    def later_members(self, job: Job) -> Sequence[LaterMembers]:
+        """Return the pods that the controller creates only once a leader is placed or ready."""
+        return self.kueue.later_members(job.key, self._lifecycles.later_members(job.key, self._placements.pods))
+
+    def starting_leaves(self, key: JobKey) -> set[str]:
+        """Return the leaves whose pods follow the group's leader, and have yet to be created or bound."""
+        return self._lifecycles.starting_leaves(key)
+
+    def has_guests(self, job: Job) -> bool:
+        """Whether a job that is no guest itself counts on members that are."""
+        return job.key in self._guests and not job.is_guest
+
+    def is_needed_guest(self, pod: Pod) -> bool:
+        """Whether a gang with other members counts on the guest, as when its namespace has opted in since."""
+        membership = self.membership(pod)
+        job = self._jobs.get(membership.job) if membership else None
+        return bool(job and job.is_gang and self.has_guests(job) and self.size(job) > len(self._guests[job.key]))
+
+    def _keys(self, job: Job) -> Collection[ObjectKey]:
+        key = job.key
+        return [ObjectKey(key.namespace, key.name)] if key.kind == LONE_POD else self._members.get(key, ())
+
+    def _counted(self, job: Job, key: ObjectKey) -> CountedMember | None:
+        at, pod = self._placements, self._placements.pods.get(key)
+        if pod is None or pod.metadata.is_deleting or key not in self._keys(job) or self.is_left_over(pod):
+            return None
+        if at.is_committed(key):
+            return CountedMember(
+                self.leaf_of(job, pod),
+                at.node_of(key),
+                bool(pod.spec.node_name),
+                at.follows(pod),
+                at.is_victim(pod.metadata.uid),
+            )
+        return CountedMember(self.leaf_of(job, pod)) if has_completed(pod) else None
+
+    def _touch_member(self, pod: ObjectKey) -> None:
+        membership = self._memberships.get(pod) if self._tallies else None
+        if membership is not None and (tally := self._tallies.get(membership.job)):
+            tally.touched.add(pod)
+            # Members come and go, and nobody may ever ask again.
+            if len(tally.touched) > 2 * len(self._members[membership.job]):
+                del self._tallies[membership.job]
