@@ -29,8 +29,8 @@ from dra_scheduling.blocked.reasons import (
     Stale,
     consequences_of,
 )
-from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
@@ -124,6 +124,7 @@ class BlockedPods:
             self._is_following = True
             self._placements.pod_watchers.append(self.touched.add)
             self._sources.claims.watchers.append(self._touch_claim)
+            self._sources.claims.special_watchers.append(self._touch_owner)
             self._jobs.group_watchers.append(self.touched_gangs.add)
             self._jobs.watchers.append(self._outdate_pods)
             self._jobs.time_watchers.append(self._outdate_pods)
@@ -205,9 +206,11 @@ class BlockedPods:
     def _touch_claim(self, key: ObjectKey) -> None:
         if key in self._by_claim:
             self.outdate(self._by_claim[key])
-        elif (claim := self._sources.claims.get(key)) and special_owner(claim) and (owner := claim.metadata.controller):
-            # A pod does not name its special claim.
-            self.outdate((ObjectKey(key.namespace, owner.name),))
+
+    def _touch_owner(self, special: ResourceClaim) -> None:
+        # A pod does not name its special claim.
+        if (owner := special.metadata.controller) is not None:
+            self.outdate((ObjectKey(special.metadata.namespace, owner.name),))
 
     def _follow_gangs(self) -> None:
         """Have the touched gangs counted again, and their members checked if they have other terms."""

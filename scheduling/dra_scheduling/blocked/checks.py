@@ -108,7 +108,7 @@ class BlockChecks:
 
         group = self._jobs.kubernetes.named_by(pod) if pod.spec.scheduling_group.pod_group_name else None
         # What is only on its way to a claim ends by itself.
-        resolved = resolve(pod, claim_of, lambda _: None, lambda _: (), group)
+        resolved = resolve(pod, claim_of, None, None, group)
         if isinstance(resolved, Refusal):
             return resolved
         for item in resolved.claims:

@@ -602,7 +602,6 @@ class ClusterCharges:
             book = self._book = ChargeBook(reader, self._journal, last)
             book.is_preemptible, book.watcher = self.protection.is_preemptible, self.protection.touch
             if self._blocked is not None:
-                self._blocked.follow()
                 book.without_request = self._blocked.without_request
             self._follow_requests(book)
         self._followed = book

@@ -565,6 +565,8 @@ class Cluster:
 
     def _queues_set(self, change: ClusterEvent) -> ClusterEvent:
         tree = self.queues
+        if tree:
+            self.blocked.follow()
         self.jobs.set_queues(tree.objects, bounds_default=tree.bounds_default, spares_default=tree.spares_default)
         if change & ClusterEvent.QUEUES and self.maintenance.restricting():
             # A default run time may have changed.

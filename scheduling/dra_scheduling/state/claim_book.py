@@ -74,6 +74,8 @@ class ClaimBook:
         """Is called with every claim that changes, or whose intents do."""
         self.watchers: list[Callable[[ObjectKey], object]] = []
         """Each is called with a claim whose object has come, changed or gone, except by trial."""
+        self.special_watchers: list[Callable[[ResourceClaim], object]] = []
+        """Each is called with a special claim that has come or changed."""
 
     def get(self, key: ObjectKey) -> ResourceClaim | None:
         """Return the claim as the API server has it."""
@@ -138,6 +140,8 @@ class ClaimBook:
         self._touch(key)
         if owner := special_owner(claim):
             self._special.setdefault(owner, set()).add(key)
+            for watcher in self.special_watchers:
+                watcher(claim)
         freed += self.hold(claim_source(claim), held_by(holder_of(claim), claim.status.allocation))
         change = ClusterEvent.NOTHING if state and self._state_of(key) == state else ClusterEvent.CLAIMS
         is_replaced = before is not None and before.metadata.uid != claim.metadata.uid

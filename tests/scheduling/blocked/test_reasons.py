@@ -208,7 +208,8 @@ def test_the_loop_wakes_up_when_the_minute_is_over():
 @pytest.mark.parametrize("resumes", [False, True])
 def test_an_old_pod_that_was_ready_has_a_whole_minute(resumes):
     site = Site(*borrowers(), pod("p", NOW - HOUR))
-    site.block("StaleExtendedResourceClaim", pod("p", NOW - HOUR))
+    OBSTACLES["StaleExtendedResourceClaim"](scene := Scene(pod("p", NOW - HOUR), site.queue))
+    site.add(*scene.others)
     if resumes:
         site.resume()
 

@@ -46,8 +46,8 @@ class ResolvedClaims(msgspec.Struct, frozen=True):
 def resolve(
     pod: Pod,
     claim_of: ClaimLookup,
-    allocation_of: AllocationLookup,
-    consumers_of: ConsumerLookup,
+    allocation_of: AllocationLookup | None,
+    consumers_of: ConsumerLookup | None,
     group: Job | None = None,
 ) -> ResolvedClaims | Refusal:
     """Return the pod's claims, or the first reason to wait; the reason holds on every node.
@@ -68,10 +68,10 @@ def resolve(
         if isinstance(claim, Refusal):
             return claim
         key = claim.key
-        refusal = _unusable(user, claim, consumers_of(key) if user == pod.metadata.uid else ())
+        refusal = _unusable(user, claim, consumers_of(key) if consumers_of and user == pod.metadata.uid else ())
         if refusal is not None:
             return refusal
-        allocation = claim.status.allocation or allocation_of(key)
+        allocation = claim.status.allocation or (allocation_of(key) if allocation_of else None)
         resolved.append(PodClaim(name=entry.name, claim=claim, allocation=allocation))
     return ResolvedClaims(tuple(resolved))
 
