@@ -115,6 +115,12 @@ def kept_out(awaited=None, large=4, **terms):
     return [*jobs, reserved("w0"), 400, LATER]
 
 
+def kept_for_window(**terms):
+    """A gang needs n and a node whose maintenance ends in an hour."""
+    closed = NODE._replace(name="m", is_cordoned=True, maintenance=(0, 3600))
+    return [closed, *pending("w", 2, NODE.gpus), *pending("p", **terms), reserved("w0"), 400, LATER]
+
+
 def beside_borrower(awaited, kept, **holder):
     """The same with queues, of which `b` has no quota."""
     jobs = [*running("v", **awaited), *pending("w", gpus=4, **holder), *pending("p", **kept)]
@@ -317,6 +323,7 @@ SERVICE_CASES = {
     "a semi-preemptible gang loses its minimum": ("right", [*SEMI_GANG, *preempted("v0", "v1", "v2", queue="a")]),
     "a job of Kueue preempts a placeholder": ("", [*running("v", priority=-1), *preempted("v0", is_kueues=True)]),
 }
+NEXT_WEEK = NODE._replace(maintenance=(600_000, 601_000))
 HELD, CLOSING = A._replace(stop_policy=ev.HOLD), NODE._replace(maintenance=(600, 900))
 LIMITED = [A._replace(max_run_time=100), B, *running("v", gpus=4, queue="a"), *pending("p", gpus=4, queue="a")]
 CASES = SERVICE_CASES | {
@@ -328,6 +335,14 @@ CASES = SERVICE_CASES | {
     "that pod has had its turn in a plan for a node": ("", second_turn("ann", was_planned=True)),
     "a job ends before a maintenance": ("", [CLOSING, 10, *running("v", declared=500)]),
     "it runs into it": ("maintenance", [CLOSING, 10, *running("v", declared=600)]),
+    "it runs into one next week": ("maintenance", [NEXT_WEEK, 10, *running("v", declared=700_000)]),
+    "its run time is unknown": ("", [NEXT_WEEK, 10, *running("v")]),
+    "it is unknown on the last day": ("maintenance", [CLOSING, 10, *running("v")]),
+    "its queue's maximum ends it in time": ("", [A._replace(max_run_time=100), CLOSING, 10, *running("v", queue="a")]),
+    "a replica starts before a maintenance": ("", [CLOSING, 10, *running("v", serves=True, is_service=True)]),
+    "it starts during one": ("maintenance", [CLOSING, 700, *running("v", serves=True, is_service=True)]),
+    "room is kept for the end of a maintenance": ("", kept_for_window()),
+    "it is kept from a job that ends before": ("waste", kept_for_window(declared=500)),
     "a job yields after its maximum run time": ("", [*LIMITED, 100, *evicted("v0", reason=ev.OVERRUN)]),
     "it yields before that": ("right", [*LIMITED, 50, *evicted("v0", reason=ev.OVERRUN)]),
     "a higher priority preempts": ("", [*running("v"), *preempted("v0")]),

@@ -8,6 +8,7 @@ import msgspec
 from dra_scheduling.basics.mappings import grouped, grouped_by
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.run_times import end_of
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims.termination import MIRROR
@@ -83,4 +84,8 @@ def _belongs_to_node(pod: Pod) -> bool:
 
 def _end(cluster: Cluster, pod: Pod) -> float:
     end = end_of(cluster.jobs, pod, now := cluster.maintenance.now)
-    return end.time if end and end.time > now else inf
+    if end and not end.is_limit and cluster.jobs.lifetime(pod) is Lifetime.SERVICE:
+        return inf
+    return min(
+        (time for time in (end.time if end else inf, cluster.run_limits.end_of(pod, now)) if time > now), default=inf
+    )

@@ -16,6 +16,7 @@ from dra_scheduling.basics.unknown_fields import class_fields, field_problem
 from dra_scheduling.charges.capacity import criteria_of
 from dra_scheduling.charges.device_measure import DeviceMeasure, classes_of, counts_for, drawn_from_cards
 from dra_scheduling.charges.entries import ChargeSources
+from dra_scheduling.charges.maintenance import OUTLASTED
 from dra_scheduling.charges.model_match import expressions_of, has_labels, selects
 from dra_scheduling.charges.restricted_nodes import (
     ANYWHERE,
@@ -62,6 +63,7 @@ class _Offer(NamedTuple):
     barrier: NodeBarrier
     allocatable: Mapping[str, int]
     pools: tuple[PoolOnNode, ...]
+    window: str = ""
 
 
 class _NodeCards:
@@ -130,11 +132,9 @@ class CardIndex:
         state, now = self._sources.nodes.get(name), None
         if state is not None and has_capacity(node := state.node):
             pools = self._sources.pools.on_node(state.place)
-            now = (
-                _Offer(node.metadata.labels, barrier_of(node, self._sources.maintenance), state.allocatable, pools)
-                if pools or state.offers_devices
-                else None
-            )
+            if pools or state.offers_devices:
+                barrier = barrier_of(node, self._sources.maintenance)
+                now = _Offer(node.metadata.labels, barrier, state.allocatable, pools, str(state.window or ""))
         if is_changed := exchange(self._offers, name, now) != now:
             self.revision += 1
             self._answers.clear()
@@ -215,6 +215,8 @@ class CardIndex:
 
     def _on_nodes_for(self, wish: Wish) -> Cards:
         cards = self._behind(lambda barrier: passes(wish.tolerations, barrier))
+        for window in (one.value for one in wish.tolerations if one.key == OUTLASTED):
+            cards &= ~self._grouped("window", lambda node: ((node.offer.window, node.all),)).get(window, 0)
         for key, value in wish.node_selector:
             cards &= self._by_label(key).get(value, 0)
         if wish.affinity is not None:

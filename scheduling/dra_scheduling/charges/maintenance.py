@@ -1,11 +1,11 @@
 """Which pods a node takes before and during its maintenance. The rule NodeMaintenance and the fair shares ask here.
 
-A window *restricts* its nodes from the lead time before its start until its end. Until the start, they still take pods
-that are known to end by then, and those without which a running gang would be evicted. Agents pass at any time.
+A pod that is known to outlast the start of a window is refused from the announcement on. A window *restricts* its nodes
+from the lead time before its start until its end: then a pod whose end is unknown is refused too. Until the start, the
+nodes still take what a running gang or a service lacks, as a last resort. Agents pass at any time.
 
-A job evicts or reserves there only if the node will still take it once the room is free. One that needs a closed node
-reserves nothing meanwhile, and has its place in the line back as the node opens. No pod is moved there from an hour
-before the lead time.
+A job evicts or reserves there only if the node will still take it once the room is free, or else reserves for the
+window's end. No pod is moved there from an hour before it would be refused.
 """
 
 from collections.abc import Iterable, Iterator
@@ -13,9 +13,11 @@ from contextlib import AbstractContextManager
 from math import inf
 
 from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.run_times import run_time_of
+from dra_scheduling.jobs.members.rollouts import RolloutRole
+from dra_scheduling.jobs.run_times import planned_run_time, run_time_of
 from dra_scheduling.jobs.system_pods import is_agent
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import Node, Pod
@@ -26,6 +28,12 @@ STEP_SECONDS = 60
 """Run times count from the next multiple of this, so that the answers for all pods change at the same few moments."""
 MOVE_SECONDS = 3_600.0
 """Moves stop so long before a window restricts, since the moved pod's replacement comes later."""
+FAR_STEP_SECONDS = 3_600
+"""Before the lead time, an idle loop wakes so often to find the waiting pods that no longer end in time."""
+FIRST_PODS_SECONDS = 60
+"""The pods that are created so soon after their service replace none."""
+OUTLASTED = "outlasted window"
+"""The key of a mark among a pod's tolerations: it does not pass that window, although that is no barrier yet."""
 
 
 def counted_start(time: float) -> float:
@@ -84,7 +92,7 @@ class PlannedMaintenance:
         if not self.windows:
             return []
         changed = {one for one in self.windows if self._phase(one, before) != self._phase(one, now)}
-        near = [one for one in self.restricting() if now < one.start and one not in changed]
+        near = [one for one in self.windows if now < one.start and one not in changed]
         for pod in pending if near and counted_start(before) != counted_start(now) else ():
             changed |= set(self._refusing(pod, near, before)).symmetric_difference(self._refusing(pod, near, now))
         self.outdated = {name for one in changed for name in self.windows[one]}
@@ -95,8 +103,9 @@ class PlannedMaintenance:
     def next_time(self, *, has_pending: bool) -> float | None:
         """Return when `advance` may next find a change."""
         times = [time for one in self.windows for time in (one.start - self.lead_seconds, *one)]
-        if has_pending and any(self.now < one.start for one in self.restricting()):
-            times.append(counted_start(self.now))
+        if has_pending and (ahead := [one for one in self.windows if self.now < one.start]):
+            step = STEP_SECONDS if self._restricts(min(ahead), self.now) else FAR_STEP_SECONDS
+            times.append((self.now // step + 1) * step)
         return min((time for time in times if self.now < time < inf), default=None)
 
     def restricting(self) -> list[MaintenanceWindow]:
@@ -119,16 +128,26 @@ class PlannedMaintenance:
         if self.is_ignored:
             return []
         if self._clock.is_move:
-            soon = self.now + self.lead_seconds + MOVE_SECONDS
-            return sorted([one for one in self.windows if one.start <= soon])
+            later = self.now + MOVE_SECONDS
+            near = (one for one in self.windows if one.start - self.lead_seconds <= later)
+            return sorted({*near, *self._refusing(pod, self.windows, later)})
         # Once the missing members are placed, the surplus must not follow them.
-        is_whole = (job := self._jobs.job_of(pod)).is_gang and not self._is_short(job, with_unbound=True)
-        closed = self._refusing if is_whole else self._closed
-        return sorted({one for time in self._clock.starts or (self.now,) for one in closed(pod, self.windows, time)})
+        times = self._clock.starts or (self.now,)
+        return sorted({one for time in times for one in self._closed(pod, self.windows, time, with_unbound=True)})
 
     def last_resort_of(self, pod: Pod) -> list[MaintenanceWindow]:
-        """Return the windows in which the pod may still run, if it passes them for the sake of its gang."""
-        return self._refusing(pod, self.restricting(), self.now) if self._is_short(self._jobs.job_of(pod)) else []
+        """Return the windows whose nodes take the pod, although it may still run in them, sorted."""
+        if (time := max(self._clock.starts, default=self.now)) == -inf or is_agent(pod):
+            return []
+        end, closed = self._end(pod, time), self.closed_to(pod)
+        return sorted([one for one in self.windows if time < one.start < end and one not in closed])
+
+    def terms_of(self, pod: Pod) -> tuple[float, ...]:
+        """Return the pod's run time, and whatever else decides which windows it passes. Equal jobs have the same."""
+        run_time = run_time_of(self._jobs, pod)
+        planned = planned_run_time(self._jobs, pod, run_time)
+        found = tuple(run_time) if planned == run_time else (*run_time, planned.estimate)
+        return (*found, -1) if self._jobs.serves(pod) and not self._is_later(pod) else found
 
     def refuses(self, node: str, pod: Pod, time: float) -> bool:
         """Whether the node would refuse the pod at that time."""
@@ -152,13 +171,17 @@ class PlannedMaintenance:
         return str(window) if window and self._restricts(window, self.now) else ""
 
     def tolerations_of(self, pod: Pod) -> tuple[Toleration, ...]:
-        """Return a toleration for each `barrier_on` a node that a pending pod passes."""
+        """Return a toleration for each `barrier_on` a node that a pending pod passes, and its `OUTLASTED` marks."""
         if not self.windows:
             return ()
-        refusing = self._closed(pod, windows := self.restricting(), self.now)
-        if windows and (job := self._jobs.job_of(pod)).is_gang:
+        refusing, barriers = self._closed(pod, self.windows, self.now), self.restricting()
+        if (job := self._jobs.job_of(pod)).is_gang:
             self._was_short.setdefault(job.key, set()).add(self._is_short(job))
-        return tuple([Toleration(key=MAINTENANCE_AT, value=str(one)) for one in windows if one not in refusing])
+        passed = (Toleration(key=MAINTENANCE_AT, value=str(one)) for one in barriers if one not in refusing)
+        return (
+            *passed,
+            *(Toleration(key=OUTLASTED, value=str(one)) for one in sorted(refusing) if one not in barriers),
+        )
 
     def take_changed_members(self) -> Iterator[Pod]:
         """Yield the pods whose `tolerations_of` may differ, since their gang has lost or regained its minimum."""
@@ -178,18 +201,47 @@ class PlannedMaintenance:
     def _restricts(self, window: MaintenanceWindow, time: float) -> bool:
         return window.start - self.lead_seconds <= time < window.end
 
-    def _closed(self, pod: Pod, windows: Iterable[MaintenanceWindow], time: float) -> list[MaintenanceWindow]:
+    def _closed(
+        self, pod: Pod, windows: Iterable[MaintenanceWindow], time: float, *, with_unbound: bool = False
+    ) -> list[MaintenanceWindow]:
         found = self._refusing(pod, windows, time)
-        return (
-            [one for one in found if one.start <= time] if found and self._is_short(self._jobs.job_of(pod)) else found
-        )
+        if found and (self._is_short(self._jobs.job_of(pod), with_unbound=with_unbound) or self._is_lost_replica(pod)):
+            return [one for one in found if one.start <= time]
+        return found
 
     def _refusing(self, pod: Pod, windows: Iterable[MaintenanceWindow], time: float) -> list[MaintenanceWindow]:
-        near = [one for one in windows if self._restricts(one, time)]
-        if not near or is_agent(pod):
+        ahead = [one for one in windows if -inf < time < one.end]
+        if not ahead or is_agent(pod):
             return []
-        end = run_time_of(self._jobs, pod).end(counted_start(time))
-        return [one for one in near if end is None or one.start < end.time or one.start <= time]
+        end = self._end(pod, time)
+        found = [one for one in ahead if one.start < end or one.start <= time]
+        # A driver that has started in time would wait for its executors until the window is over.
+        if found and (end == inf or self._jobs.is_needed_by_running_job(pod)):
+            return [one for one in found if self._restricts(one, time)]
+        return found
+
+    def _end(self, pod: Pod, start: float) -> float:
+        end = planned_run_time(self._jobs, pod).end(counted_start(start))
+        return inf if end is None else end.time
+
+    def _is_lost_replica(self, pod: Pod) -> bool:
+        """Whether a controller has made it for a service that is not new, and not as a rollout's surge.
+
+        A deleted pod leaves no trace that would outlast a restart, so the replicas of a scale-up count too.
+        """
+        jobs = self._jobs
+        if not jobs.serves(pod) or jobs.rollouts.role_of(pod) is RolloutRole.SURGE:
+            return False
+        # The workers of a group may be as old as their owner, which is created with the leader.
+        job = jobs.job_of(pod)
+        return self._is_later(pod) or (job.is_gang and any(map(self._is_later, jobs.members(job))))
+
+    def _is_later(self, pod: Pod) -> bool:
+        """Whether the pod is not known to be among the first of its service."""
+        if pod.metadata.controller is None:
+            return False
+        first = seconds_of(self._jobs.service_created(pod))
+        return not first or first + FIRST_PODS_SECONDS <= seconds_of(pod.metadata.creation_timestamp)
 
     def _is_short(self, job: Job, *, with_unbound: bool = False) -> bool:
         """Whether it is a running gang whose bound members, or all placed ones, are below its minimum."""

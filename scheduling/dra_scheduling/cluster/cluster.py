@@ -281,6 +281,10 @@ class Cluster:
         """Whether it matters to some node when a pod starts and how long it runs."""
         return bool(self.maintenance.windows)
 
+    def run_terms_of(self, pod: Pod) -> tuple[float, ...]:
+        """Return a value that is equal for pods with one run time, to which the same nodes are closed at any time."""
+        return self.maintenance.terms_of(pod)
+
     def refuses_at(self, node: str, pod: Pod, time: float | None = None) -> bool:
         """Whether the node is closed to the pod if that starts then, or now."""
         return self.maintenance.refuses(node, pod, self.maintenance.now if time is None else time)
@@ -568,8 +572,8 @@ class Cluster:
         if tree:
             self.blocked.follow()
         self.jobs.set_queues(tree.objects, bounds_default=tree.bounds_default, spares_default=tree.spares_default)
-        if change & ClusterEvent.QUEUES and self.maintenance.restricting():
-            # A default run time may have changed.
+        if change & ClusterEvent.QUEUES and self.depends_on_start:
+            # A default or longest run time may have changed.
             self.charges.touch_pending()
         return change
 

@@ -61,6 +61,11 @@ class RunLimits:
         own, longest = _annotated(pod), queue_run_times(self._jobs, pod).longest
         return own._replace(seconds=max(own.seconds, longest)) if own and longest < inf else None
 
+    def end_of(self, pod: Pod, now: float) -> float:
+        """Return when a bound pod is over its limit; infinite if it is exempt."""
+        limit = self.limit_of(pod) if pod.key in self.pods else None
+        return (limit.start or now) + limit.seconds if limit else inf
+
     def annotation_for(self, pod: Pod) -> str:
         """Return the limit that a pending pod is bound with. A member takes over that of its gang or sweep."""
         if (longest := queue_run_times(self._jobs, pod).longest) == inf:

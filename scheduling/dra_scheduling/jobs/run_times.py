@@ -56,6 +56,20 @@ def run_time_of(jobs: JobIndex, pod: Pod) -> RunTime:
     return RunTime(queue_run_times(jobs, pod).default) if jobs.run_time_rules() and declared == UNDECLARED else declared
 
 
+def planned_run_time(jobs: JobIndex, pod: Pod, run_time: RunTime | None = None) -> RunTime:
+    """Return for how long a node has to stay up for a pending pod, whose `run_time_of` may be given.
+
+    Its queue's maximum is an estimate too, unless it keeps longer terms. A service outlives any estimate.
+    """
+    run_time = run_time_of(jobs, pod) if run_time is None else run_time
+    if run_time.estimate < math.inf and jobs.lifetime(pod) is Lifetime.SERVICE:
+        return run_time._replace(estimate=math.inf)
+    if (longest := queue_run_times(jobs, pod).longest) == math.inf or overlong_seconds(jobs, pod):
+        return run_time
+    longest = max(longest, jobs.sweeps.longest(pod, jobs.job_of(pod).queue))
+    return run_time._replace(estimate=min(run_time.estimate, longest))
+
+
 def queue_run_times(jobs: JobIndex, pod: Pod) -> QueueRunTimes:
     """Return the run times that the pod's queue sets for it. Services and system pods are exempt."""
     rules = jobs.run_time_rules()

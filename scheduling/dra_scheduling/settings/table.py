@@ -224,7 +224,7 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     maintenance_lead_seconds: Annotated[
         float,
         duration(
-            "From this long before its maintenance, a node takes only pods that are known to end in time.", 0, 7_776_000
+            "From this long before its maintenance, a node also refuses pods whose run time is unknown.", 0, 7_776_000
         ),
     ] = DEFAULT_LEAD_SECONDS
     nodeclaims: Annotated[

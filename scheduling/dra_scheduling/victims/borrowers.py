@@ -13,7 +13,7 @@ from dra_scheduling.victims.preemptor import Preemptor
 def inform_reservations(cluster: Cluster) -> None:
     """Give the cluster's reservations the answers that their layer cannot work out."""
     reserved = cluster.reservations
-    reserved.is_protected, reserved.may_preempt = partial(is_protected, cluster), partial(_may_preempt, cluster)
+    reserved.is_protected, reserved.may_preempt = partial(is_protected, cluster), partial(may_preempt, cluster)
     reserved.is_overrun = partial(_is_overrun, cluster)
 
 
@@ -28,7 +28,8 @@ def is_protected(cluster: Cluster, pod: Pod, now: float) -> bool:
     return is_spared or now < cluster.refused_evictions.of(pod.metadata.uid).until
 
 
-def _may_preempt(cluster: Cluster, pod: Pod) -> bool:
+def may_preempt(cluster: Cluster, pod: Pod) -> bool:
+    """Whether nothing in the terms of a pending pod keeps it from evicting others."""
     job = cluster.jobs.job_of(pod)
     asking = Preemptor(
         job=job, pods=(pod,), classes=(), demands=(), domains=None, is_over_limit=False, is_undecided=False

@@ -69,7 +69,7 @@ class QuotaTimes:
             return []
         awaited = {one.occupant: one.time for some in room.awaited.values() for one in some}
         found = [one for one in self._ends if one.occupant in awaited]
-        found += self.ending_by(max((time for time in awaited.values() if time < inf), default=-inf), found)
+        found += self.ending_by(room.known_time, found)
         # Beside free nodes, the pods that are found are borrowers.
         is_in_time = room.time > -inf or bool(found)
         has_room = self.is_free or (is_in_time and self.fits_without(found))

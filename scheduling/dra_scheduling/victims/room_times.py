@@ -79,6 +79,8 @@ class FreeRoom(NamedTuple):
     """Whether counting alone finds this room."""
     draining: Mapping[str, DrainedDevices] = {}
     """By node, the devices that are kept because they may be free before those of the `assignments`."""
+    opens_at: float = -inf
+    """When the last of its closed nodes opens."""
 
     @property
     def ends(self) -> list[PodEnd]:
@@ -88,7 +90,12 @@ class FreeRoom(NamedTuple):
     @property
     def time(self) -> float:
         """When all of it is free, as for a `RoomSlot`."""
-        return max((one.time for some in self.awaited.values() for one in some), default=-inf)
+        return max([self.opens_at, *(one.time for some in self.awaited.values() for one in some)])
+
+    @property
+    def known_time(self) -> float:
+        """The `time` without the pods whose end is unknown."""
+        return max([self.opens_at, *(one.time for one in self.ends if one.time < inf)])
 
 
 class RoomTimes:
@@ -105,11 +112,13 @@ class RoomTimes:
         """`staying` are the UIDs of pods that are not expected to end. The job has waited `since` then.
 
         The preemptor's classes must be those of `ReservedNodes.waived`. No statement may be open.
+        If the cluster's clock has a start, no room is free before it, and all questions belong into that block.
         """
         occupants.refresh()
         cluster, demand, job = occupants.cluster, preemptor.demands[0], preemptor.job
         self._occupants, self._cluster, self._preemptor = occupants, cluster, preemptor
         self.now, self._staying, self._since = now, staying, since
+        self.opens_at = max(cluster.clock.starts, default=-inf)
         self._counts = DemandRooms(occupants, demand).helpful(cluster.nodes)
         self._own = {one.node for one in cluster.holds.held_for(job.key) if one.quota is None}
         members = cluster.jobs.tally(job).nodes.values() if job.is_gang else ()
@@ -179,15 +188,14 @@ class RoomTimes:
         for room, nodes in counted:
             if found := self._confirmed(room) or (self._searched(nodes) if may_search else None):
                 is_same = (found.pods, found.time, _weight(found.ends)) == (room.pods, room.time, _weight(room.ends))
-                return found._replace(is_counted=is_same)
+                return found._replace(is_counted=is_same and self.opens_at == -inf)
         return None
 
     def _closed_by_then(self, room: FreeRoom) -> set[str]:
         """Return the nodes that close to the job before the room is free, if the room is on any."""
         if not self._cluster.depends_on_start:
             return set()
-        time = max([self.now, *(one.time for one in room.ends if one.time < inf)])
-        closed = self._cluster.nodes_closed_at(self._preemptor.pods, time)
+        closed = self._cluster.nodes_closed_at(self._preemptor.pods, max(self.now, room.known_time))
         return set() if closed.isdisjoint(room.pods) else closed
 
     def _confirmed(self, room: FreeRoom) -> FreeRoom | None:
@@ -196,7 +204,7 @@ class RoomTimes:
             trials = Trials(self._cluster, statement, self._preemptor.pods, SearchBudget(steps=TRIAL_STEPS))
             found = _tried(trials, room.ends, room.pods)
         self.steps += trials.steps
-        return found
+        return found and found._replace(opens_at=self.opens_at)
 
     def with_ends_elsewhere(self, counted: Iterable[tuple[FreeRoom, Collection[str]]]) -> FreeRoom | None:
         """Return the room that is free first if the ends of pods on other nodes count too, as they do for a limit."""
@@ -230,6 +238,7 @@ class RoomTimes:
             if found and (drivers := self._drivers_among(found.ends)):
                 found = _tried(trials, [one for one in found.ends if one not in drivers], found.pods) or found
         self.steps += trials.steps
+        found = found and found._replace(opens_at=self.opens_at)
         if found and (late := self._closed_by_then(found)):
             return self._searched([node for node in nodes if node not in late], is_local=is_local)
         return found
@@ -264,7 +273,8 @@ class RoomTimes:
         pods = Counter(one[-1] for one in heapq.nsmallest(count, every))
         if pods.total() < count:
             return None
-        return FreeRoom(dict(pods), {node: slots[node][number - 1].awaited for node, number in pods.items()})
+        awaited = {node: slots[node][number - 1].awaited for node, number in pods.items()}
+        return FreeRoom(dict(pods), awaited, opens_at=self.opens_at)
 
     def _slots_on(self, node: str, counts: NodeCounts) -> list[RoomSlot]:
         table, job = (self._kept_for_job, self._job) if node in self._special else (self._kept, None)

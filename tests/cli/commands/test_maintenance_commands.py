@@ -15,6 +15,7 @@ from dra_cli.reports.wait_causes import cause_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_scheduling.basics.refusals import FoldedReason, one_line
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.metadata.run_limit import RUN_LIMIT
 from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_UNTIL
 
 PODS = {
@@ -139,11 +140,56 @@ def test_a_maintenance_is_blamed_only_for_room_and_a_run_time_advised_only_befor
     assert "there is room" not in beside_a_full_node({"other": {"runs": "idle", "gpus": 1}})
 
 
-def test_the_advised_run_time_is_one_that_the_queue_allows():
+def test_a_run_time_is_advised_if_the_queues_maximum_outlasts_the_start():
     world = sound_job(1, 1, 1, is_gang=False)
     world.nodes[0]["metadata"] |= maintenance(2)["metadata"]
-    next(one for one in world.objects if one["kind"] == "Queue")["spec"]["maxRunTime"] = "1h"
+    next(one for one in world.objects if one["kind"] == "Queue")["spec"]["maxRunTime"] = "3h"
 
     out = dra("explain", "job", "job", "-f", "-", "--now", time_of(NOW), text=as_list(world.objects)).out
 
-    assert "declare its run time (now at most 60m)" in out
+    assert "declare its run time (now at most 119m)" in out
+
+
+def told(world, *words: str) -> str:
+    text = as_list([*gpu_classes(), *gpu_manifests(timed(world))])
+    return " ".join(dra(*words, "-f", "-", "--now", time_of(NOW), text=text).out.split())
+
+
+def test_a_service_is_listed_whatever_its_estimate_and_is_advised_none():
+    service = {"labels": {"dra-scheduler.dev/serves": "true"}}
+    estimate = service | {"annotations": {"dra-scheduler.dev/expected-run-time": "1h"}}
+    pods = {"web": {"runs": "n", "metadata": estimate}, "new": {"metadata": service}}
+    world = {"nodes": {"n": maintenance(2, 3)}, "pods": pods}
+
+    (window,) = json.loads(told(world, "maintenance", "-o", "json"))
+    text = told(world, "explain", "pod", "new", "-o", "table")
+
+    assert [(one["pods"], one["expectedEnd"]) for one in window["jobs"]] == [(["web"], "")]
+    assert "not known to end before the maintenance" in text
+    assert "declare" not in text
+
+
+def limited(ran: float, **waiting):
+    old = {"runs": "n", "hours": 200, "started": ran * HOUR, "metadata": {"annotations": {RUN_LIMIT: "2h"}}}
+    pods = {name: said | {"gpus": 1, "queue": "a"} for name, said in {"old": old | {"grace": 0}, **waiting}.items()}
+    quotas = {"a": {"quota": 1, "spec": {"maxRunTime": "2h"}}}
+    return {"nodes": {"n": {"gpus": 1, **maintenance(20)}}, "pods": pods, "quotas": quotas}
+
+
+@pytest.mark.parametrize("ran", [1, 3])
+def test_an_overrun_is_marked_and_no_longer_expected_to_end_in_time(ran):
+    (job,) = json.loads(told(limited(ran), "jobs", "-o", "json"))
+    (window,) = json.loads(told(limited(ran), "maintenance", "-o", "json"))
+
+    marks = (
+        "Over its maxRunTime" in told(limited(ran), "jobs", "-o", "table"),
+        "has outrun its queue's maxRunTime" in told(limited(ran), "explain", "pod", "old", "-o", "table"),
+    )
+    assert {job["overrun"], bool(window["jobs"]), *marks} == {ran > 2}
+
+
+@pytest.mark.parametrize(("spec", "hours"), [({}, [1, 3]), ({"preemptionPolicy": "Never"}, [])])
+def test_expected_starts_count_on_the_maximum_for_jobs_that_may_evict(spec, hours):
+    jobs = json.loads(told(limited(1, p={"count": 2, "spec": spec}), "jobs", "-o", "json"))
+
+    assert [one["expectedStart"] for one in jobs if one["expectedStart"]] == [time_of(NOW + n * HOUR) for n in hours]

@@ -9,6 +9,7 @@ from dra_cli.commands.scheduler_absence import scheduler_absence
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.reports.explain.workload_pods import job_selection
+from dra_cli.reports.job_list.overruns import OVERRUN_TEXT, OVERRUN_TITLE, has_overrun
 from dra_cli.reports.job_list.workload_rows import (
     STATES,
     WorkloadRow,
@@ -17,7 +18,7 @@ from dra_cli.reports.job_list.workload_rows import (
     queue_test,
     workload_rows,
 )
-from dra_cli.reports.job_summaries import RUNNING, WAITING
+from dra_cli.reports.job_summaries import RUNNING, WAITING, job_summaries
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import position_fields, positions_of, start_text
 from dra_cli.sources.snapshots import ReadScope, Snapshot
@@ -114,6 +115,10 @@ def _item(
 ) -> Item:
     job, own = row.whole, (places[one.key] for one in row.parts if one.key in places)
     title, message = (job.cause.title, job.message) if job.cause else row.troubles[0] if row.troubles else ("", "")
+    pods = (pod for one in row.parts for pod in job_summaries(snapshot).pods_of(one.key))
+    is_overrun = has_overrun(snapshot.cluster, pods)
+    if is_overrun and not title:
+        title, message = OVERRUN_TITLE, f"it {OVERRUN_TEXT}"
     return {
         "namespace": job.key.namespace,
         "kind": job.kind,
@@ -130,6 +135,7 @@ def _item(
         "reason": job.cause.reason if job.cause else None,
         "summary": title or None,
         "message": message or None,
+        "overrun": is_overrun,
     }
 
 

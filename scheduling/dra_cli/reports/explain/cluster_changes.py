@@ -141,7 +141,7 @@ def _without_cordon(node: Node) -> Node:
 def maintenance_cause(trial: JobTrial) -> str:
     """Return a sentence on the maintenance without which the job would have room, else nothing."""
     planned = trial.cluster.maintenance
-    if not planned.restricting():
+    if not planned.windows:
         return ""
     with trial.cluster.clock.starting_at(-math.inf):
         placed = trial.placement().assignments

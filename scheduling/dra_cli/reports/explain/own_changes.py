@@ -23,6 +23,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.fit.plugins.taint_toleration import untolerated
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.jobs.run_times import UNDECLARED, declared_run_time, queue_run_times
@@ -182,6 +183,8 @@ def _with_label(trial: JobTrial, key: str, field: str, value: str) -> TrialChang
 
 def with_run_time(trial: JobTrial) -> Iterator[Proposal]:
     """Yield the run times that open nodes before a maintenance, or reserved room if it has none; longest first."""
+    if trial.cluster.jobs.lifetime(trial.lead) is Lifetime.SERVICE:
+        return
     reserved, windows = trial.cluster.reservations, trial.cluster.maintenance.closed_to(trial.lead)
     ends = {one.start - STEP_SECONDS for one in windows}
     if reserved.terms and declared_run_time(trial.cluster.jobs, trial.lead) == UNDECLARED:

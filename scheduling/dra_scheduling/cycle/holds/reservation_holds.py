@@ -82,7 +82,7 @@ def _terms(cluster: Cluster, preemptor: Preemptor, claims: JobClaims) -> Reserva
         spares_unnamed=not cluster.queues and has_default_class(job),
         may_reclaim=reserved.fits_quota(job.queue, whole_amounts(dict(demand)), ending),
     )
-    return lent_until_end_of(terms, awaited)
+    return lent_until_end_of(terms, awaited, claims.fit.opens_at)
 
 
 def _store_quota(cluster: Cluster, record: ReservationRecord, claims: JobClaims, terms: ReservationTerms) -> None:
@@ -111,9 +111,9 @@ def _store_quota(cluster: Cluster, record: ReservationRecord, claims: JobClaims,
             cluster.holds.wake(ClusterEvent.CHARGES)
 
 
-def lent_until_end_of(terms: ReservationTerms, awaited: Iterable[PodEnd]) -> ReservationTerms:
-    """Return the terms with the time at which these pods have ended."""
-    ends = [one.time for one in awaited]
+def lent_until_end_of(terms: ReservationTerms, awaited: Iterable[PodEnd], opens_at: float = -inf) -> ReservationTerms:
+    """Return the terms with the time at which these pods have ended, and closed nodes have opened."""
+    ends = [opens_at, *(one.time for one in awaited)]
     last = max((time for time in ends if abs(time) < inf), default=None)
     return replace(terms, lent_until=last, is_end_known=inf not in ends)
 

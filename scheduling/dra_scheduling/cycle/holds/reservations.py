@@ -18,6 +18,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.draining_devices import devices_to_drain
+from dra_scheduling.cycle.holds.later_starts import starts_to_try
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
 from dra_scheduling.cycle.holds.reservation_holds import is_in_the_way, store_claims
 from dra_scheduling.cycle.holds.reservation_record import JobClaims, ReservationRecord, ReservationState
@@ -49,7 +50,7 @@ from dra_scheduling.state.maintenance_window import window_of
 from dra_scheduling.victims.borrowers import inform_reservations
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
-from dra_scheduling.victims.room_times import OVERDUE_SECONDS, RoomTimes
+from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, RoomTimes
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 MOST_RESERVATIONS, MOST_WITH_QUEUES = 8, 32
@@ -425,20 +426,48 @@ class Reservations(LoopPart):
                 return True
             if not self._give_up_on_pods(record, first, now):
                 return False
+        lack: NoRoom | None = NoRoom.NO_NODES
+        for start in starts_to_try(self._cluster, now, partial(self._count, first, pods, current)):
+            with self._cluster.clock.starting_at(*_unless_now(start)):
+                if later := preemptor if start == -inf else waiting_preemptor(self._cluster, pods):
+                    lack = self._review_for_start(self._overdue.pods[first.uid], later, current)
+            if lack is not NoRoom.NO_NODES:
+                break
+        return lack not in {NoRoom.NO_NODES, NoRoom.OVER_LIMIT}
+
+    def _times(self, first: RefusedPod, preemptor: Preemptor, now: float) -> RoomTimes:
         times = RoomTimes(self._occupants(), preemptor, now, self._staying, first.since)
         times.assume_evicted(first.place.victims if first.place and is_tried(first, now) else ())
-        is_behind = any(queue == job.queue and node in times.nodes for node, queue in current.taken.items())
+        return times
+
+    def _count(self, first: RefusedPod, pods: Sequence[Pod], current: _Round, start: float) -> FreeRoom | None:
+        """Return the room that is free first from that start on, by counting. Reserved nodes count if none else do."""
+        with self._cluster.clock.starting_at(*_unless_now(start)):
+            if (preemptor := waiting_preemptor(self._cluster, pods)) is None:
+                return None
+            times, closed = self._times(first, preemptor, current.now), self._closed(first, preemptor, current)
+            rooms = times.counted(closed) or (times.counted() if closed else ())
+        current.steps += times.steps + len(pods)
+        return rooms[0][0] if rooms else None
+
+    def _review_for_start(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> NoRoom | None:
+        times, queue = self._times(first, preemptor, current.now), preemptor.job.queue
+        is_behind = any(other == queue and node in times.nodes for node, other in current.taken.items())
         lack: NoRoom | None = NoRoom.NODES_TAKEN if is_behind else NoRoom.COUNT_AGAIN
         while lack is NoRoom.COUNT_AGAIN:
             lack = self._choose(self._overdue.pods[first.uid], preemptor, times, current)
         current.steps += times.steps
-        return lack not in {NoRoom.NO_NODES, NoRoom.OVER_LIMIT}
+        return lack
 
     def _choose(self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round) -> NoRoom | None:
         """Reserve the job's room, or give it an attempt if that seems free; return why neither was possible."""
         record = self._jobs.get(preemptor.job.key)
         choice = ClaimChoice(self._occupants(), preemptor, times, record, self._means)
-        if (lack := choice.count(self._closed(first, preemptor, current), current.ceilings)) is None:
+        lack, awaits_opening = (
+            choice.count(self._closed(first, preemptor, current), current.ceilings),
+            times.opens_at > -inf,
+        )
+        if lack is None and not awaits_opening:
             if not choice.is_free:
                 self._called.pop(first.uid, None)
             elif not self._called.get(first.uid):
@@ -449,10 +478,12 @@ class Reservations(LoopPart):
                     self._keep(record.job, current, current.now + OVERDUE_SECONDS)
                 return None
         found = lack or choice.confirm()
-        if first.reclaims_at is None:
-            found = choice.with_later_place(found, first, self._overdue)
-        else:
+        if first.reclaims_at is not None:
             found = choice.until_reclaim(found, first.reclaims_at)
+        elif not awaits_opening:
+            found = choice.with_later_place(found, first, self._overdue)
+        if awaits_opening:
+            found = choice.for_opening(found)
         if isinstance(found, NoRoom):
             return found
         draining = devices_to_drain(self._cluster, preemptor, times, found.nodes)
@@ -518,7 +549,7 @@ class Reservations(LoopPart):
         self._end({JobKey(*hold.beneficiary) for hold in map(self._reserved.on, nodes) if hold} - {key})
         last, former = self._jobs.get(key), self._reserved.terms.get(key)
         stays = last is not None and nodes.keys() == {hold.node for hold in self._reserved.holds_of(key)}
-        is_short = 0 < sum(nodes.values()) < preemptor.count
+        is_short = bool(nodes) and 0 < sum(claims.fit.pods.values()) < preemptor.count
         before = last.state if last else ReservationState.LENDING
         record = self._jobs[key] = ReservationRecord(
             job=key,
@@ -552,9 +583,13 @@ def may_add_reservation(queue: str, reserving: Collection[str]) -> bool:
     return len(reserving) < (MOST_RESERVATIONS if queue in reserving else MOST_WITH_QUEUES)
 
 
+def _unless_now(start: float) -> tuple[float, ...]:
+    return () if start == -inf else (start,)
+
+
 def _must_evict(job: ReservationRecord, preemptor: Preemptor, claims: JobClaims, now: float) -> bool:
     """Whether borrowers or victims are in the job's way, and nothing else. New nodes get the time to come."""
     needs_nodes = sum(claims.fit.pods.values()) < preemptor.count and (claims.fit.pods or claims.may_launch)
-    is_due = not needs_nodes or now >= job.progress + OVERDUE_SECONDS
+    is_due = (not needs_nodes or now >= job.progress + OVERDUE_SECONDS) and claims.fit.opens_at == -inf
     ends = [*claims.fit.ends, *claims.quota.awaited]
     return is_due and all(one.time == -inf for one in ends) and any(one.occupant.hold is None for one in ends)

@@ -12,6 +12,7 @@ from math import inf
 from typing import NamedTuple
 
 from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.cycle.holds.later_starts import worth_keeping
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod
 from dra_scheduling.cycle.holds.pool_room import PoolRoom, RoomAndLimits
 from dra_scheduling.cycle.holds.reservation_record import JobClaims, QuotaClaim, ReservationRecord
@@ -71,7 +72,7 @@ class ClaimChoice:
         self._occupants, self._cluster, self._reserved = occupants, occupants.cluster, occupants.cluster.reservations
         self._preemptor, self._job, self._times, self._now = preemptor, preemptor.job, times, times.now
         self._known, self._means = known, means
-        self._has_pools = means.launches_nodes and bool(self._cluster.inventory.pools)
+        self._has_pools = means.launches_nodes and bool(self._cluster.inventory.pools) and times.opens_at == -inf
         self._limits = QuotaTimes(occupants, preemptor, times)
         self._needed = [] if self._limits.is_free else self._limits.soonest()
         self._chooses_models = self._limits.is_free and self._cluster.limits.limits_models(preemptor.pods[0])
@@ -150,6 +151,14 @@ class ClaimChoice:
     def until_reclaim(self, found: JobClaims | NoRoom, time: float) -> JobClaims | NoRoom:
         """Return the claims of a job that will reclaim at this time."""
         return found if isinstance(found, NoRoom) else found._replace(reclaims_at=time)
+
+    def for_opening(self, found: JobClaims | NoRoom) -> JobClaims | NoRoom:
+        """Return the claims of a job that waits for closed nodes, without the nodes that it need not keep yet."""
+        if isinstance(found, NoRoom):
+            return found
+        if (kept := worth_keeping(self._cluster, found.fit)) is None:
+            return NoRoom.NO_NODES
+        return found._replace(nodes=kept) if found.nodes.pods else found
 
     def with_later_place(
         self, found: JobClaims | NoRoom, first: RefusedPod, overdue: OverduePods
@@ -248,7 +257,7 @@ class ClaimChoice:
         is_passed = is_kept or any(one.job.queue != self._job.queue for one in passers)
         if not is_passed or (quota := self._quota_claim()) is None:
             return kept
-        last = max((end.time for end in room.ends if end.time < inf), default=-inf)
+        last = room.known_time
         awaited = [*quota.awaited, *self._quota.ending_by(last, quota.awaited)]
         until = max(self._now + BRIEF_SECONDS, last)
         return QuotaClaim(quota.ceilings, awaited, is_in_quota=all(end.time <= until for end in awaited))

@@ -18,7 +18,6 @@ from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.membership import member_rank
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.priority_classes import has_default_class
-from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Unschedulable
@@ -58,7 +57,7 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     return EquivalenceKey(
         pods=digest_of((sorted(filter(None, members)), job.root, *shared, *rolled)),
         terms=digest_of((waiting_terms(cluster, job, pods[0]), policies, job.key.kind, own, *user, *rights)),
-        run_time=repr(sorted({tuple(run_time_of(jobs, pod)) for pod in pods})),
+        run_time=repr(sorted({cluster.run_terms_of(pod) for pod in pods})),
         is_own=own is not None,
     )
 

@@ -1,8 +1,9 @@
 """Forecasts when waiting pods start if nothing else arrives, by scheduling them ahead in a trial.
 
-Pods end as `jobs/run_times` says, and never if it does not know. After each end the jobs are attempted in queue order,
-and those that have waited long reserve. Nobody is evicted beyond what is promised, and no node comes or goes. The work
-is counted in steps; jobs that have not started when these are used up get no time.
+Pods end as `jobs/run_times` says, and never if it does not know. If any waiting job may evict, they end with their
+queue's `maxRunTime` at the latest. After each end the jobs are attempted in queue order, and those that have waited
+long reserve. Nobody else is evicted beyond what is promised, and no node comes or goes. The work is counted in steps;
+jobs that have not started when these are used up get no time.
 
 Fair shares and past usage stay as they are, no room is lent to possible victims, and room reserved in a queue's limit
 is not taken into account for other jobs. A maintenance closes and opens its nodes, but ends no pod.
@@ -36,7 +37,7 @@ from dra_scheduling.fit.backfill import Holder, JobRank, gives_way_to_devices, j
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.job_placement import place_job, room_check
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job
-from dra_scheduling.jobs.run_times import RunTime, end_of, run_time_of
+from dra_scheduling.jobs.run_times import RunTime, end_of, planned_run_time, queue_run_times, run_time_of
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -44,6 +45,7 @@ from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import ServingOrder, reclaims_from_guest
 from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.victims.borrowers import is_protected, may_preempt
 from dra_scheduling.victims.room_times import OVERDUE_SECONDS
 
 FORECAST_STEPS = 30_000
@@ -104,17 +106,23 @@ def forecast(
     """
     placements = cluster.placements
     placed = (pod for pod in placements.pods.values() if placements.is_committed(pod.key)) if waiting else ()
-    ends = [(when, pod) for pod in placed if (when := _end(cluster, pod, now)) < inf]
+    ends_overruns = _ends_overruns(cluster, waiting)
+    end = _end_or_overrun if ends_overruns else _end
+    ends = [(when, pod) for pod in placed if (when := end(cluster, pod, now)) < inf]
     is_timed = any(not (pod.metadata.is_deleting or placements.is_victim(pod.metadata.uid)) for _, pod in ends)
-    reopens = any(cluster.is_closing(min(nodes)) for nodes in cluster.openings().values())
-    if not (is_timed or reopens) and all(run_time_of(cluster.jobs, one.pods[0]).end(now) is None for one in waiting):
+    reopens = any(cluster.is_closing(node) for nodes in cluster.openings().values() for node in nodes)
+    has_maximum = any(queue_run_times(cluster.jobs, one.pods[0]).longest < inf for one in waiting)
+    is_timed = is_timed or reopens or has_maximum
+    if not is_timed and all(run_time_of(cluster.jobs, one.pods[0]).end(now) is None for one in waiting):
         return Forecast()
     # Answers that were found here would save the loop steps, and a replay of its recording would then differ.
     kept = cluster.pod_classes, cluster.node_signatures
     cluster.forget_answers()
     try:
         with cluster.reservations.waived(), cluster.statement() as trial:
-            return _Forecaster(cluster, trial, now, reserve_after, steps).run(waiting, ends)
+            return _Forecaster(cluster, trial, now, reserve_after, steps).run(
+                waiting, ends, ends_overruns=ends_overruns
+            )
     finally:
         cluster.pod_classes, cluster.node_signatures = kept
 
@@ -124,6 +132,17 @@ def _end(cluster: Cluster, pod: Pod, now: float) -> float:
         return now + pod.grace_seconds
     end = end_of(cluster.jobs, pod, now)
     return inf if end is None or now > end.time + OVERDUE_SECONDS else max(end.time, now)
+
+
+def _ends_overruns(cluster: Cluster, waiting: Iterable[WaitingJob]) -> bool:
+    if not (cluster.queues.run_times and cluster.reservations.may_evict):
+        return False
+    return any(not (job.manager or job.is_placeholder) and may_preempt(cluster, pods[0]) for job, _, pods in waiting)
+
+
+def _end_or_overrun(cluster: Cluster, pod: Pod, now: float) -> float:
+    end, over = _end(cluster, pod, now), max(cluster.run_limits.end_of(pod, now), now)
+    return min(end, over + pod.grace_seconds) if over < end and not is_protected(cluster, pod, over) else end
 
 
 class _Forecaster:
@@ -144,8 +163,12 @@ class _Forecaster:
         """Those for which there is a node, since the last pod ended or started."""
         self._ranks: dict[int, JobRank] = {}
         self._starts: dict[ObjectKey, float] = {}
+        self._ends_overruns = False
 
-    def run(self, waiting: Collection[WaitingJob], ends: Iterable[tuple[float, Pod]]) -> Forecast:
+    def run(
+        self, waiting: Collection[WaitingJob], ends: Iterable[tuple[float, Pod]], *, ends_overruns: bool
+    ) -> Forecast:
+        self._ends_overruns = ends_overruns
         holds = [(max(one.until, self._time), one) for one in self._cluster.holds if one.until is not None]
         windows = [(time, None) for time in self._cluster.openings() if self._time < time]
         self._ends = sorted([*ends, *holds, *windows], key=itemgetter(0))
@@ -349,7 +372,8 @@ class _Forecaster:
 
     def _started(self, pod: Pod, time: float) -> None:
         self._starts[pod.key] = time
-        if (end := run_time_of(self._cluster.jobs, pod).end(time)) is not None:
+        is_limited = self._ends_overruns and not is_protected(self._cluster, pod, time)
+        if (end := (planned_run_time if is_limited else run_time_of)(self._cluster.jobs, pod).end(time)) is not None:
             insort(self._ends, (max(end.time, time), pod), key=itemgetter(0))
 
     def _leave(self, attempt: ForecastAttempt) -> None:
@@ -425,7 +449,7 @@ class ForecastAttempts:
             pod.key if is_unique else None,
             waiting_terms(cluster, job, pod).quota,
             job.root,
-            self._has_windows and frozenset(run_time_of(cluster.jobs, one) for one in pods),
+            self._has_windows and frozenset(map(cluster.run_terms_of, pods)),
             *classes,
         )
         if equivalence not in self._kinds:

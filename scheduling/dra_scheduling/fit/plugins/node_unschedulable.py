@@ -5,9 +5,10 @@ from math import inf
 
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.charges.maintenance import PlannedMaintenance
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.host import Host
-from dra_scheduling.fit.plugins.reservation import last_resort
+from dra_scheduling.fit.plugins.reservation import BORROWING_WEIGHT, last_resort
 from dra_scheduling.fit.plugins.taint_toleration import is_tolerated
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.fit.scoring.profiles import RuleScore
@@ -18,6 +19,7 @@ from dra_scheduling.state.node_state import DAEMON_SET
 
 UNSCHEDULABLE = Taint(key=CORDON_TAINT, effect="NoSchedule")
 _DURING, _BEFORE = "in maintenance ", "not known to end before the maintenance at "
+_PLANNED, _CLOSING = 1, 2
 _Closed = tuple[Mapping[str, MaintenanceWindow], Mapping[MaintenanceWindow, Refusal]]
 
 
@@ -84,7 +86,7 @@ class NodeMaintenance(Rule[_Closed]):
         """Return the windows that the pod may not or should not use, None if there are none."""
         if (planned := view.maintenance) is None or not planned.windows:
             return None
-        closed, avoided = planned.closed_to(pod), planned.last_resort_of(pod)
+        closed, avoided = planned.closed_to(pod), list(_avoided(planned, pod).items())
         return ([(*one, one.start <= planned.now) for one in closed], avoided) if closed or avoided else None
 
     def prepare(self, wanted: Wanted, view: RuleView) -> _Closed | None:
@@ -100,11 +102,19 @@ class NodeMaintenance(Rule[_Closed]):
         return closed.get(window) if (window := by_node.get(host.node.name)) else None
 
     def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:
-        """Return a score that puts those nodes last which the pod passes only for the sake of its gang."""
+        """Return a score that puts those nodes last on which the pod may run into a window, closing ones behind all."""
         planned = view.maintenance
-        if planned is None or not planned.windows or not (avoided := planned.last_resort_of(wanted.pod)):
+        if planned is None or not planned.windows or not (avoided := _avoided(planned, wanted.pod)):
             return None
-        return last_resort(lambda node: int(node.state.window in avoided))
+        # A window that is far off costs less than reserved room.
+        weight = BORROWING_WEIGHT if _CLOSING in avoided.values() else BORROWING_WEIGHT // 4
+        return last_resort(lambda node: avoided.get(node.state.window, 0), weight)
+
+
+def _avoided(planned: PlannedMaintenance, pod: Pod) -> dict[MaintenanceWindow | None, int]:
+    windows = planned.last_resort_of(pod)
+    closing = planned.restricting() if windows else ()
+    return {one: _CLOSING if one in closing else _PLANNED for one in windows}
 
 
 def stored_maintenance_reason(message: str) -> str:

@@ -66,9 +66,9 @@ class Reservation(Rule[_Prepared]):
         return last_resort(lambda node: 1 if _conflict(prepared, lent, node.state.place.name) else 0)
 
 
-def last_resort(count: Term) -> RuleScore:
+def last_resort(count: Term, weight: int = BORROWING_WEIGHT) -> RuleScore:
     """Return a score that puts the nodes with a count behind all others."""
-    return RuleScore(count=count, weight=BORROWING_WEIGHT, normalization=Normalization(is_reversed=True), is_first=True)
+    return RuleScore(count=count, weight=weight, normalization=Normalization(is_reversed=True), is_first=True)
 
 
 def _conflict(prepared: _Prepared, numbers: list[int], node: str) -> Refusal | None:

@@ -10,12 +10,14 @@ from dra_cases.gpu_clusters import cluster_of, gpus, objects, objects_of
 from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.player import play
 from dra_cli.simulation.job_tables.rows import JobRow
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.cycle.status.queue_positions import find_positions
 from dra_scheduling.disruption.simulate_scheduling import simulate_without
 from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import ReplicaSet
 
 GPU = {"gpus": 1}
 AN_HOUR = {"spec": {"activeDeadlineSeconds": HOUR}}
@@ -36,6 +38,11 @@ def node_of(loop: Backlog, name: str) -> str:
     [
         ((25,), {}, True),
         ((23,), {}, False),
+        ((168, 216), {"hours": 336}, False),
+        ((168, 216), {"hours": 48}, True),
+        ((168,), {"metadata": {"annotations": {"dra-scheduler.dev/expected-run-time": "8d"}}}, False),
+        ((2,), {"replicaOf": "web"}, True),
+        ((-1, 1), {"replicaOf": "web"}, False),
         ((2,), {"hours": 1.9}, True),
         ((2,), {"hours": 2.1}, False),
         ((2,), {"metadata": {"annotations": {"dra-scheduler.dev/expected-run-time": "1h"}}}, True),
@@ -255,3 +262,177 @@ def test_one_call_sets_the_time_for_all_rules():
     cluster.set_time(NOW)
 
     assert (cluster.refuses_at("n", pod), cluster.reservations.now, cluster.rejections.now) == (True, NOW, NOW)
+
+
+@pytest.mark.parametrize(("longest", "at", "starts"), [("2h", 10, True), ("12h", 10, False), ("14d", 168, False)])
+def test_the_maximum_of_a_queue_is_a_known_end(longest, at, starts):
+    quotas = {"own": {"quota": 1, "spec": {"maxRunTime": longest}}}
+
+    assert bool(settled({"n": GPU | maintenance(at)}, {"p": GPU | {"queue": "own"}}, quotas=quotas).started) == starts
+
+
+@pytest.mark.parametrize(
+    ("pod", "windows", "node"),
+    [
+        ({}, {"n": 100}, "m"),
+        ({"hours": 1}, {"n": 100}, "n"),
+        ({"replicaOf": "web"}, {"n": 2}, "m"),
+        ({"replicaOf": "web"}, {"n": 2, "m": 100}, "m"),
+    ],
+)
+def test_a_pod_that_may_run_into_a_window_prefers_a_node_that_stays_up(pod, windows, node):
+    nodes = {name: {"gpus": 2} | (maintenance(windows[name]) if name in windows else {}) for name in "nm"}
+
+    assert node_of(settled(nodes, {"old": GPU | {"runs": "n"}, "p": GPU | pod}), "p") == node
+
+
+def test_a_job_that_outlasts_a_far_window_claims_no_share():
+    pods = {one: GPU | {"queue": one, "count": 8} for one in "ab"} | {"c": {"gpus": 8, "queue": "c", "hours": 400}}
+    world = {"nodes": {"n": {"gpus": 8, **maintenance(168, 170)}}, "pods": pods, "quotas": dict.fromkeys("abc", 0)}
+    cluster = cluster_of(timed(world))
+    cluster.set_time(NOW)
+
+    assert [gpus(cluster.shares.current().entitled(one)) for one in "ab"] == [4, 4]
+
+
+def replica_set(revision, age):
+    owner = OwnerReference(api_version="apps/v1", kind="Deployment", name="web", uid="web", controller=True)
+    meta = ObjectMeta(name=f"web-{revision}", namespace="default", uid=revision, owner_references=(owner,))
+    return ReplicaSet(metadata=replace(meta, creation_timestamp=time_of(NOW - age)))
+
+
+def replica(revision, **more):
+    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": f"web-{revision}", "uid": revision}
+    meta = {"labels": {"pod-template-hash": revision}, "ownerReferences": [owner | {"controller": True}]}
+    return GPU | {"metadata": meta} | more
+
+
+@pytest.mark.parametrize(("age", "starts"), [(5, False), (HOUR, True)])
+def test_the_first_replicas_of_a_new_service_replace_none(age, starts):
+    loop = settled({"n": GPU | maintenance(2)}, {})
+    loop.put(replica_set("a", age), *objects(timed({"pods": {"p": replica("a")}})))
+    loop.settle()
+
+    assert bool(loop.started) == starts
+
+
+def test_the_surge_of_a_rollout_starts_there_only_once_the_old_replica_is_lost():
+    loop = settled({"n": GPU | maintenance(2), "m": GPU}, {})
+    pods = {"old": replica("a", runs="m", waited=60), "p": replica("b")}
+    loop.put(replica_set("a", HOUR), replica_set("b", HOUR), *objects(timed({"pods": pods})))
+    loop.settle()
+    assert not loop.started
+
+    loop.put(*objects({"nodes": {"m": GPU | maintenance(-1)}}))
+    loop.end("old")
+    loop.settle(15)
+
+    assert loop.started == ["p"]
+
+
+LARGE = {"large": GPU | {"group": "g", "count": 2, "waited": 60, "hours": 40}}
+
+
+def reserved(loop: Backlog) -> dict[str, float]:
+    rooms = {one.node: one.reservation for one in loop.cluster.holds if one.reservation}
+    return {node: (room.terms.lent_until - NOW) / HOUR for node, room in rooms.items()}
+
+
+def restart_with_holds(loop: Backlog) -> None:
+    loop.restart([*loop.hold_sets(), *loop.objects])
+
+
+@pytest.mark.parametrize("goes_on", [Backlog.settle, restart_with_holds, Backlog.resume])
+@pytest.mark.parametrize("window", [(-1, 3), (1, 3)])
+@pytest.mark.parametrize("queue", [{}, {"queue": "a"}])
+def test_a_gang_reserves_for_the_end_of_a_window_and_lends_the_room_until_then(goes_on, window, queue):
+    nodes, quotas = {"n": GPU | maintenance(*window), "m": GPU}, {"a": {"quota": 2, "limit": 2}} if queue else {}
+    loop = settled(nodes, LARGE, groups={"g": {"min": 2} | queue}, quotas=quotas)
+    loop.settle(1000)
+    goes_on(loop)
+    loop.submit("young", **GPU, **queue)
+    loop.submit("short", **GPU, **queue, **AN_HOUR)
+    loop.settle(HOUR)
+    assert (reserved(loop), loop.started) == ({"n": 3, "m": 3}, ["short"])
+
+    loop.end("short")
+    loop.settle(NOW + 3 * HOUR + 5 - loop.now)
+
+    assert loop.started == ["short", "large-00", "large-01"]
+
+
+@pytest.mark.parametrize(("old", "rooms"), [({"hours": 9}, {"n": 3}), ({"hours": 2}, {"m": 2})])
+def test_a_job_reserves_the_node_that_opens_or_is_free_first(old, rooms):
+    loop = settled({"n": GPU | maintenance(-1, 3), "m": GPU}, {"old": GPU | {"runs": "m"} | old, "p": GPU})
+    loop.settle(1000)
+
+    assert reserved(loop) == rooms
+
+
+def test_a_gang_reserves_for_the_last_of_many_windows():
+    nodes = {f"n{one}": GPU | maintenance(one, one + 1) for one in range(1, 7)}
+    loop = settled(nodes, {"large": LARGE["large"] | {"count": 6}}, groups={"g": {"min": 6}})
+    loop.settle(1000)
+
+    assert reserved(loop) == dict.fromkeys(nodes, 7)
+
+
+def test_a_node_is_kept_for_the_end_of_its_window_only_once_it_closes():
+    loop = settled({"n": GPU | maintenance(25, 26), "m": GPU}, LARGE, groups={"g": {"min": 2}})
+    loop.settle(1000)
+    assert reserved(loop) == {"m": 26}
+
+    loop.settle(HOUR)
+
+    assert reserved(loop) == {"n": 26, "m": 26}
+
+
+@pytest.mark.parametrize("window", [(-1,), (-1, 15 * 24)])
+def test_nothing_is_kept_for_a_window_whose_end_is_not_in_sight(window):
+    loop = settled({"n": GPU | maintenance(*window), "m": GPU}, LARGE, groups={"g": {"min": 2}})
+    loop.settle(1000)
+
+    assert not reserved(loop)
+
+
+def test_a_reservation_follows_a_window_that_is_extended():
+    loop = settled({"n": GPU | maintenance(-1, 2), "m": GPU}, LARGE, groups={"g": {"min": 2}})
+    loop.settle(1000)
+    loop.submit("young", **GPU, spec={"activeDeadlineSeconds": 4 * HOUR})
+    loop.settle()
+    assert not loop.started
+
+    loop.put(*objects({"nodes": {"n": GPU | maintenance(-1, 5)}}))
+    loop.settle(15)
+
+    assert loop.started == ["young"]
+
+
+def test_a_gang_that_only_the_rules_keep_off_the_open_node_reserves_for_the_window_too():
+    port = {"name": "main", "image": "app", "ports": [{"containerPort": 80, "hostPort": 80}]}
+    pods = {"large": {"group": "g", "count": 2, "spec": {"containers": [port]}}}
+    loop = settled({"n": maintenance(-1, 3), "m": {}}, pods, groups={"g": {"min": 2}})
+    loop.settle(1000)
+
+    assert reserved(loop) == {"n": 3, "m": 3}
+
+
+def test_a_job_whose_maximum_ends_in_time_is_not_refused_with_an_equal_one_of_another_queue():
+    quotas = {"long": 1, "short": {"quota": 1, "spec": {"maxRunTime": "1h"}}, "own": 1}
+    pods = {"old": {"runs": "n", "queue": "own"}, "a": {"queue": "long", "count": 2}, "b": {"queue": "short"}}
+    loop = settled({"n": GPU | maintenance(5)}, {name: GPU | said for name, said in pods.items()}, quotas=quotas)
+    loop.end("old")
+    loop.settle()
+
+    assert loop.started == ["b"]
+
+
+def test_a_waiting_job_is_refused_once_it_would_no_longer_end_before_a_far_window():
+    loop = settled({"n": GPU | maintenance(50, 51)}, {"old": GPU | {"runs": "n"}, "p": GPU | {"hours": 49}})
+    loop.settle(1.1 * HOUR)
+    assert not loop.cluster.reservations.terms
+
+    loop.end("old")
+    loop.settle()
+
+    assert not loop.started

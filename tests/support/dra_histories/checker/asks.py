@@ -24,6 +24,8 @@ class Ask(NamedTuple):
     """It needs no quota for idle room, even if its job is not preemptible."""
     is_passing: bool = False
     """On idle room it does not wait for the quota of replicas that could borrow."""
+    opened_by: float = -inf
+    """The nodes whose maintenance ends by then count as open."""
 
     @property
     def job(self) -> ev.Submitted:
@@ -104,10 +106,14 @@ def may_start(books: Books, ask: Ask, staying: Collection[Member]) -> bool:
     )
 
 
+def _opens(node: ev.NodeSet, ask: Ask) -> bool:
+    return bool(node.maintenance) and node.maintenance[1] <= ask.opened_by
+
+
 def _domains(books: Books, ask: Ask, staying: Collection[Member]) -> Iterable[list[ev.NodeSet]]:
     """Return each set of nodes over which the job may spread."""
     job = ask.job
-    nodes = [one for one in books.all_nodes() if one.gpus and not one.is_cordoned]
+    nodes = [one for one in books.all_nodes() if one.gpus and (not one.is_cordoned or _opens(one, ask))]
     nodes = [one for one in nodes if ask.account in {None, books.account_of(one.model)}]
     rivals = [
         one for one in staying if job.is_lws and one.gang.workload.is_lws and one.node and one.gang is not ask.gang

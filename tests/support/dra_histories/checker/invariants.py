@@ -33,7 +33,7 @@ INVARIANTS = {
     "limit": "no queue and no NodePool exceeds its limit",
     "device": "no device is given out twice",
     "reject": "no pod goes to a node that keeps rejecting its like",
-    "maintenance": "a node takes no pod that may run into its maintenance, but for a running gang",
+    "maintenance": "a node takes no pod that may run into its maintenance, but for a running gang or a service",
     "deadlock": "nothing waits for a pod whose end depends on a pod that it keeps out",
     "starve": "a job with a right to room starts within a bound behind a stream of small jobs",
     "waste": "room is kept only if lending it could delay a job that can be expected to start",

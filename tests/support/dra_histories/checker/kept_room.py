@@ -27,7 +27,8 @@ class KeptRoom:
         if self._ask.driver is None:
             return None
         staying = [self._ask.driver, *filter(self._books.is_endless, self._staying)]
-        return next((one for one in self._holders.values() if not self._may_start(one, staying)), None)
+        holders = (one._replace(opened_by=inf) for one in self._holders.values())
+        return next((one for one in holders if not self._may_start(one, staying)), None)
 
     def is_in_vain(self, closed: Mapping[str, float]) -> bool:
         """Whether the job fits beside all that the holders need whom it could delay."""
@@ -50,7 +51,10 @@ class KeptRoom:
             return False
         staying = [one for one in self._staying if one.runs and (books.is_endless(one) or self._outlasts(one))]
         staying = [one for one in staying if not self._may_lose(one, holder)]
-        return self._may_start(holder, staying)
+        # It may await the end of a maintenance, like that of a pod.
+        is_known = job.declared and not job.child_gpus
+        opened_by = books.now + job.declared + MARGIN_SECONDS if is_known else inf
+        return self._may_start(holder._replace(opened_by=opened_by), staying)
 
     def _may_start(self, holder: Ask, staying: list[Member]) -> bool:
         """In a rollout any revision may be the one that stays. Each may borrow if it fits the quota by itself."""

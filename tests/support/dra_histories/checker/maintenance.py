@@ -6,6 +6,9 @@ from math import inf
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
 
+LEAD_SECONDS = 86_400
+"""Before this, a node still takes pods whose run time is unknown."""
+
 
 class Maintenance:
     """A Binding may come up to `lag` seconds after its decision."""
@@ -26,10 +29,9 @@ class Maintenance:
         if job.is_system or job.is_rivals or books.now >= end or decided < self._announced[node.name, node.maintenance]:
             return
         # Whichever queue's default applies, it is no shorter than this.
-        defaults = (
-            min(one.default_run_time, books.max_run_time(job)) for one in books.queues.values() if one.default_run_time
-        )
-        run_time = job.declared or min(defaults, default=inf)
-        is_replacement = any(one.node and one.bound_at < books.now for one in gang.members)
-        if decided >= start or not (is_replacement or decided + run_time <= start):
+        defaults = (one.default_run_time for one in books.queues.values() if one.default_run_time)
+        run_time = min(job.declared or min(defaults, default=inf), books.max_run_time(job))
+        is_replacement = job.serves or any(one.node and one.bound_at < books.now for one in gang.members)
+        is_in_time = decided + (run_time if run_time < inf else LEAD_SECONDS) <= start
+        if decided >= start or not (is_replacement or is_in_time):
             yield "maintenance", f"{event.pod} is bound to {node.name}, whose maintenance begins at {start}s"
