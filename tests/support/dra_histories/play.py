@@ -110,15 +110,11 @@ class Outside:
             self._workloads[wish.name] = CONTROLLERS[wish.kind](world, wish)
             self._workloads[wish.name].sync()
             self._workloads[wish.name].wake()
-        elif step.verb == BLOCK:
-            for raw in blocked_objects(step):
-                world.stage.api.put(read(raw))
+        elif step.verb in {BLOCK, "relabel"}:
+            self._unknown_to_checker(step)
         elif step.verb == "restart":
             world.note(ev.Acted(step.verb))
             world.stop_operator(step.number)
-        elif step.verb == "relabel":
-            if all(one.node for one in world.pods.values() if one.owner.wish.is_queued_by_namespace):
-                world.label_namespace(step.target)
         elif step.verb in {"collide", "reject"}:
             world.failed_starts.arm(step)
         elif step.verb in {"quota", "mistype", "correct", "branch", "edit"}:
@@ -132,6 +128,14 @@ class Outside:
             workload.wake()
         elif workload is not None and not workload.is_stopped:
             self._on_workload(step, workload)
+
+    def _unknown_to_checker(self, step: Step) -> None:
+        world = self._world
+        if step.verb == BLOCK:
+            for raw in blocked_objects(step):
+                world.stage.api.put(read(raw))
+        elif all(one.node for one in world.pods.values() if one.owner.wish.is_queued_by_namespace):
+            world.label_namespace(step.target)
 
     def _on_queue(self, step: Step, queue: ev.QueueSet) -> None:
         parent = self._parents[queue.name]
