@@ -102,8 +102,9 @@ class ReadyReclaimers:
         share = table.deserved(leaf) if needs_quota else table.fair_share(leaf)
         room = share.get(name, 0) - charges.staying(leaf).get(name, 0)
         line = self._order.first_jobs(queue, MOST_PODS, self._decided) if room > 0 else []
-        # Without models, the order of the queues has judged the first job.
-        for pod in line if table.tree.models else line[1:]:
+        # Without models, the order of the queues has judged a first gang, whose trial would be costly.
+        is_judged = line and not table.tree.models and self._cluster.jobs.job_of(line[0]).is_gang
+        for pod in line[1:] if is_judged else line:
             if 0 < (charges.demand((pod,)).get(name) or charges.optional_models((pod,)).get(name, 0)) <= room:
                 yield line[0], pod
 
