@@ -177,7 +177,14 @@ class Decision:
         own = [one for one in self._victims if one in wrongs.lost and wrongs.is_own(one)]
         if own and (instead := self._instead(lambda _: False)) is not None:
             yield "own", f"{name} preempts {names(own)} within the quota, though {names(instead) or 'nobody'} would do"
-        fallen = [one for _, lost in wrongs.fallen.values() for one in lost if one in self._victims]
+        # Another job's victims of this moment may have been chosen later.
+        fallen = [
+            one
+            for pool, (after, lost) in wrongs.fallen.items()
+            if after + gpus(pod for pod in lost if pod not in self._victims) < wrongs.quotas.least[pool]
+            for one in lost
+            if one in self._victims
+        ]
         if fallen and (instead := self._instead(lambda pod: self._would_pass_on(pod, fallen))) is not None:
             yield (
                 "quota",
