@@ -198,6 +198,50 @@ WORLDS = {
         ),
         rest_seconds=300,
     ),
+    "only the surplus of a gang moves if a victim of the same node makes the other room": world(
+        TWO_NODES,
+        (QueueSet("b", 3), QueueSet("c", 0)),
+        Wish("mpi", "MPI", "c"),
+        Wish("elastic", "Gang", "c", size=2, surplus=1),
+        Wish("new", "Gang", "b", gpus=3, size=2),
+    ),
+    "a queue reclaims within its quota while one of its pods moves": Plan(
+        (*TWO_NODES, NodeSet("n2", 4)),
+        (QueueSet("a", 9), QueueSet("dept", 3), QueueSet("b", 3, parent="dept")),
+        (
+            Wish("job", "Job", "b"),
+            Wish("web", "Deployment", "b", gpus=2),
+            Wish("lws", "LWS", "b", size=2),
+            Wish("pod", "Pod", "b"),
+            Wish("moved", "Job", "a"),
+            Wish("own", "Deployment", "a", gpus=3),
+            Wish("new", "Deployment", "a", priority="", gpus=2, size=2),
+        ),
+        (
+            *(Step(5 * at, "submit", name) for at, name in enumerate(("job", "web", "lws", "pod", "moved", "own"), 2)),
+            Step(90, "submit", "new"),
+        ),
+        optional_classes=("train", "inference"),
+        rest_seconds=300,
+    ),
+    "a granted member that is being replaced keeps its place in a raised minimum": Plan(
+        (*TWO_NODES, NodeSet("n2", 4)),
+        (QueueSet("a", 2), QueueSet("b", 10)),
+        (
+            Wish("semi", "Gang", "a", size=4, surplus=2, linger=60, is_semi=True),
+            Wish("one", "Job", "b", gpus=3),
+            Wish("two", "Job", "b", gpus=3),
+            Wish("mover", "Job", "b", gpus=2),
+            Wish("new", "Pod", "a", priority="high"),
+        ),
+        (
+            *(Step(at, "submit", name) for at, name in ((10, "semi"), (15, "one"), (25, "two"), (30, "mover"))),
+            Step(40, "raise", "semi"),
+            Step(80, "delete", "semi"),
+            Step(80, "submit", "new"),
+        ),
+        rest_seconds=300,
+    ),
 }
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))

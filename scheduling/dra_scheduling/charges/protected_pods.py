@@ -30,7 +30,8 @@ from dra_scheduling.jobs.members.readiness import is_up
 from dra_scheduling.jobs.members.rollouts import RolloutRole
 from dra_scheduling.jobs.members.tenures import NOT_YET, bound_time
 from dra_scheduling.jobs.services import WHOLE, ServiceKey
-from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, SEMI_PREEMPTIBLE
+from dra_scheduling.model.crds.holds import REPLACEMENT
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import Grant
 from dra_scheduling.model.pods import Pod
@@ -536,7 +537,12 @@ class ProtectedPods:
             book is None or self.fits_quota(job, sum_of(map(size, kept)))
         )
         found = exchangeable(job, kept, spare, leaf_of, size) if is_safe else ()
-        return _Minimum(Counter(map(leaf_of, kept)), {pod.key: self._needs(job, size(pod)) for pod in found})
+        # A protected member that is being replaced keeps its place in the minimum.
+        places = (one for one in holds.held_for(job.key) if one.kind == REPLACEMENT) if holds else ()
+        awaited = [one.subgroup for one in places if one.charge and one.charge.preemptibility != PREEMPTIBLE]
+        return _Minimum(
+            Counter([*map(leaf_of, kept), *awaited]), {pod.key: self._needs(job, size(pod)) for pod in found}
+        )
 
     def _note_end(self, job: Job, pods: Sequence[Pod], parts: Parts) -> None:
         if parts[0] and (last := open_end(self._jobs, job, parts)):

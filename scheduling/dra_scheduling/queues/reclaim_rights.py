@@ -334,7 +334,9 @@ class ReclaimRights:
             if excess := self._excess(held, quotas, demand, "quota"):
                 return _refusal("NonPreemptibleOverQuota", f"the non-preemptible pods of queue {queue} {excess}")
         leaf = table.tree.leaf(job.queue)
-        held, share = plus(self._held_again(leaf), job.released, -1), _lifted(table, job, leaf, table.fair_share(leaf))
+        # The fair share is cut to the requests, which lack a pod while it moves.
+        share = table.entitled(leaf) if job.queue in self._returning else table.fair_share(leaf)
+        held, share = plus(self._held_again(leaf), job.released, -1), _lifted(table, job, leaf, share)
         if excess := self._excess(held, share, self._counted(demand), "fair share"):
             return _refusal("OverFairShare", f"queue {leaf} {excess}")
         return None

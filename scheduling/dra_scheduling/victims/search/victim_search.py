@@ -10,13 +10,15 @@ arrangement of a gang might need fewer.
 """
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import partial
 from itertools import islice
 from math import inf
 
 import msgspec
 
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import AT_THE_LIMIT, ClusterEvent, Refusal, fold, in_short
 from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN
@@ -311,6 +313,7 @@ class VictimSearch:
         search, units = self._begin(nodes)
         usual = [unit for unit in units if not unit.is_substitute]
         found = self._among(search, usual, nodes, least)
+        found = self._keeping_minimums(search, found, usual) if isinstance(found, Victims) else found
         if len(usual) == len(units) or self._trials.is_spent or (isinstance(found, Victims) and not found.cost.jobs):
             return found
         counted = counted_units(self._occupants, units, search.gap_gains)
@@ -350,20 +353,32 @@ class VictimSearch:
         if is_settled:
             return found
         if not isinstance(found, Victims):
-            other = self._cheaper(search, units, None)
-            return found if other is None else self._keeping_minimums(search, other, units)
+            return self._cheaper(search, units, None) or found
         other = self._cheaper(search, units, found.cost)
         # No further pod is evicted only to spare a nominee.
         return found if other is None or _running(found) < _running(other) else other
 
     def _keeping_minimums(self, search: DomainSearch, found: Victims, units: list[Unit]) -> Victims:
-        """Return the victims with a surplus in place of a gang that goes only to give the job the right to others."""
+        """Return the victims with a surplus in place of each gang whose minimum need not go."""
+        spare = grouped((one.job.key, one) for one in units if one.is_surplus) if found.stops_gang else {}
         for gang in [unit for unit in found.units if unit.is_gang]:
-            surplus = {one for one in units if one.is_surplus and not one.is_substitute and one.job.key == gang.job.key}
-            kept = surplus.union(found.units) - {gang}
-            fewer = self._least_allowed(search, [one for one in units if one in kept]) if surplus else None
-            found = other if fewer and isinstance(other := self._accepted(fewer), Victims) else found
+            if gang.job.key in spare:
+                kept = dict.fromkeys(one for one in (*spare[gang.job.key], *found.units) if one is not gang)
+                with self._moving_only(found.moves):
+                    fewer = self._least_allowed(search, sorted(kept, key=lambda one: one.order(self._now)))
+                    other = fewer and self._accepted(fewer)
+                found = other if isinstance(other, Victims) and other.cost < found.cost else found
         return found
+
+    @contextmanager
+    def _moving_only(self, moved: Collection[str]) -> Iterator[None]:
+        """Settle within the block which pods move, if the rights leave a choice."""
+        rights = self._rights
+        self._rights = rights.moving(moved) if isinstance(rights, ReclaimAndMove) else rights
+        try:
+            yield
+        finally:
+            self._rights = rights
 
     def _by_budgets(self, units: list[Unit]) -> list[Unit]:
         """Return the units without those that a budget forbids; if it may be violated, with these last."""
