@@ -37,6 +37,7 @@ class Promise:
         self._grants, self._moves = Grants(books), Moves(books)
         self._lateness = Lateness(books, self._grants)
         self._has_changed = False
+        self._held_at: dict[float, list[ev.Held]] = {}
 
     @property
     def owed(self) -> set[Gang]:
@@ -49,6 +50,9 @@ class Promise:
         return self._lateness.has_suspects
 
     def findings(self, history: ev.History) -> Iterator[ev.Violation]:
+        for time, event in history:
+            if isinstance(event, ev.Held):
+                self._held_at.setdefault(time, []).append(event)
         for (time, _), run in groupby(history, key=lambda entry: (entry[0], type(entry[1]))):
             for name, text in (*self.until(time), *self.read([event for _, event in run])):
                 yield ev.Violation(name, time, text)
@@ -63,7 +67,7 @@ class Promise:
     def read(self, events: list[ev.Event]) -> Faults:
         """Take in events of this moment. The evictions of one decision have to come together."""
         if (evicted := [one for one in events if isinstance(one, ev.Evicted)]) and self._applies():
-            wrongs = Wrongs(self.books, self._grants, evicted)
+            wrongs = Wrongs(self.books, self._grants, evicted, self._held_at.get(self.books.now, ()))
             yield from wrongs.faults()
             self.owed.update(one.gang for one in wrongs.decisions if one.is_within_quota)
             self._moves.evicting(evicted)

@@ -1,6 +1,6 @@
 """Finds the evictions of one moment that break the promise, in the cluster as it was before them."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
 
 from dra_histories.checker import events as ev
@@ -23,7 +23,9 @@ def names(pods) -> str:
 class Wrongs:
     """A pod's reason counts only where it claims a move. All else is told from who goes for whom."""
 
-    def __init__(self, books: Books, grants: Grants, evicted: list[ev.Evicted]) -> None:
+    def __init__(self, books: Books, grants: Grants, evicted: list[ev.Evicted], held: Iterable[ev.Held] = ()) -> None:
+        self.reserved = [one for event in held for one in event.reserved]
+        """The reservations of this moment, which the history tells after the evictions."""
         self.books, self.grants, self.quotas = books, grants, Quotas(books)
         self._all = {books.pods[one.pod]: one for one in evicted}
         self.taken_by = {pod: books.known[one.preemptor] for pod, one in self._all.items() if one.preemptor}
@@ -233,7 +235,9 @@ class Decision:
         ]
         promised = {one.nomination[1] for one in self._own}
         reserved = {node: gang for node, gang in books.reserving.items() if gang is not self.gang}
-        closed = {*reserved, *troubled_nodes(books)} - promised
+        members = {one.made.pod for one in self.gang.members}
+        new = (node for node, pods in wrongs.reserved if members.isdisjoint(pods))
+        closed = {*reserved, *new, *troubled_nodes(books)} - promised
         room = Room(books, self._ask._replace(sizes=sizes), self._own, closed, self._others)
         for pod in (one for one in books.pods.values() if one.assumed_on and not one.node):
             # The scheduler may know of the other scheduler's decision, from a claim or a nomination.
