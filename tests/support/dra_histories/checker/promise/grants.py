@@ -64,8 +64,10 @@ class Grants:
             if self._taken(quotas, pool) + quotas.held(pool) + sum(one.gpus for one in claims) <= quotas.most[pool]:
                 self._granted.update(claims)
             # What is non-preemptible in its user's words takes the quota from a replica.
-            room = quotas.most[pool] - self._taken(quotas, pool)
-            self._granted -= {one for one in claims if one.pods and one.gpus > room}
+            # A lowered quota alone takes nothing from one that is non-preemptible by default.
+            room = quotas.most[pool] - (taken := self._taken(quotas, pool))
+            beyond = (one for one in claims if one.pods and one.gpus > room)
+            self._granted -= {one for one in beyond if taken or not _has_firm_priority(one.gang.workload)}
         # A rollout starts from what its service had.
         fixed = (one for one in gangs if one.workload.serves and self.is_fixed(one.workload))
         self._granted.update(claim for one in fixed for claim in _replicas(one))

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
+from math import inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask
@@ -117,9 +118,10 @@ class Wrongs:
         books, found = self.books, {}
         evicted = {one for one, _ in books.evictions}
         for gang in books.gangs.values():
+            had_several = gang.members[1:] or gang.lost_at < inf
             if gang.lost_at == books.now:
                 found[gang] = gang.lost_gpus
-            elif gang.emptied[0] == books.now and gang.members[1:] and evicted.isdisjoint(gang.members):
+            elif gang.emptied[0] == books.now and had_several and evicted.isdisjoint(gang.members):
                 # Its owner may be starting all of it anew.
                 found[gang] = gpus(one for one in gang.members if one.is_leaving)
             elif gang.reached is None and any(one.bound_at == books.now for one in gang.running):
@@ -225,6 +227,9 @@ class Decision:
         books, wrongs = self._books, self._wrongs
         gone = [one for one in self._victims if one not in unit]
         moved = [one for one in wrongs.moved if one not in unit]
+        if any(one in self._others for one in moved):
+            # Another job may have chosen their places before this decision.
+            return False
         if self._frees_quota(unit, gone) or any(_ties(one.gang.workload) != _ties(self._ask.job) for one in moved):
             return False
         sizes = [
