@@ -124,7 +124,10 @@ class Grants:
             if left >= 0 and all(one.gpus > left for one in claims if one not in chosen):
                 found.append(frozenset(chosen))
         first = {one.gang.workload for one in claims if one in self._granted}
-        return [one for one in found if first <= {claim.gang.workload for claim in one}] or found
+        # What is non-preemptible in its user's words may keep all that it had before its rollout.
+        named = (one for one in claims if one.gang.workload.names_priority and _has_firm_priority(one.gang.workload))
+        firm = self._granted.intersection(named)
+        return [one for one in found if first <= {its.gang.workload for its in one} or (firm and firm <= one)] or found
 
     def _taken(self, quotas: Quotas, pool: str) -> float:
         pods = self._books.pods.values()

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
-from math import inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask
@@ -118,7 +117,7 @@ class Wrongs:
         books, found = self.books, {}
         evicted = {one for one, _ in books.evictions}
         for gang in books.gangs.values():
-            had_several = gang.members[1:] or gang.lost_at < inf
+            had_several = gang.members[1:] or sum(gang.needs.minimum.values()) > 1
             if gang.lost_at == books.now:
                 found[gang] = gang.lost_gpus
             elif gang.emptied[0] == books.now and had_several and evicted.isdisjoint(gang.members):
