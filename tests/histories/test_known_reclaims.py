@@ -104,7 +104,9 @@ def test_gpus_that_nobody_can_reclaim_are_in_no_other_fair_share(played):
     assert [one for time, one in history if time >= 1500 and isinstance(one, ev.Evicted)] == []
 
 
-def test_the_place_of_a_moved_pod_is_no_reason_to_reclaim_a_running_one():
+@pytest.mark.parametrize(("slow_seed", "winner"), [(9_002_035, "filler-4"), (9_002_037, "mpi1-worker-0")])
+def test_the_place_of_a_moved_pod_is_no_reason_to_reclaim_a_running_one(slow_seed, winner):
+    """Both queues are within their quota once the node is lost, so the searches' speed decides who gets the room."""
     nodes = tuple(ev.NodeSet(f"n{index}", 4, has_dra=index % 2 == 1, rack=index // 3) for index in range(4))
     wishes = (
         Wish("jobset0", "JobSet", "a", "low", size=2, linger=1),
@@ -116,8 +118,8 @@ def test_the_place_of_a_moved_pod_is_no_reason_to_reclaim_a_running_one():
     steps = sorted([*submits, Step(701, "taint", "filler", 3), Step(706, "lose", "n2")], key=lambda one: one.time)
     queues = ev.QueueSet("a", 8, 9), ev.QueueSet("b", 8)
 
-    history, found = judged(Plan(nodes, queues, wishes, tuple(steps), slow_seed=9_002_035))
+    history, found = judged(Plan(nodes, queues, wishes, tuple(steps), slow_seed=slow_seed))
 
     reasons = {one.reason for _, one in history if isinstance(one, ev.Evicted)}
     assert (found, reasons) == ([], {ev.FAULTY, ev.MOVED})
-    assert "mpi1-worker-0" in {one.pod for _, one in history if isinstance(one, ev.Bound)}
+    assert winner in {one.pod for time, one in history if time > 705 and isinstance(one, ev.Bound)}

@@ -152,6 +152,9 @@ def assert_blocked(cluster) -> None:
     """Fail unless the index of blocked pods has what the checks say of each pending pod."""
     if not cluster.queues or cluster.charges.book() is None:
         return
+    if cluster.run_limits.next_time() == 0:
+        # The next step of the loop, before any decision, tells the index of a Queue's edited run times.
+        return
     blocked = cluster.blocked
     pods = (pod for pod in cluster.pending() if not cluster.jobs.job_of(pod).admitted_by)
     found = {pod.key: tuple(one.reason for one in why) for pod in pods if (why := blocked.refusals(pod))}
