@@ -8,7 +8,7 @@ import msgspec
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.metadata.guest_pods import GUEST_QUEUE
-from dra_scheduling.queues.amounts import INFINITE, NODE_RESOURCES, Amounts, QueueCharges, has_devices
+from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, Amounts, QueueCharges, has_devices
 from dra_scheduling.queues.queue_spec import guaranteed
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.resource_shares import ResourceShares
@@ -78,7 +78,9 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         Beside devices, cpu and memory count only if the cluster is short of them. Otherwise a cpu quota of 0 would void
         every device quota.
         """
-        return resource not in NODE_RESOURCES or resource in self.contended or not has_devices(demand)
+        return (
+            resource not in NODE_RESOURCES or resource in self.contended or not (demand.get(GPU) or has_devices(demand))
+        )
 
     def guarantees(self, queue: str, names: Iterable[str], held: Amounts) -> bool:
         """Whether a quota that the queue has written covers what it holds of one of these resources.

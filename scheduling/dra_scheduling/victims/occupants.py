@@ -96,14 +96,14 @@ class Occupant:
         self.job = job = _as_running(cluster, job) if hold is None else job
         state = _state_of(cluster, pod) if hold is None else OccupantState.RUNNING
         is_running = state is OccupantState.RUNNING and hold is None
-        is_overrun = cluster.run_limits.is_over(pod, job)
+        is_overrun, protection = cluster.run_limits.is_over(pod, job), cluster.charges.protection.reason(pod, job)
         self.attributes = VictimAttributes(
             state,
             job.queue,
             job.priority,
             cluster.charges.protection.is_preemptible(pod.key, job),
             bool(job.preemptibility),
-            is_infrastructure(pod),
+            protection is not Protection.NONE and is_infrastructure(pod),
             job.manager,
             job.immunity,
             is_cpu_pod(pod),
@@ -112,7 +112,7 @@ class Occupant:
             harm=harm_of(cluster.jobs, pod, job) if is_running else Harm.RESTART,
             is_overrun=is_overrun,
             is_exchangeable=is_running and not is_overrun and pod.key in cluster.charges.protection.exchangeable,
-            protection=cluster.charges.protection.reason(pod, job),
+            protection=protection,
             is_placeholder=job.is_placeholder,
         )
         self.is_grouped = job.key.kind != LONE_POD
