@@ -115,11 +115,14 @@ async def _warn_of_workloads(cluster: ExaminedCluster, sources: Sequence[PodSour
 
 
 def _warn_of_hours(contents: Sequence[Json]) -> None:
-    statuses = (one.get("status") or {} for one in contents if one["kind"] == "DeviceUsage")
-    entries = (entry for one in statuses for entry in one.get("entries") or ())
-    if sum(one.get("deviceSeconds", 0) for one in entries) >= timedelta(hours=1).total_seconds():
+    def has_an_hour(kind: str) -> bool:
+        statuses = (one.get("status") or {} for one in contents if one["kind"] == kind)
+        entries = (entry for one in statuses for entry in one.get("entries") or ())
+        return bool(sum(one.get("deviceSeconds", 0) for one in entries) >= timedelta(hours=1).total_seconds())
+
+    if has_an_hour("DeviceUsage"):
         _warn(f"the recorded GPU hours are deleted too. {EXPORT} `dra queues --usage -o csv`")
-    if any(one["kind"] == "DailyUsage" for one in contents):
+    if has_an_hour("DailyUsage"):
         _warn(f"the daily totals are deleted too. {EXPORT} `dra usage --since DATE -o csv`")
 
 
