@@ -23,9 +23,9 @@ from dra_scheduling.blocked.checks import BlockChecks, BlockSources
 from dra_scheduling.blocked.gang_shapes import short_leaves
 from dra_scheduling.blocked.reasons import (
     PASSING_SECONDS,
+    BlockedNodes,
+    BlockedShare,
     Consequences,
-    Nodes,
-    Share,
     Stale,
     consequences_of,
 )
@@ -104,7 +104,7 @@ class BlockedPods:
 
     def asks_for_nodes(self, pod: Pod) -> bool:
         """Whether the nodes that are on their way for a pending pod stay its own."""
-        return not self._has(pod, lambda row: row.nodes is not Nodes.KEPT)
+        return not self._has(pod, lambda row: row.nodes is not BlockedNodes.KEPT)
 
     def delays_staleness(self, pod: Pod) -> bool:
         """Whether a gang that needs this pending pod goes stale later than others."""
@@ -322,21 +322,24 @@ class BlockedPods:
                 share = self._share_of(key, entry.pod, found, is_new=before is None)
             else:
                 del self.reasons[key], self._since[key]
-                share = Share.FOR_A_MINUTE
-            for keys, least in ((self.without_share, Share.NONE), (self.without_request, Share.NO_REQUEST)):
+                share = BlockedShare.FOR_A_MINUTE
+            for keys, least in (
+                (self.without_share, BlockedShare.NONE),
+                (self.without_request, BlockedShare.NO_REQUEST),
+            ):
                 if (share >= least) != (key in keys):
                     keys.symmetric_difference_update((key,))
                     changed.add(key)
         for watcher in self.watchers if changed else ():
             watcher(changed)
 
-    def _share_of(self, key: ObjectKey, pod: Pod, found: Iterable[Refusal], *, is_new: bool) -> Share:
+    def _share_of(self, key: ObjectKey, pod: Pod, found: Iterable[Refusal], *, is_new: bool) -> BlockedShare:
         """Return what a blocked pod asks of its queue by now, and start its minute."""
         if is_new or key not in self._since:
             created = seconds_of(pod.metadata.creation_timestamp)
             self._start_minute(key, created if self.now == -inf else min(created, self.now) if is_new else self.now)
         share = max(consequences_of(one).share for one in found)
-        return share if self.now < self._since[key] + PASSING_SECONDS else max(share, Share.NONE)
+        return share if self.now < self._since[key] + PASSING_SECONDS else max(share, BlockedShare.NONE)
 
     def _start_minute(self, key: ObjectKey, since: float) -> None:
         self._since[key] = since

@@ -9,7 +9,7 @@ from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.identity_cache import IdentityCache
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.unknown_fields import field_refusal
-from dra_scheduling.blocked.gang_shapes import GangShape, levels_in, short_leaves, unknown_subgroup, unknown_topology
+from dra_scheduling.blocked.gang_shapes import ShapeNeeds, levels_in, short_leaves, unknown_subgroup, unknown_topology
 from dra_scheduling.blocked.reasons import GATED
 from dra_scheduling.jobs.job import ONE_POD, Job
 from dra_scheduling.jobs.job_index import JobIndex
@@ -53,7 +53,7 @@ class BlockChecks:
 
     def __init__(self, sources: BlockSources) -> None:
         self.sources, self._jobs, self._claims, self._tree = sources, sources.jobs, sources.claims, sources.tree
-        self._shapes = IdentityCache[GangShape]()
+        self._shapes = IdentityCache[ShapeNeeds]()
 
     def of_policy(self, pod: Pod) -> Refusal | None:
         """Return why a policy of its queue keeps the pod from starting."""
@@ -122,7 +122,7 @@ class BlockChecks:
         root = job.root
         if not (root.children or root.constraint.topology):
             return None
-        shape = self._shapes.get(root) or self._shapes.keep(root, GangShape.of(root))
+        shape = self._shapes.get(root) or self._shapes.keep(root, ShapeNeeds.of(root))
         if (leaf := self._jobs.leaf_of(job, pod)) not in shape.leaves:
             return unknown_subgroup(job, leaf)
         found = (levels_in(self._jobs.topologies, one) for one in shape.constraints)

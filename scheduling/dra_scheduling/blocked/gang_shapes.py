@@ -17,14 +17,14 @@ class Levels(NamedTuple):
     preferred: int
 
 
-class GangShape(NamedTuple):
+class ShapeNeeds(NamedTuple):
     """The names of a gang's leaves, and its distinct constraints that need a Topology."""
 
     leaves: frozenset[str]
     constraints: tuple[TopologyConstraint, ...]
 
     @classmethod
-    def of(cls, root: MemberGroup) -> "GangShape":
+    def of(cls, root: MemberGroup) -> "ShapeNeeds":
         """Return the shape of a tree of subgroups."""
         named = (one.constraint for one in root.walk() if one.constraint.topology and one.constraint.is_set)
         return cls(frozenset(one.name for one in root.leaves()), tuple(dict.fromkeys(named)))

@@ -20,7 +20,7 @@ GANG_INCOMPLETE, SUBGROUP_UNKNOWN, TOPOLOGY_UNKNOWN = "GangIncomplete", "SubGrou
 PASSING_SECONDS = 60.0
 
 
-class Share(IntEnum):
+class BlockedShare(IntEnum):
     """What a blocked pod asks of its queue. Of several reasons the highest counts."""
 
     FOR_A_MINUTE = auto()
@@ -30,7 +30,7 @@ class Share(IntEnum):
     """It does not even show in what its queue requests."""
 
 
-class Nodes(Enum):
+class BlockedNodes(Enum):
     """Whether nodes are launched for a blocked pod. No plan is made for any."""
 
     KEPT = auto()
@@ -53,36 +53,36 @@ class Stale(Enum):
 class Consequences(NamedTuple):
     """A row of the table. A pod that keeps no promise also reserves nothing after a restart."""
 
-    share: Share
+    share: BlockedShare
     keeps_promise: bool
-    nodes: Nodes
+    nodes: BlockedNodes
     stale: Stale
 
 
-_PASSES = Consequences(Share.FOR_A_MINUTE, keeps_promise=True, nodes=Nodes.KEPT, stale=Stale.AT_ONCE)
-_LASTS = Consequences(Share.NONE, keeps_promise=False, nodes=Nodes.RELEASED, stale=Stale.AT_ONCE)
+_PASSES = Consequences(BlockedShare.FOR_A_MINUTE, keeps_promise=True, nodes=BlockedNodes.KEPT, stale=Stale.AT_ONCE)
+_LASTS = Consequences(BlockedShare.NONE, keeps_promise=False, nodes=BlockedNodes.RELEASED, stale=Stale.AT_ONCE)
 # The object may be seen a moment after its pod. But a pod with a promise or a node has had it, and has lost it.
-_IS_MISSING = _LASTS._replace(share=Share.FOR_A_MINUTE)
+_IS_MISSING = _LASTS._replace(share=BlockedShare.FOR_A_MINUTE)
 
 REASONS: dict[str, Consequences] = {
     # The pod.
-    GATED: _LASTS._replace(share=Share.NO_REQUEST, stale=Stale.LATER),
+    GATED: _LASTS._replace(share=BlockedShare.NO_REQUEST, stale=Stale.LATER),
     UNKNOWN_FIELD: _LASTS._replace(stale=Stale.NEVER),
     "FractionNotSupported": _LASTS,
     # Its queue.
-    QUEUE_PAUSED: _LASTS._replace(share=Share.NO_REQUEST, nodes=Nodes.FORBIDDEN),
-    TOO_LONG: _LASTS._replace(nodes=Nodes.FORBIDDEN),
+    QUEUE_PAUSED: _LASTS._replace(share=BlockedShare.NO_REQUEST, nodes=BlockedNodes.FORBIDDEN),
+    TOO_LONG: _LASTS._replace(nodes=BlockedNodes.FORBIDDEN),
     # Its group.
     NOT_CREATED: _PASSES._replace(stale=Stale.NEVER),
     INVALID_GROUP: _LASTS._replace(stale=Stale.NEVER),
-    NOT_ADMITTED: _PASSES._replace(share=Share.NO_REQUEST, stale=Stale.NEVER),
+    NOT_ADMITTED: _PASSES._replace(share=BlockedShare.NO_REQUEST, stale=Stale.NEVER),
     READY_BACKOFF: _LASTS,
     TOPOLOGY_UNKNOWN: _IS_MISSING,
     SUBGROUP_UNKNOWN: _IS_MISSING,
     GANG_INCOMPLETE: _PASSES._replace(keeps_promise=False),
     # Its ResourceClaims.
     "ClaimNotCreated": _PASSES,
-    "ClaimMissing": _IS_MISSING,
+    "ClaimMissing": _IS_MISSING._replace(nodes=BlockedNodes.KEPT),
     "ClaimBeingDeleted": _IS_MISSING,
     "ClaimOfAnotherPod": _IS_MISSING,
     "ClaimUnnamed": _LASTS,

@@ -10,7 +10,7 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.mappings import add_count, move_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.jobs.drivers import DriverIndex
-from dra_scheduling.jobs.index.job_objects import JobObjects
+from dra_scheduling.jobs.index.job_objects import GroupDefinitions
 from dra_scheduling.jobs.index.job_watchers import JobWatcher
 from dra_scheduling.jobs.job import (
     KUEUE_WORKLOAD,
@@ -60,7 +60,7 @@ from dra_scheduling.queues.queue_tree import QueueRunTimes
 from dra_scheduling.state.commitments import Commitments
 
 
-class JobIndex(JobObjects):
+class JobIndex(GroupDefinitions):
     """The index of groups and their members. Their state is read from the placements, so it follows a statement."""
 
     def __init__(

@@ -12,7 +12,7 @@ from dra_builders.obstacles import OBSTACLES, Scene, assert_blocked, group_of, j
 from dra_cases.gpu_clusters import gpus, objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.blocked.reasons import REASONS, Nodes, Share, Stale
+from dra_scheduling.blocked.reasons import REASONS, BlockedNodes, BlockedShare, Stale
 from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
@@ -124,10 +124,10 @@ def test_the_index_gives_the_reason_that_the_pod_is_told(reason):
 def test_the_share(reason):
     site, share = Site(), REASONS[reason].share
     site.block(reason, pod("p"))
-    requested = 0 if share is Share.NO_REQUEST else 4
+    requested = 0 if share is BlockedShare.NO_REQUEST else 4
 
     site.run(59)
-    assert site.asked() == (requested, 4 if share is Share.FOR_A_MINUTE else 0)
+    assert site.asked() == (requested, 4 if share is BlockedShare.FOR_A_MINUTE else 0)
     site.run(1)
     assert site.asked() == (requested, 0)
 
@@ -167,8 +167,8 @@ def test_the_nodes(reason):
     site.block(reason, raw)
 
     cluster = site.scheduler.cluster
-    assert any(cluster.nominated_pods(cluster.inventory.claims["on-its-way"])) == (nodes is Nodes.KEPT)
-    assert (reason in OF_QUEUES) == (nodes is Nodes.FORBIDDEN)
+    assert any(cluster.nominated_pods(cluster.inventory.claims["on-its-way"])) == (nodes is BlockedNodes.KEPT)
+    assert (reason in OF_QUEUES) == (nodes is BlockedNodes.FORBIDDEN)
 
 
 @each_reason

@@ -18,7 +18,7 @@ from enum import IntEnum, auto
 from math import inf
 
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.blocked.reasons import REASONS, Nodes
+from dra_scheduling.blocked.reasons import REASONS, BlockedNodes
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.queue_limits import OF_LIMITS
 from dra_scheduling.charges.queue_sums import ChargeEntry, Payer, QueueSums, Stage
@@ -32,7 +32,7 @@ from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED
 from dra_scheduling.state.assignments import Nominated, Refused, Waiting
 
-OF_QUEUES = OF_LIMITS | {reason for reason, row in REASONS.items() if row.nodes is Nodes.FORBIDDEN}
+OF_QUEUES = OF_LIMITS | {reason for reason, row in REASONS.items() if row.nodes is BlockedNodes.FORBIDDEN}
 COUNTED_SECONDS = 900.0
 """The length of a turn. A pod that got no node in this time may never get one, and must let the others ask."""
 _OVERTIME_SECONDS = 60.0

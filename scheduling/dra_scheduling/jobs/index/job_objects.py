@@ -48,7 +48,7 @@ from dra_scheduling.model.workloads import (
 from dra_scheduling.wire import key_of
 
 
-class JobObjects(ServiceReplicas, JobMembers, ABC):
+class GroupDefinitions(ServiceReplicas, JobMembers, ABC):
     """The intake of objects. `JobIndex` derives the memberships and jobs that they change."""
 
     _described: dict[JobKey, Job]
