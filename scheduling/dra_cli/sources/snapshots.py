@@ -44,11 +44,11 @@ class ReadScope(Enum):
     """How much of a cluster a command reads, and what it makes of a user who may not read all of it."""
 
     ALL = auto()
-    """Its kinds in all namespaces, or there is no answer."""
+    """Read all namespaces, and fail if that is forbidden."""
     NAMESPACE = auto()
-    """Its kinds in the given namespace; without one in all, or else in that of the context."""
+    """Read the given namespace. Without one read all, or the context's if that is forbidden."""
     PERMITTED = auto()
-    """Every kind as far as the user may; its own kinds in one namespace at least."""
+    """Read whatever the user may, and fail unless that includes the command's own kinds in one namespace."""
 
 
 class Snapshot:

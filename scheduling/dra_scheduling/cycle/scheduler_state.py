@@ -31,7 +31,7 @@ from dra_scheduling.cycle.nodes.disrupt import DisruptState
 from dra_scheduling.cycle.nodes.provisioner import ProvisionState
 from dra_scheduling.cycle.pending.new_eviction_rights import Shares, VictimChangeState
 from dra_scheduling.cycle.pending.pending_pods import PendingState
-from dra_scheduling.cycle.search_policy import PausedSearch
+from dra_scheduling.cycle.search_policy import SearchBackoff
 from dra_scheduling.devices.ledger import Charge, Holder
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.tenures import TenureState
@@ -90,7 +90,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     reserve: ReserveState = ReserveState()
     moves: tuple[HeldMove, ...] = ()
     """The moves among `holds`, in short. They are restored only where `holds` lacks them, as in older recordings."""
-    paused_searches: dict[str, PausedSearch] = field(default_factory=dict)
+    paused_searches: dict[str, SearchBackoff] = field(default_factory=dict)
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
     shares: Shares = field(default_factory=dict)
     blocked_since: tuple[tuple[ObjectKey, float], ...] = ()

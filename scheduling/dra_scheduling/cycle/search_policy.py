@@ -3,8 +3,8 @@
 Four limits apply, each to its own kind of work:
 
 - Each attempt has a budget of steps and seconds. One that exceeds the foreground time limit goes on in the background.
-- A search for victims that finds none pauses. The more jobs pause, the shorter their searches and the longer their
-  pauses, so that all of them together take about a fifth of the time.
+- A search for victims that finds none backs off. The more jobs do, the shorter their searches and the longer their
+  back-offs, so that all of them together take about a fifth of the time.
 - A tenant with very many pods that are costly to decide is rate limited. It gets attempts in small batches, with a
   pause after each while other tenants have pods.
 - Reviews of reservations take about a tenth of the time, after a short burst.
@@ -21,7 +21,7 @@ from math import inf
 from msgspec import Struct, field
 from msgspec.structs import replace
 
-from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import DEFAULT_BUDGET, SECONDS_PER_POD, IsLate, SearchBudget, never
 from dra_scheduling.basics.refusals import FOR_SHORT_TEXTS
@@ -75,9 +75,10 @@ REVIEW_STEPS = 20_000
 REVIEW_STEPS_PER_SECOND, BURST_SECONDS = 10_000, 5.0
 
 
-def attempt_budget(deadlines: SearchDeadlines, overruns: int = 0) -> SearchBudget:
-    """Return the steps and the time of an attempt that begins now, and as much again for each of its `overruns`."""
-    rounds = min(1 + overruns, MOST_ROUNDS)
+@old_arguments(overruns="spent_budgets")
+def attempt_budget(deadlines: SearchDeadlines, spent_budgets: int = 0) -> SearchBudget:
+    """Return the steps and the time of an attempt that begins now, and as much again for each budget it has spent."""
+    rounds = min(1 + spent_budgets, MOST_ROUNDS)
     return SearchBudget(steps=POD_STEPS * rounds, is_late=deadlines.start(SECONDS_PER_POD * rounds))
 
 
@@ -102,8 +103,8 @@ def is_hard_gang(cluster: Cluster, pods: Sequence[Pod], deferred: Iterable[Seque
     return all(len(others) == len(pods) and shape(others) == own for others in islice(deferred, TWINS))
 
 
-class PausedSearch(Value, frozen=True, kw_only=True):
-    """A search for victims that pauses: its message, when it may run again, and the domains that it has `searched`."""
+class SearchBackoff(Value, frozen=True, kw_only=True):
+    """A search for victims that backs off: its message, when it may run again, and the domains it has `searched`."""
 
     message: str
     until: float
@@ -112,7 +113,7 @@ class PausedSearch(Value, frozen=True, kw_only=True):
     restart_at: float | None = None
     """When domains that were searched may have victims: a protection ends, or the cluster has changed."""
     is_enforced: bool = True
-    """False for a short pause, which only counts towards the pauses of other jobs."""
+    """False for a short back-off, which only counts towards those of other jobs."""
     parts: tuple[RemarkPart, ...] = field(default=(), name=FOR_SHORT_TEXTS)
     delay: PreemptionDelay | None = None
     """Set if it has found victims, and spares them."""
@@ -123,20 +124,22 @@ class PausedSearch(Value, frozen=True, kw_only=True):
         return self.until if self.searched else self.restart_at or inf
 
 
-class SearchPauses:
+class SearchBackoffs:
     """The last unsuccessful search for victims of each job, by `Preemptor.uid`. Equal jobs share one."""
 
     next_turn = OldAttribute("next_attempt")
+    is_paused = OldAttribute("is_backed_off")
+    pause = OldAttribute("back_off")
 
-    def __init__(self, state: Mapping[str, PausedSearch]) -> None:
+    def __init__(self, state: Mapping[str, SearchBackoff]) -> None:
         self._by_job = dict(state)
         self._recent, self._checked_at = set(state), -inf
-        """The jobs whose pauses were not over at the last check, and when that was."""
+        """The jobs whose back-offs were not over at the last check, and when that was."""
         # No part of the state: a signature holds pod classes, which are forgotten when a recording begins.
-        self._by_signature: dict[Hashable, PausedSearch] = {}
+        self._by_signature: dict[Hashable, SearchBackoff] = {}
 
     @property
-    def state(self) -> dict[str, PausedSearch]:
+    def state(self) -> dict[str, SearchBackoff]:
         """The state from which another one can be made."""
         return dict(self._by_job)
 
@@ -156,25 +159,25 @@ class SearchPauses:
         return None
 
     def delay(self, preemptor: Preemptor, delay: PreemptionDelay, now: float) -> None:
-        """Start the pause of a job that spares its victims. It does not shorten the searches of other jobs."""
+        """Start the back-off of a job that spares its victims. It does not shorten the searches of other jobs."""
         until = min(now + DELAYED_PAUSE_SECONDS, delay.until)
-        self._by_job[preemptor.uid] = PausedSearch(message="", until=until, delay=delay)
+        self._by_job[preemptor.uid] = SearchBackoff(message="", until=until, delay=delay)
 
     def forget(self, uid: str) -> None:
         """Forget a job that has found victims, is bound or is gone."""
         self._by_job.pop(uid, None)
         self._recent.discard(uid)
 
-    def is_paused(self, preemptor: Preemptor, now: float) -> bool:
+    def is_backed_off(self, preemptor: Preemptor, now: float) -> bool:
         """Whether the job's own last search keeps it from another."""
         own = self._by_job.get(preemptor.uid)
         return own is not None and own.is_enforced and now < own.until
 
     def last_result(self, preemptor: Preemptor, now: float) -> SearchResult | None:
-        """Return the result that stands during a pause; None if it may search."""
-        if self.is_paused(preemptor, now):
+        """Return the result that stands during a back-off; None if it may search."""
+        if self.is_backed_off(preemptor, now):
             own = self._by_job[preemptor.uid]
-            # Whatever has woken it is looked at after the pause.
+            # Whatever has woken it is looked at after the back-off.
             self._by_job[preemptor.uid] = replace(own, restart_at=own.until)
             return SearchResult(message=own.message, parts=own.parts, retry_at=own.until)
         shared = self._by_signature.get(preemptor.signature) if self._by_signature else None
@@ -193,12 +196,12 @@ class SearchPauses:
         others = {self._by_job[uid].searcher for uid in self._recent} - {preemptor.uid, ""}
         return SearchAttempt(searched={} if own is None else own.searched, jobs=1 + len(others))
 
-    def pause(self, preemptor: Preemptor, turn: SearchAttempt, result: SearchResult, now: float) -> SearchResult:
-        """Start the pause after a search without victims. Return the result, with the time of the next attempt."""
+    def back_off(self, preemptor: Preemptor, turn: SearchAttempt, result: SearchResult, now: float) -> SearchResult:
+        """Start the back-off after a search without victims. Return the result, with the time of the next attempt."""
         seconds = turn.jobs * result.steps / STEPS_PER_SECOND
         earlier = self._by_job[preemptor.uid].restart_at if turn.searched else None
         restart_at = min(result.retry_at, earlier or inf)
-        paused = self._by_job[preemptor.uid] = PausedSearch(
+        backoff = self._by_job[preemptor.uid] = SearchBackoff(
             message=result.message,
             parts=result.parts,
             until=now + seconds,
@@ -208,11 +211,11 @@ class SearchPauses:
             is_enforced=bool(result.searched) or seconds >= SHORTEST_PAUSE_SECONDS,
         )
         self._recent.add(preemptor.uid)
-        if paused.is_enforced:
+        if backoff.is_enforced:
             for signature in [key for key, one in self._by_signature.items() if one.until <= now]:
                 del self._by_signature[signature]
-            self._by_signature[preemptor.signature] = paused
-        return replace(result, retry_at=paused.retry_at)
+            self._by_signature[preemptor.signature] = backoff
+        return replace(result, retry_at=backoff.retry_at)
 
 
 class FloodTerms(Struct, kw_only=True):

@@ -35,7 +35,7 @@ from dra_scheduling.cycle.gang_health.unready_gangs import UnreadyGangs
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
 from dra_scheduling.cycle.holds.queue_edits import QueueEdits
-from dra_scheduling.cycle.holds.queue_pauses import QueuePauses
+from dra_scheduling.cycle.holds.queue_pauses import PauseTracker
 from dra_scheduling.cycle.holds.reservations import Reservations
 from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
 from dra_scheduling.cycle.nodes.awaited_launches import AwaitedLaunches
@@ -202,7 +202,7 @@ class Wiring:
         cooldown = settings.cooldown_seconds
         unseen = UnseenAllocations(cluster, cooldown, pods.in_flight, known) if cooldown else None
         self.faults = FaultEvictions(cluster, eviction, self.evictions, known.faults) if eviction.fault_taints else None
-        self.pauses = QueuePauses(cluster, pods.queue, known.paused_pods)
+        self.pauses = PauseTracker(cluster, pods.queue, known.paused_pods)
         self.drains = QueueDrains(cluster, eviction, self.evictions, known.drains)
         self.mix = MixLearning(cluster, known.mix) if scoring_named(settings.profile).has(DEVICE_WASTE) else None
 
@@ -285,7 +285,7 @@ class Wiring:
         return any(one is not None and one.awaits_node(pod, now) for one in (self.provisioner, self.launches))
 
     def _forget_pod(self, uid: str) -> None:
-        self.preemption.pauses.forget(uid)
+        self.preemption.backoffs.forget(uid)
         if self.provisioner is not None:
             self.provisioner.forget(uid)
 

@@ -64,7 +64,7 @@ KEPT_VERDICTS = 1_000_000
 """Verdicts of nodes that all classes may hold together, some 200 bytes each; a class itself counts as several."""
 OWN_WEIGHT = 20
 UNWEIGHED_PART = 16
-"""One in so many classes may be new since they were last weighed."""
+"""The cache is measured again after it has grown by a sixteenth."""
 KEPT_VARIANTS = 4_096
 KEPT_SPECS = 256
 FEW_CLASSES = 4

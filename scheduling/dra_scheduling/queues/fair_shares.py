@@ -12,7 +12,7 @@ from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.queue_spec import guaranteed
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.resource_shares import ResourceShares
-from dra_scheduling.queues.share_claims import ShareClaims, UsableCharges
+from dra_scheduling.queues.share_claims import ShareBids, UsableCharges
 from kube_cel.quantity import NANO_PER_UNIT
 
 NO_SHARE_PENALTY = 1e9
@@ -135,7 +135,7 @@ class FairShares:
         With `limited`, requests count only as far as devices can serve them.
         """
         self._limited = limited
-        self._claims: ShareClaims | None = None
+        self._claims: ShareBids | None = None
         self._granules = granules
         self._usable = usable or charges.total
         self._divided: Amounts = {}
@@ -165,7 +165,7 @@ class FairShares:
         terms = tree.revision, tree.usage, granules, bool(self._more)
         if self._terms != terms:
             # Nobody knows which pods the assumed devices suit.
-            self._claims = ShareClaims(tree, self._limited, granules) if self._limited and not self._more else None
+            self._claims = ShareBids(tree, self._limited, granules) if self._limited and not self._more else None
         if self._claims is not None:
             touched += self._claims.update(self._divided, touched)
         if self._table is None or self._terms != terms:

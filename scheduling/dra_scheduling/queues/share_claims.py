@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterable, Sequence
 from functools import partial
 from typing import Protocol
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import add_amounts, exchange, grouped_by, plus
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, QueueCharges
 from dra_scheduling.queues.bottlenecks import Bottleneck, ByQueue, cuts_for
@@ -21,7 +22,7 @@ class UsableCharges(QueueCharges, Protocol):
         """Return the sets of devices that cannot hold the pods which can use no others."""
 
 
-class ShareClaims:
+class ShareBids:
     """Valid while terms and usage record stay. Placing a pod changes no request, and so divides nothing again."""
 
     def __init__(self, tree: QueueTree, charges: UsableCharges, granules: Amounts) -> None:
@@ -79,3 +80,6 @@ class ShareClaims:
         divided = ResourceShares(resource, tree, self._charges, self._granules.get(resource, 0))
         divided.update(total, [(tree.terms(one), {resource: sums[one]}) for one in tree.with_ancestors(sums)])
         return {name: min(divided.shares.get(tree.leaf(name), 0), amount) for name, amount in requests.items()}
+
+
+keep_old_names(__name__)

@@ -18,11 +18,12 @@ Term = tuple[Requirement, ...]
 
 
 class ReachableDevices(msgspec.Struct, frozen=True, kw_only=True):
-    """Devices of one slice (as bits) that the same nodes reach; none of a slice that only tells what is wrong."""
+    """Devices of one slice (as bits) that the same nodes reach."""
 
     pool: Pool
     indexed_slice: IndexedSlice
     devices: int
+    """The mask is 0 for an outdated slice, which is kept to report its pool's error."""
     term: Term
 
 
@@ -58,7 +59,10 @@ class Published(OldPublished):
         return all(name in self._initialized for name in owners)
 
     def on_node(self, node: NodePlace, promised: frozenset[str] = frozenset()) -> tuple[PoolOnNode, ...]:
-        """Return the pools that a node reaches, by driver and pool name; for drivers `promised` templates count."""
+        """Return the pools that a node reaches, by driver and pool name.
+
+        For the drivers in `promised`, templates replace the node's own slices.
+        """
         found = []
         for view in self._index.on_node(node):
             stand_in = node.name if view.key.driver in promised else ""

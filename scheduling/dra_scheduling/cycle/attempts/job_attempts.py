@@ -226,7 +226,7 @@ class JobAttempts:
                 is_placed = type(outcome) is Assignment or queue.state_of(uid) is EntryState.READY
                 retried = uid if is_retry and not is_placed else ""
                 if is_late := is_over():
-                    queue.rate_limiter.note_overrun(entry.tenant if entry else "")
+                    queue.rate_limiter.note_timeout(entry.tenant if entry else "")
                 if self._is_new_blockage(outcome) or self._reservations.reserves_at_once(outcome, now):
                     return ""
                 if is_late or steps <= 0:
@@ -453,6 +453,6 @@ class JobAttempts:
 
     def _is_final(self, outcome: Unschedulable) -> bool:
         """Whether the search for victims was neither deferred nor cut short."""
-        unfinished = self._preemption.pauses.unfinished
+        unfinished = self._preemption.backoffs.unfinished
         pods = (outcome.pod, *other_members(self.cluster, outcome.pod)) if unfinished else ()
         return not outcome.is_delayed and unfinished.isdisjoint(pod.metadata.uid for pod in pods)

@@ -234,7 +234,7 @@ class BackgroundAttempts:
         """Hand the searches of the job's attempt to the background."""
         entry, attempts = self.queue.entry(pods[0]), self.attempts
         # A snapshot forgets on which nodes a pod's last search gave up, so the next one has to get past these again.
-        budget = attempt_budget(self.deadlines, 0 if entry is None or pods[1:] else entry.overruns)
+        budget = attempt_budget(self.deadlines, 0 if entry is None or pods[1:] else entry.spent_budgets)
         victims_for = partial(attempts.victims_ahead, pods, budget, now)
         search = partial(search_in_full, self.cluster, attempts.tried(pods), budget, attempts.hints, victims_for)
         self.searches.defer(key, pods, search)

@@ -11,6 +11,7 @@ from math import inf
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.basics.refusals import ClusterEvent, in_short
 from dra_scheduling.basics.short_texts import LONGEST_CLAUSE, shortened
@@ -25,7 +26,7 @@ from dra_scheduling.cycle.evictions.promised_jobs import SHOWN_VICTIMS, Promised
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import SILENT
-from dra_scheduling.cycle.search_policy import PausedSearch, SearchPauses
+from dra_scheduling.cycle.search_policy import SearchBackoff, SearchBackoffs
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.crds.bindrequests import OVERRUN
 from dra_scheduling.model.pods import Pod
@@ -72,12 +73,14 @@ FindVictims = Callable[[Occupants, Preemptor, EvictionSettings, float, SearchAtt
 class Preemption(LoopPart):
     """The searches for victims of one loop. What they find is promised to the job."""
 
+    pauses = OldAttribute("backoffs")
+
     def __init__(  # noqa: PLR0913, PLR0917 - the parts of the loop
         self,
         cluster: Cluster,
         settings: EvictionSettings,
         promises: PromisedJobs,
-        paused: Mapping[str, PausedSearch],
+        paused: Mapping[str, SearchBackoff],
         evictions: DecidedEvictions | None = None,
         end_holds: Callable[[float], object] | None = None,
         timed_step: Callable[[str], AbstractContextManager[object]] = SILENT.timed_step,
@@ -87,7 +90,7 @@ class Preemption(LoopPart):
         self._cluster, self.settings, self.promises = cluster, settings, promises
         self._evictions = evictions or DecidedEvictions(cluster, settings, DecidedState())
         self._waiting, self._outranked = waiting, OutrankedReclaims(cluster, waiting)
-        self.pauses = SearchPauses(paused)
+        self.backoffs = SearchBackoffs(paused)
         self._results: dict[Hashable, SearchResult] = {}
 
     @cached_property
@@ -96,8 +99,8 @@ class Preemption(LoopPart):
         return Occupants(self._cluster)
 
     def saved(self) -> Mapping[str, object]:
-        """Return the paused searches."""
-        return {"paused_searches": self.pauses.state}
+        """Return the back-offs of searches."""
+        return {"paused_searches": self.backoffs.state}
 
     def begin(self) -> None:
         """Forget the results of the last call of `decide`; within one call, equal pods share a search."""
@@ -180,9 +183,9 @@ class Preemption(LoopPart):
     def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
         """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
         preemptor = preemptor_of(self._cluster, refused)
-        if preemptor is None or self.pauses.is_paused(preemptor, now):
+        if preemptor is None or self.backoffs.is_backed_off(preemptor, now):
             return None
-        attempt = self.pauses.next_attempt(preemptor, now)
+        attempt = self.backoffs.next_attempt(preemptor, now)
         result = find_victims(self.occupants, preemptor, self.settings, now, attempt, is_late)
         return as_victims(self.occupants, preemptor, result)
 
@@ -246,36 +249,36 @@ class Preemption(LoopPart):
 
     def _result(self, preemptor: Preemptor, now: float, is_late: IsLate, find: FindVictims) -> SearchResult:
         end = delay_end(self._cluster, preemptor, self.settings, now)
-        if (delayed := self.pauses.delayed(preemptor, end, now)) is not None:
+        if (delayed := self.backoffs.delayed(preemptor, end, now)) is not None:
             # Otherwise a later job would be promised the room that is coming free.
             freed = find_leaving(self.occupants, preemptor, self.settings, now, is_late)
             if freed.victims is None:
                 return replace(delayed, steps=freed.steps)
-            self.pauses.forget(preemptor.uid)
+            self.backoffs.forget(preemptor.uid)
             return freed
         result = self._searched(preemptor, now, is_late, find, may_wait=now < end)
         if result.delay is None or not result.delay.spared_work:
             return result
         # The search may be that of an equal job of another age.
-        self.pauses.delay(preemptor, delay := replace(result.delay, until=max(end, now)), now)
+        self.backoffs.delay(preemptor, delay := replace(result.delay, until=max(end, now)), now)
         return delayed_result(delay, result.steps)
 
     def _searched(
         self, preemptor: Preemptor, now: float, is_late: IsLate, find: FindVictims, *, may_wait: bool
     ) -> SearchResult:
-        if (last := self.pauses.last_result(preemptor, now)) is not None:
+        if (last := self.backoffs.last_result(preemptor, now)) is not None:
             return last
         key = (preemptor.signature, self._cluster.changes.end)
         if key in self._results and (may_wait or not self._results[key].is_delayed):
-            self.pauses.forget(preemptor.uid)
+            self.backoffs.forget(preemptor.uid)
             return replace(self._results[key], steps=0)
-        attempt = self.pauses.next_attempt(preemptor, now)
+        attempt = self.backoffs.next_attempt(preemptor, now)
         with self._timed_step("preempt"):
             result = self.checked(preemptor, now, is_late, attempt, find)
         if result.victims is not None:
-            self.pauses.forget(preemptor.uid)
+            self.backoffs.forget(preemptor.uid)
             return result
-        self._results[key] = result if result.is_delayed else self.pauses.pause(preemptor, attempt, result, now)
+        self._results[key] = result if result.is_delayed else self.backoffs.back_off(preemptor, attempt, result, now)
         return self._results[key]
 
 

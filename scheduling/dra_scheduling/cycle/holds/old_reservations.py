@@ -11,10 +11,10 @@ from dra_scheduling.cluster.pod_placement import HintsOf, NodeHints, decide_pod
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod
 from dra_scheduling.cycle.holds.reservation_record import (
     NO_NODES,
-    JobClaims,
-    QuotaClaim,
+    QuotaToReserve,
     ReservationRecord,
     ReservationState,
+    RoomToReserve,
 )
 from dra_scheduling.cycle.holds.room_choice import ClaimChoice, NoRoom
 from dra_scheduling.cycle.scheduler_state import SchedulerState
@@ -90,7 +90,7 @@ class KeptRoom(NamedTuple):
 
 
 class RoomChoice(ClaimChoice):
-    """The choice with a `KeptRoom` in place of `JobClaims`."""
+    """The choice with a `KeptRoom` in place of `RoomToReserve`."""
 
     def confirm(self) -> Any:  # noqa: ANN401  not the type of the base class
         """Return the room that the rules accept."""
@@ -99,13 +99,13 @@ class RoomChoice(ClaimChoice):
     def with_later_place(self, found: Any, first: RefusedPod, overdue: OverduePods) -> Any:  # noqa: ANN401  likewise
         """Count on the victims and the quota by which the job gets room sooner."""
         if isinstance(found, KeptRoom):
-            quota = QuotaClaim(found.ceilings, found.awaited, found.is_in_quota, found.is_quota_first)
+            quota = QuotaToReserve(found.ceilings, found.awaited, found.is_in_quota, found.is_quota_first)
             nodes = found.room if found.has_nodes else NO_NODES
-            found = JobClaims(quota, nodes, found.node_pools, found.room, found.may_launch)
+            found = RoomToReserve(quota, nodes, found.node_pools, found.room, found.may_launch)
         return _as_kept_room(super().with_later_place(found, first, overdue))
 
 
-def _as_kept_room(found: JobClaims | NoRoom) -> KeptRoom | NoRoom:
+def _as_kept_room(found: RoomToReserve | NoRoom) -> KeptRoom | NoRoom:
     if isinstance(found, NoRoom):
         return found
     quota = found.quota

@@ -6,9 +6,10 @@ from collections.abc import Iterable, Iterator
 from hashlib import sha256
 from typing import NamedTuple
 
-from msgspec import json
+from msgspec import field, json
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute, OldKeywords
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import remove_member
@@ -33,14 +34,16 @@ from dra_scheduling.victims.search.later_attempt import LaterPlace
 FIRST_PAUSE, LONGEST_PAUSE = 30.0, 900.0
 
 
-class RefusedPod(Value, frozen=True, kw_only=True):
+class RefusedPod(Value, frozen=True, kw_only=True, metaclass=OldKeywords):
     """A pod that no node has taken `since` then. From `due` on it has a class (`line`) and a sort key (`turn`)."""
+
+    pauses = OldAttribute("backoffs")
 
     pod: ObjectKey
     uid: str
     since: float
     due: float
-    pauses: int = 0
+    backoffs: int = field(default=0, name="pauses")
     line: str = ""
     turn: JobSortKey | None = None
     place: LaterPlace | None = None
@@ -55,6 +58,9 @@ class RefusedPod(Value, frozen=True, kw_only=True):
 
 class OverduePods:
     """The refused pods, the overdue ones in a heap for each class. All work is in proportion to those that change."""
+
+    pause = OldAttribute("back_off")
+    end_pauses = OldAttribute("end_backoffs")
 
     def __init__(self, cluster: Cluster, seconds: float, state: Iterable[RefusedPod] = ()) -> None:
         self._cluster, self._seconds = cluster, seconds
@@ -112,15 +118,15 @@ class OverduePods:
         self._take_out(known)
         return known is not None and known.turn is not None
 
-    def pause(self, uids: Iterable[str], now: float) -> None:
+    def back_off(self, uids: Iterable[str], now: float) -> None:
         """Take pods that cannot reserve out of the order for a while, so that they hold up no others."""
         for one in filter(None, map(self.pods.get, uids)):
-            due = now + doubling_pause(one.pauses + 1, FIRST_PAUSE, LONGEST_PAUSE)
-            self._set(replace(one, turn=None, due=due, pauses=one.pauses + 1, keeps_turn=False))
+            due = now + doubling_pause(one.backoffs + 1, FIRST_PAUSE, LONGEST_PAUSE)
+            self._set(replace(one, turn=None, due=due, backoffs=one.backoffs + 1, keeps_turn=False))
 
-    def end_pauses(self, now: float) -> None:
-        """Give the paused pods their place in the order back."""
-        for one in [one for one in self.pods.values() if one.pauses and one.turn is None]:
+    def end_backoffs(self, now: float) -> None:
+        """Give the pods that back off their place in the order back."""
+        for one in [one for one in self.pods.values() if one.backoffs and one.turn is None]:
             self._set(replace(one, due=now))
         self.advance(now)
 
@@ -174,7 +180,7 @@ class OverduePods:
         self.pods[one.uid] = one
         if one.turn is None:
             self._timers.push(one.uid, one.due)
-            if one.user and not one.pauses:
+            if one.user and not one.backoffs:
                 self._young.setdefault(one.user[0], {})[one.uid] = None
         else:
             if one.user:

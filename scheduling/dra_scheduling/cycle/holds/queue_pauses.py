@@ -8,6 +8,7 @@ from heapq import nsmallest
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.charges.paused_queues import PausedWorkload
 from dra_scheduling.cluster import Cluster
@@ -26,7 +27,7 @@ SIZES_PER_NODE = 500
 """They share few HoldSets, since a node with a hold is never judged together with equal ones."""
 
 
-class QueuePauses(LoopPart):
+class PauseTracker(LoopPart):
     """The part that makes and ends the holds of sizes."""
 
     def __init__(self, cluster: Cluster, queue: SchedulingQueue, waiting: Iterable[ObjectKey]) -> None:
@@ -107,3 +108,6 @@ class QueuePauses(LoopPart):
         held = (one.id for owner in owners for one in book.held_for(owner) if one.kind in {REPLACEMENT, MOVE})
         left = sum(pod is None or pod.key not in workload.placed for pod in map(at.pod_with, held))
         return min(left, len(workload.pending))
+
+
+keep_old_names(__name__)

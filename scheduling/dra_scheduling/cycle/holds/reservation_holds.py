@@ -11,7 +11,7 @@ from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
-from dra_scheduling.cycle.holds.reservation_record import NO_NODES, JobClaims, ReservationRecord, ReservationState
+from dra_scheduling.cycle.holds.reservation_record import NO_NODES, ReservationRecord, ReservationState, RoomToReserve
 from dra_scheduling.fit.plugins.reservation import amount_left_over
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
@@ -34,7 +34,7 @@ from dra_scheduling.victims.room_times import FreeRoom, PodEnd
 
 
 def store_claims(
-    cluster: Cluster, preemptor: Preemptor, record: ReservationRecord, claims: JobClaims, now: float
+    cluster: Cluster, preemptor: Preemptor, record: ReservationRecord, claims: RoomToReserve, now: float
 ) -> ReservationTerms:
     """Make the job's holds equal to its claims, and wake the pods that may pass now; return the terms."""
     book, reserved, key = cluster.holds, cluster.reservations, record.job
@@ -64,7 +64,7 @@ def _keeps_less(room: ReservedRoom | None, before: ReservedRoom | None) -> bool:
     return whole < whole_before or any(room.amounts.get(name, 0) < amount for name, amount in before.amounts.items())
 
 
-def _terms(cluster: Cluster, preemptor: Preemptor, claims: JobClaims) -> ReservationTerms:
+def _terms(cluster: Cluster, preemptor: Preemptor, claims: RoomToReserve) -> ReservationTerms:
     job, reserved = preemptor.job, cluster.reservations
     own, used = reserved.terms.get(job.key), {terms.number for key, terms in reserved.terms.items() if key != job.key}
     # Without a trial, the job is as it was.
@@ -85,7 +85,7 @@ def _terms(cluster: Cluster, preemptor: Preemptor, claims: JobClaims) -> Reserva
     return lent_until_end_of(terms, awaited, claims.fit.opens_at)
 
 
-def _store_quota(cluster: Cluster, record: ReservationRecord, claims: JobClaims, terms: ReservationTerms) -> None:
+def _store_quota(cluster: Cluster, record: ReservationRecord, claims: RoomToReserve, terms: ReservationTerms) -> None:
     """Store the claims on queues and NodePools in one hold. Its node only names the HoldSet that it is written to."""
     key, claim, before = record.job, claims.quota, cluster.reservations.quotas.get(record.job)
     node = before.node if before else ""

@@ -1,4 +1,4 @@
-"""The record of one reserving job, and the claims that a review chooses for it (docs/develop/reservations.md)."""
+"""The record of one reserving job, and the room that a review chooses for it (docs/develop/reservations.md)."""
 
 from collections.abc import Sequence
 from enum import Enum
@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.cycle.holds.old_record_flags import OldRecordFlags
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import Value
@@ -51,7 +52,7 @@ class ReservationRecord(Value, OldRecordFlags, frozen=True, kw_only=True):
     """The UIDs of pods that have taken its room by their priority or from another queue, and do not end in time."""
 
 
-class QuotaClaim(NamedTuple):
+class QuotaToReserve(NamedTuple):
     """Room below the `ceilings` of a job's queues, which is free once the `awaited` pods have ended."""
 
     ceilings: tuple[ReservedCeiling, ...]
@@ -62,15 +63,18 @@ class QuotaClaim(NamedTuple):
     """Whether the job will start once its quota is free, which is therefore lent only until then."""
 
 
-class JobClaims(NamedTuple):
+class RoomToReserve(NamedTuple):
     """The room that a job reserves in its queues, on nodes and in the limits of NodePools. Each may be empty."""
 
-    quota: QuotaClaim
+    quota: QuotaToReserve
     nodes: FreeRoom = NO_NODES
     node_pools: tuple[ReservedPool, ...] = ()
     fit: FreeRoom = NO_NODES
-    """The present nodes on which the job will fit. It does not claim them while its quota takes longer."""
+    """The present nodes on which the job will fit. It does not reserve them while its quota takes longer."""
     may_launch: bool = False
     """Whether the job may need new nodes once its quota is free."""
     reclaims_at: float | None = None
     """When the job stops sparing costly victims. Nothing is lent beyond that time."""
+
+
+keep_old_names(__name__)

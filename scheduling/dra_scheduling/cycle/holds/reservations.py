@@ -21,7 +21,7 @@ from dra_scheduling.cycle.holds.draining_devices import devices_to_drain
 from dra_scheduling.cycle.holds.later_starts import starts_to_try
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
 from dra_scheduling.cycle.holds.reservation_holds import is_in_the_way, store_claims
-from dra_scheduling.cycle.holds.reservation_record import JobClaims, ReservationRecord, ReservationState
+from dra_scheduling.cycle.holds.reservation_record import ReservationRecord, ReservationState, RoomToReserve
 from dra_scheduling.cycle.holds.room_choice import ClaimChoice, NoRoom, RoomMeans, is_tried
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
@@ -153,7 +153,7 @@ class Reservations(LoopPart):
         """Follow the pods on reserved nodes, those that a queue's room awaits, and the nodes with a maintenance."""
         if isinstance(change.value, Node) and self._may_reopen(change.value):
             # Or younger jobs would fill the node before those that could not reserve it are reviewed.
-            self._overdue.end_pauses(change.now)
+            self._overdue.end_backoffs(change.now)
         pod = change.before
         if not self._jobs or not isinstance(pod, Pod) or not isinstance(change.value, Pod):
             return
@@ -407,7 +407,7 @@ class Reservations(LoopPart):
                 keeps_turn = False
             if not keeps_turn:
                 failed_steps += current.steps - before
-                self._overdue.pause((one.metadata.uid for one in pods), current.now)
+                self._overdue.back_off((one.metadata.uid for one in pods), current.now)
                 self._called.pop(first.uid, None)
                 if following := self._overdue.first(first.line):
                     order.add(following)
@@ -543,7 +543,7 @@ class Reservations(LoopPart):
             current.ceilings += hold.quota.ceilings
         self._due = min(self._due, until)
 
-    def _reserve(self, first: RefusedPod, preemptor: Preemptor, claims: JobClaims, current: _Round) -> None:
+    def _reserve(self, first: RefusedPod, preemptor: Preemptor, claims: RoomToReserve, current: _Round) -> None:
         """Store the claims and the job's next state, and give the job an attempt if that can change its outcome."""
         key, now, nodes = preemptor.job.key, current.now, claims.nodes.pods
         self._end({JobKey(*hold.beneficiary) for hold in map(self._reserved.on, nodes) if hold} - {key})
@@ -587,7 +587,7 @@ def _unless_now(start: float) -> tuple[float, ...]:
     return () if start == -inf else (start,)
 
 
-def _must_evict(job: ReservationRecord, preemptor: Preemptor, claims: JobClaims, now: float) -> bool:
+def _must_evict(job: ReservationRecord, preemptor: Preemptor, claims: RoomToReserve, now: float) -> bool:
     """Whether borrowers or victims are in the job's way, and nothing else. New nodes get the time to come."""
     needs_nodes = sum(claims.fit.pods.values()) < preemptor.count and (claims.fit.pods or claims.may_launch)
     is_due = (not needs_nodes or now >= job.progress + OVERDUE_SECONDS) and claims.fit.opens_at == -inf

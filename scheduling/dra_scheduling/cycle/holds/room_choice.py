@@ -15,7 +15,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.cycle.holds.later_starts import worth_keeping
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod
 from dra_scheduling.cycle.holds.pool_room import PoolRoom, RoomAndLimits
-from dra_scheduling.cycle.holds.reservation_record import JobClaims, QuotaClaim, ReservationRecord
+from dra_scheduling.cycle.holds.reservation_record import QuotaToReserve, ReservationRecord, RoomToReserve
 from dra_scheduling.fit.backfill import BRIEF_SECONDS
 from dra_scheduling.model.crds.holds import ReservedCeiling, whole_amounts
 from dra_scheduling.victims.occupants import Occupants
@@ -101,7 +101,7 @@ class ClaimChoice:
         is_counted = bool(self._counted) and self._counted[0][0].time == -inf
         return is_counted and all(one.time == -inf for one in self._needed or ())
 
-    def confirm(self) -> JobClaims | NoRoom:
+    def confirm(self) -> RoomToReserve | NoRoom:
         """Return the room that the rules accept."""
         limits = self._limits
         with nullcontext() if limits.is_free else self._cluster.limits.waived():
@@ -115,7 +115,7 @@ class ClaimChoice:
             if limits.is_behind(self._earlier):
                 return NoRoom.LIMIT_TAKEN
             if found is NoRoom.NO_NODES and self._needed:
-                claims = JobClaims(QuotaClaim(limits.reserved(self._earlier), self._needed), fit=present)
+                claims = RoomToReserve(QuotaToReserve(limits.reserved(self._earlier), self._needed), fit=present)
                 counts_again = self._lacks_quota_for(present) and self._times.assume_no_reclaim()
                 return NoRoom.COUNT_AGAIN if counts_again else claims
         if isinstance(found, NoRoom):
@@ -127,8 +127,10 @@ class ClaimChoice:
         if self._lacks_quota_for(room) and self._times.assume_no_reclaim():
             return NoRoom.COUNT_AGAIN
         awaited = (self._needed or ()) if along is None else along
-        quota = self._with_quota(QuotaClaim(limits.reserved(self._earlier), awaited), room)
-        return JobClaims(quota, fit=room) if along is None else JobClaims(quota, room, found.node_pools, fit=room)
+        quota = self._with_quota(QuotaToReserve(limits.reserved(self._earlier), awaited), room)
+        return (
+            RoomToReserve(quota, fit=room) if along is None else RoomToReserve(quota, room, found.node_pools, fit=room)
+        )
 
     def _lacks_quota_for(self, room: FreeRoom) -> bool:
         """Whether the room counts on a reclaim, but no longer awaits the pods whose end gives the right to it."""
@@ -139,20 +141,20 @@ class ClaimChoice:
         own = [one.occupant.pod for one in room.ends if one.occupant.job.queue == queue]
         return not self._reserved.fits_quota(queue, whole_amounts(terms.demand), own)
 
-    def _only_quota(self) -> JobClaims | NoRoom:
+    def _only_quota(self) -> RoomToReserve | NoRoom:
         """Return the room in its queues for a job that gets new nodes, if it lacks that room or has waited for it."""
         is_short = not self._limits.is_free or self._job.key in self._reserved.quotas
         if self._has_pools and is_short and (ceilings := self._limits.reserved(self._earlier)):
             with self._cluster.limits.waived():
                 if PoolRoom(self._cluster, self._preemptor, self._times, self._now).is_free(self._closed):
-                    return JobClaims(QuotaClaim(ceilings, self._needed or ()), may_launch=True)
+                    return RoomToReserve(QuotaToReserve(ceilings, self._needed or ()), may_launch=True)
         return NoRoom.NO_NODES
 
-    def until_reclaim(self, found: JobClaims | NoRoom, time: float) -> JobClaims | NoRoom:
+    def until_reclaim(self, found: RoomToReserve | NoRoom, time: float) -> RoomToReserve | NoRoom:
         """Return the claims of a job that will reclaim at this time."""
         return found if isinstance(found, NoRoom) else found._replace(reclaims_at=time)
 
-    def for_opening(self, found: JobClaims | NoRoom) -> JobClaims | NoRoom:
+    def for_opening(self, found: RoomToReserve | NoRoom) -> RoomToReserve | NoRoom:
         """Return the claims of a job that waits for closed nodes, without the nodes that it need not keep yet."""
         if isinstance(found, NoRoom):
             return found
@@ -161,8 +163,8 @@ class ClaimChoice:
         return found._replace(nodes=kept) if found.nodes.pods else found
 
     def with_later_place(
-        self, found: JobClaims | NoRoom, first: RefusedPod, overdue: OverduePods
-    ) -> JobClaims | NoRoom:
+        self, found: RoomToReserve | NoRoom, first: RefusedPod, overdue: OverduePods
+    ) -> RoomToReserve | NoRoom:
         """Count on the victims and the quota by which the job gets room sooner, if later jobs keep it from that."""
         if isinstance(found, NoRoom) and found not in {NoRoom.NO_NODES, NoRoom.NODES_TAKEN}:
             return found
@@ -175,7 +177,7 @@ class ClaimChoice:
                 return NoRoom.COUNT_AGAIN
         return self._with_quota_first(found, place) if place and place.nodes and place.needs_quota else found
 
-    def _in_the_way(self, found: JobClaims | NoRoom, first: RefusedPod) -> list[PodEnd] | None:
+    def _in_the_way(self, found: RoomToReserve | NoRoom, first: RefusedPod) -> list[PodEnd] | None:
         """Return the pods to try the job without: those that have passed it and end soon, and those in its quota."""
         job, now, occupants = self._job, self._now, self._occupants
         until = inf if isinstance(found, NoRoom) else found.fit.time
@@ -208,22 +210,22 @@ class ClaimChoice:
             return None
         return place if place.victims or any(node in self._closed for node in place.nodes) else None
 
-    def _with_quota_first(self, found: JobClaims | NoRoom, place: LaterPlace) -> JobClaims | NoRoom:
+    def _with_quota_first(self, found: RoomToReserve | NoRoom, place: LaterPlace) -> RoomToReserve | NoRoom:
         """Return the claims with the quota that gives the job the right to its later place."""
         if (quota := self._quota_claim()) is None:
             return found
-        claims = found if isinstance(found, JobClaims) else JobClaims(quota)
+        claims = found if isinstance(found, RoomToReserve) else RoomToReserve(quota)
         ends = (*(claims.fit.ends if place.victims else ()), *quota.awaited)
         awaited = list({one.occupant.uid: one for one in ends}.values())
-        quota = QuotaClaim(quota.ceilings, awaited, claims.quota.is_in_quota, is_first=True)
+        quota = QuotaToReserve(quota.ceilings, awaited, claims.quota.is_in_quota, is_first=True)
         return claims._replace(quota=quota, may_launch=claims.may_launch or (self._has_pools and self._job.is_gang))
 
-    def _quota_claim(self) -> QuotaClaim | None:
+    def _quota_claim(self) -> QuotaToReserve | None:
         """Return the claim on the queue's quota, if the job lacks or keeps that quota and will get it."""
         ceilings = self._quota.reserved(self._earlier)
         is_short = not self._quota.is_free or self._reserved.keeps_quota(self._job.key)
         awaited = self._quota.soonest() if is_short and any(one.is_quota for one in ceilings) else None
-        return None if awaited is None else QuotaClaim(ceilings, awaited)
+        return None if awaited is None else QuotaToReserve(ceilings, awaited)
 
     def _on_present_nodes(self) -> FreeRoom | None:
         """Return the room that is free first. The rules are not asked again about the same room."""
@@ -250,7 +252,7 @@ class ClaimChoice:
         is_behind = pools.is_taken(found) if found else bool(removes and closed and pools.soonest(()))
         return NoRoom.NODES_TAKEN if is_behind else found or NoRoom.NO_NODES
 
-    def _with_quota(self, kept: QuotaClaim, room: FreeRoom) -> QuotaClaim:
+    def _with_quota(self, kept: QuotaToReserve, room: FreeRoom) -> QuotaToReserve:
         """Keep the queue's quota too once other queues pass the job. Within its quota, none can."""
         is_kept = self._reserved.keeps_quota(self._job.key)
         passers = filter(None, map(self._occupants.by_uid.get, self._known.passers if self._known else ()))
@@ -260,7 +262,7 @@ class ClaimChoice:
         last = room.known_time
         awaited = [*quota.awaited, *self._quota.ending_by(last, quota.awaited)]
         until = max(self._now + BRIEF_SECONDS, last)
-        return QuotaClaim(quota.ceilings, awaited, is_in_quota=all(end.time <= until for end in awaited))
+        return QuotaToReserve(quota.ceilings, awaited, is_in_quota=all(end.time <= until for end in awaited))
 
 
 keep_old_names(__name__)

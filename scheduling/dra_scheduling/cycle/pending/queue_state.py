@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute, OldKeywords
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.sort_keys import JobSortKey, SortKey, sort_key_of
 from dra_scheduling.cycle.search_policy import FloodTerms
@@ -76,8 +77,10 @@ class SetTerms(msgspec.Struct, kw_only=True):
         return copy(self)
 
 
-class QueueEntry(msgspec.Struct, kw_only=True):
+class QueueEntry(msgspec.Struct, kw_only=True, metaclass=OldKeywords):
     """A pod of the queue, and what it waits for."""
+
+    overruns = OldAttribute("spent_budgets")
 
     pod: Pod
     arrived: float = 0.0
@@ -87,7 +90,8 @@ class QueueEntry(msgspec.Struct, kw_only=True):
     node_claim: str = ""
     is_nominated: bool = False
     place: int = 0
-    overruns: int = 0
+    spent_budgets: int = msgspec.field(default=0, name="overruns")
+    """How many of its searches in a row have run out of steps or time."""
     tries: int = 0
     settled: float = 0.0
     is_due: bool = False

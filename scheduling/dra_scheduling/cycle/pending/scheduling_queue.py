@@ -352,8 +352,8 @@ class SchedulingQueue(OldSchedulingQueue):
             self._single_out(entry)
         entry.settled = now
         entry.tries += 1
-        entry.overruns = entry.overruns + 1 if isinstance(outcome, OutOfBudget) else 0
-        pause = backoff(entry.overruns) if entry.overruns else SAFETY_NET
+        entry.spent_budgets = entry.spent_budgets + 1 if isinstance(outcome, OutOfBudget) else 0
+        pause = backoff(entry.spent_budgets) if entry.spent_budgets else SAFETY_NET
         node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
         entry.is_nominated = bool(node_claim)
         entry.place = outcome.place if isinstance(outcome, Nominated) else 0

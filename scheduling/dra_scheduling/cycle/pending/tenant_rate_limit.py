@@ -35,6 +35,7 @@ class TenantRateLimiter:
     """The rate limits of all tenants, with the pods that wait for them. The tenant "" is never rate limited."""
 
     after_turn = OldAttribute("after_attempt")
+    note_overrun = OldAttribute("note_timeout")
 
     def __init__(self, state: RateLimitState) -> None:
         self._pods: dict[str, int] = {}
@@ -67,7 +68,7 @@ class TenantRateLimiter:
         """Whether the attempts of the tenant are to be passed to `after_attempt`."""
         return tenant in self._crowds or (self._pods.get(tenant, 0) >= policy.CROWD and bool(tenant))
 
-    def note_overrun(self, tenant: str) -> None:
+    def note_timeout(self, tenant: str) -> None:
         """Take note that a call of `decide` ran out of time in an attempt of the tenant."""
         if tenant and self._pods.get(tenant, 0) >= policy.SMALL_CROWD:
             self._crowds.setdefault(tenant, _Flood(FloodTerms()))
