@@ -1,8 +1,8 @@
 """The flags that stand for settings of the scheduler. Names, values and help come from the table of settings."""
 
 import argparse
-from collections.abc import Container, Iterable
-from contextlib import suppress
+import sys
+from collections.abc import Container, Iterable, Sequence
 from enum import Enum
 from functools import partial
 from typing import Any
@@ -63,14 +63,33 @@ def given_settings(arguments: argparse.Namespace) -> dict[str, Any]:
 
 
 def with_written_gpu(arguments: argparse.Namespace, objects: Iterable[object]) -> argparse.Namespace:
-    """Return the arguments with the scheduler's `DRA_GPU` as the default of `--gpu`, if the Queues agree on it."""
-    written = {one.status.gpus.setting for one in objects if isinstance(one, Queue) and one.status.gpus}
-    if vars(arguments).get("gpu") is None and len(written) == 1:
-        # An empty text stands for the default, and is refused like an invalid one.
-        with suppress(ValueError):
-            gpu_named(text := written.pop())
-            return argparse.Namespace(**{**vars(arguments), "gpu": text})
-    return arguments
+    """Return the arguments with the scheduler's `DRA_GPU` as the default of `--gpu`, if the Queues agree on it.
+
+    If they do not, or it is invalid, a warning goes to standard error.
+    """
+    written = sorted({one.status.gpus.setting for one in objects if isinstance(one, Queue) and one.status.gpus})
+    # An empty text stands for the default.
+    if vars(arguments).get("gpu") is not None or not any(written):
+        return arguments
+    if problem := _setting_problem(written):
+        flags = ["--shard NAME"] if written[1:] and vars(arguments).get("shard", "") is None else []
+        flags += ["--gpu"] if "gpu" in arguments else []
+        advice = f" Pass {' or '.join(flags)}." if flags else ""
+        if problem != vars(arguments).get("gpu_problem"):
+            sys.stderr.write(f"warning: {problem}, so GPUs are counted by the default.{advice}\n")
+        # A watch comes here after every change.
+        return argparse.Namespace(**{**vars(arguments), "gpu_problem": problem})
+    return argparse.Namespace(**{**vars(arguments), "gpu": written[0]})
+
+
+def _setting_problem(written: Sequence[str]) -> str:
+    if written[1:]:
+        return f"The Queues disagree on DRA_GPU ({', '.join(repr(one) if one else 'the default' for one in written)})"
+    try:
+        gpu_named(written[0])
+    except ValueError:
+        return f"The Queues have an invalid DRA_GPU ({written[0]!r})"
+    return ""
 
 
 def add_shard(command: argparse.ArgumentParser) -> None:

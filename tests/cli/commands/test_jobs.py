@@ -200,16 +200,17 @@ def test_an_evicted_job_without_a_group_has_one_row(world, tmp_path, phase, labe
 
 
 @pytest.mark.parametrize(
-    ("written", "words", "devices"),
+    ("written", "words", "devices", "warning"),
     [
-        (("other.example.com",), (), {}),
-        (("other.example.com",), ("--gpu", "gpu.nvidia.com"), {"gpu": "4"}),
-        (("other.example.com", ""), (), {"gpu": "4"}),
-        (("other.example.com", ""), ("--shard", "default"), {}),
-        (("no class",), (), {"gpu": "4"}),
+        (("",), (), {"gpu": "4"}, ""),
+        (("other.example.com",), (), {}, ""),
+        (("other.example.com", ""), ("--gpu", "gpu.nvidia.com"), {"gpu": "4"}, ""),
+        (("other.example.com", ""), (), {"gpu": "4"}, "disagree on DRA_GPU (the default, 'other.example.com')"),
+        (("other.example.com", ""), ("--shard", "default"), {}, ""),
+        (("no class",), (), {"gpu": "4"}, "invalid DRA_GPU ('no class')"),
     ],
 )
-def test_gpus_count_by_the_setting_that_the_queues_agree_on(world, tmp_path, written, words, devices):
+def test_gpus_count_by_the_setting_that_the_queues_agree_on(world, tmp_path, written, words, devices, warning):
     for one, setting in zip(world.queues.values(), written, strict=False):
         one["status"] = {"gpus": {"setting": setting}}
     world.queues["web"]["metadata"]["labels"] = {SHARD_LABEL: "b"}
@@ -218,6 +219,7 @@ def test_gpus_count_by_the_setting_that_the_queues_agree_on(world, tmp_path, wri
         ended = dra("jobs", "--state", "running", "--kubeconfig", str(server.kubeconfig(tmp_path)), *words)
 
     assert [one["devices"] for one in json.loads(ended.out)] == [devices]
+    assert [warning in line for line in ended.err.splitlines() if "DRA_GPU" in line] == [True] * bool(warning)
 
 
 def test_the_list_of_devices_follows_that_setting_too(world, tmp_path):

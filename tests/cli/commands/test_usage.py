@@ -188,3 +188,12 @@ def test_a_job_has_the_model_that_it_asked_for_and_by_default_the_default_queue(
         "queue,user,job,gpuHours,since,until,model",
         f"default-queue,ann,ann/a,2,2026-03-01,2026-03-01,{model}",
     ]
+
+
+def test_a_bill_chooses_its_notes_by_their_kind_whatever_words_they_quote(tmp_path):
+    (table := tmp_path / "jobs.csv").write_text("submit,x --backlog,gpus,cpu\n2026-03-01,3600,2,1\n2026-03-01,60,0,1\n")
+
+    notes = dra("usage", "--jobs", str(table), "--column", "duration=x --backlog", "-o", "csv").err
+
+    assert "read as seconds" in notes
+    assert "without GPUs" not in notes

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from dra_cli.commands.command import DONE
 from dra_cli.reports.device_usage import UsagePeriod, hours_of, subtree_filter, today_of
 from dra_cli.simulation.job_tables.read_table import read_job_table
-from dra_cli.simulation.job_tables.rows import JobRow
+from dra_cli.simulation.job_tables.rows import JobRow, ReplayNote
 from dra_cli.sources.snapshots import snapshots
 from dra_cli.terminal.label_selectors import parse_selector
 from dra_cli.terminal.output import Table, chosen_format, emit, some_of, write_csv
@@ -32,8 +32,6 @@ _ASKED = "Each job counts with all its GPUs for its whole run time. Partitions c
 _MODEL_ASKED = "The model is the one that a job asked for: its GPU type, node selector, flavors or DeviceClass."
 _MODEL_KEY = re.compile(r"(?<!cpu-)\b(product(-name)?|model|accelerator|gpu-(name|type))$")
 """Finds the node labels of NVIDIA, AMD and the clouds that name a model, and the likes of them."""
-_REPLAY_FLAGS = ("--backlog", "--gpu-jobs-only")
-"""A note that names one is about jobs without GPU hours."""
 
 
 class _Bill(NamedTuple):
@@ -75,7 +73,7 @@ def _of_jobs(arguments: argparse.Namespace) -> _Bill:
         names = {"queue": queue, "user": one.user_or_namespace, "job": one.name, "model": _model_of(one)}
         seconds = min(start + one.duration, until + DAY) - max(start, since)
         sums[tuple(names[field] for field in arguments.by)] += one.gpus * max(seconds, 0)
-    notes = [_ASKED, *(one for one in table.notes if not any(flag in one for flag in _REPLAY_FLAGS))]
+    notes = [_ASKED, *(one for one in table.notes if not isinstance(one, ReplayNote))]
     if "model" in arguments.by:
         notes.append(_MODEL_ASKED)
     if not any(one.gpus for one in table.rows):

@@ -17,7 +17,7 @@ from dra_cli.simulation.job_tables.csv_and_sacct import SharesPerGpu, sheet_jobs
 from dra_cli.simulation.job_tables.jobs_of_a_dump import finished_jobs
 from dra_cli.simulation.job_tables.number_cells import DECIMALS
 from dra_cli.simulation.job_tables.public_traces import PHILLY_LOG, philly_jobs
-from dra_cli.simulation.job_tables.rows import DAY, JobRow, JobTable
+from dra_cli.simulation.job_tables.rows import DAY, JobRow, JobTable, ReplayNote
 from dra_cli.simulation.job_tables.sheet import SACCT, JobSheet
 from dra_cli.simulation.job_tables.workbooks import workbook_sheet
 from dra_cli.terminal.output import counted, span_text
@@ -85,10 +85,10 @@ def _with_backlog(table: JobTable, seconds: float | None) -> JobTable:
     jobs += f" (longest wait so far: {span_text(longest)})" if longest >= 1 else ""
     if seconds is None:
         note = f"left out: {jobs}. All waits shown are too low for that; --backlog 2h plays them with that run time"
-        return replace(table, notes=(*table.notes, note))
+        return replace(table, notes=(*table.notes, ReplayNote(note)))
     note = f"{jobs}: the replays give them the run time of --backlog, and the observed figures lack them"
     played = (replace(one, duration=min(seconds, one.time_limit or seconds)) for one in table.backlog)
-    return replace(table, rows=(*table.rows, *played), notes=(*table.notes, note))
+    return replace(table, rows=(*table.rows, *played), notes=(*table.notes, ReplayNote(note)))
 
 
 def _notes(rows: Sequence[JobRow]) -> Iterator[str]:
@@ -96,7 +96,7 @@ def _notes(rows: Sequence[JobRow]) -> Iterator[str]:
         yield "no job asks for a GPU"
     elif count := sum(1 for row in rows if not row.gpus and (row.cpu or row.memory)):
         advice = "if such jobs ran on other nodes, pass --gpu-jobs-only"
-        yield f"{counted(count, 'job')} without GPUs may fill the CPUs and memory of GPU nodes: {advice}"
+        yield ReplayNote(f"{counted(count, 'job')} without GPUs may fill the CPUs and memory of GPU nodes: {advice}")
     rest = rows[max(len(rows) // _EARLY_PART, 1) :]
     if rest[1:] and (early := rest[0].submit - rows[0].submit) > max(rest[-1].submit - rest[0].submit, DAY):
         yield f"{rows[0].place} arrives {early / DAY:,.1f} days before most jobs: the time between lowers the use"

@@ -78,6 +78,12 @@ class JobRow(msgspec.Struct, frozen=True, kw_only=True):
         return self.user or self.name.rpartition("/")[0]
 
 
+class ReplayNote(str):
+    """A note about jobs without GPU hours. It matters to a replay, and a bill leaves it out."""
+
+    __slots__ = ()
+
+
 class JobTable(msgspec.Struct, frozen=True, kw_only=True):
     """The jobs of one file, in the order of their arrival. `notes` say what was left out or assumed."""
 
