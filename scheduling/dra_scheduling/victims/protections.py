@@ -131,7 +131,7 @@ class Protections:
             return "in a gang with guests"
         if self._rights.must_move(unit) and (why := self.pin(unit)):
             return why
-        of_job = (of_members and of_members[0]) or self._minimum(unit) or self._min_runtime(unit) or self._backoff(unit)
+        of_job = (of_members and of_members[0]) or self._minimum(unit) or self._min_runtime(unit) or self._spared(unit)
         why = of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
         return why or (self._service(unit) if self._has_services else "")
 
@@ -155,7 +155,7 @@ class Protections:
         is_pinned = self._lasts(max(stays_until(one.pod) for one in unit.occupants))
         return f"annotated with {DO_NOT_DISRUPT}" if is_pinned else ""
 
-    def _backoff(self, unit: Unit) -> str:
+    def _spared(self, unit: Unit) -> str:
         until = self._backoff.spared_until(one.pod for one in unit.occupants) if self._backoff else 0.0
         return spared_message(until) if until and self._lasts(until) else ""
 
