@@ -108,7 +108,13 @@ class Grants:
         # A replica that is coming may get quota, or borrow.
         fixed = [one for one in coming if self.is_fixed(one.gang.workload)]
         rooms = dict.fromkeys(room - quotas.used(pool, one) for one in (coming, fixed))
-        return [choice for one in rooms for choice in self._choices(self._claims(quotas).get(pool, []), one)]
+        claims = self._claims(quotas).get(pool, [])
+        found = [choice for one in rooms for choice in self._choices(claims, one)]
+        # A minimum that was granted may keep its quota although that has been lowered.
+        if kept := frozenset(one for one in claims if not one.pods and one in self._granted):
+            rest, used = [one for one in claims if one not in kept], sum(one.gpus for one in kept)
+            found += [kept | choice for one in rooms if used > one for choice in self._choices(rest, 0)]
+        return found
 
     def _covers(self, quotas: Quotas, raised: Claim) -> bool:
         return all(raised.gpus <= quotas.most[one] for one in quotas.pools(raised.gang.workload))
