@@ -36,7 +36,7 @@ from dra_scheduling.charges.queue_sums import (
 from dra_scheduling.charges.restricted_nodes import passes
 from dra_scheduling.charges.rollout_quota import RolloutQuota
 from dra_scheduling.extended_resources.class_index import ClassIndex
-from dra_scheduling.jobs.job import GUEST_QUEUE
+from dra_scheduling.jobs.job import GUEST_QUEUE, Job
 from dra_scheduling.jobs.members.rollouts import RolloutRole
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
@@ -242,9 +242,9 @@ class QueueLimits:
         choice = ModelChoice(tuple(closed.items()), tuple(within), tuple(borrowed), self._sources.classes)
         return (found or Headroom((), measure))._replace(choice=choice)
 
-    def has_ceiling(self, pod: Pod) -> bool:
+    def has_ceiling(self, pod: Pod, job: Job | None = None) -> bool:
         """Whether a limit, or a quota for non-preemptible pods, may apply to the pod."""
-        job, tree = self._sources.jobs.job_of(pod), self._sources.tree
+        job, tree = job or self._sources.jobs.job_of(pod), self._sources.tree
         if job.is_guest:
             is_firm = tree.has_remainder and self._sources.jobs.remainder.is_never_reclaimed(pod, job)
             return is_firm and not is_system_pod(pod)
@@ -413,9 +413,9 @@ class QueueLimits:
         sources, claims = self._sources, self._sources.claims
         if not sources.tree or sources.placements.pods.get(pod.key) is not pod:
             return False
-        if sources.placements.takes_room(pod.metadata.uid) or self.has_ceiling(pod):
+        if sources.placements.takes_room(pod.metadata.uid) or self.has_ceiling(pod, job := sources.jobs.job_of(pod)):
             return False
-        return sources.tree.refusal(sources.jobs.job_of(pod).queue) is None and not any(
+        return sources.tree.refusal(job.queue) is None and not any(
             claims.held_allocation(key) or labelled_queue(claims.get(key)) for key in claim_keys(pod).values()
         )
 

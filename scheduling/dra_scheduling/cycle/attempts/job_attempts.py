@@ -212,7 +212,8 @@ class JobAttempts:
         is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
         attempt: Callable[[Pod, dict[str, Outcome], float], int] = self._attempt
         if self.cluster.queues and self._preemption.settings.mode is EvictionMode.ON:
-            attempt = partial(self._after_reclaimers, ReadyReclaimers(self.cluster, self._order, outcomes, now))
+            ready = ReadyReclaimers(self.cluster, self._order, outcomes, now)
+            attempt = partial(self._after_reclaimers, ready) if ready.may_matter else attempt
         with closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:
                 uid = pod.metadata.uid

@@ -46,6 +46,11 @@ class ReadyReclaimers:
         self._queues: dict[tuple[str, bool], list[str]] = {}
         """By resource, and whether only quotas count, the queues that may still have a job within their share."""
 
+    @property
+    def may_matter(self) -> bool:
+        """Whether any place could be reclaimed by a job of this run."""
+        return bool(self._table.contended or self._table.tree.models)
+
     def around(self, search: PlaceSearch) -> PlaceSearch:
         """Return a search that raises `ReclaimerFirstError` for a place that would be reclaimed."""
         return _Unclaimed(self, search)
@@ -75,7 +80,7 @@ class ReadyReclaimers:
         table = self._table
         if table.tree.models:
             return True
-        if not (table.contended and self._order.has_others_than(queue)):
+        if not self._order.has_others_than(queue):
             return False
         leaf, demand = table.tree.leaf(queue), self._cluster.charges.demand(one.pod for one in placed)
         return bool(table.above_share(leaf, demand, table.deserved(leaf)))

@@ -93,7 +93,7 @@ class JobLookup:
 
     def job_of(self, pod: Pod) -> Job:
         """Return the job of any pod."""
-        job = self.group_of(pod) or self._lone_job(pod)
+        job = (self._memberships and self.group_of(pod)) or self._lone_job(pod)
         if not (pod.spec.node_name and self._has_queues):
             return job
         return as_bound(self.remainder.applied_to(job, pod) if job.borrows_by_default else job, pod)

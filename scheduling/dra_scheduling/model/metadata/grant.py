@@ -28,6 +28,8 @@ class Grant(NamedTuple):
     """From when its service had been running, if it was."""
 
     def __str__(self) -> str:
+        if not (self.serves or self.above or self.since):
+            return self.preemptibility
         above, since = self.above and f"above={self.above}", self.since and f"since={self.since}"
         return " ".join(word for word in (self.preemptibility, self.serves and _SERVES, above, since) if word)
 

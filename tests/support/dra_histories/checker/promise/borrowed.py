@@ -20,7 +20,6 @@ class Borrowed:
     """A set may leave if nothing protects its pods, and each pool is above its quota until its last job goes.
 
     If the pools must `keep_quotas`, none may end below its own. The `spared` pods are not tried.
-    A pod that `is_unsure` takes room, but does not lift its pool above the quota.
     """
 
     def __init__(
@@ -32,11 +31,9 @@ class Borrowed:
         *,
         keep_quotas: bool = False,
         spared: Callable[[Member], bool] = lambda _: False,
-        is_unsure: Callable[[Member], bool] = lambda _: False,
     ) -> None:
         self._books, self._quotas, self._grants, self._room = books, quotas, grants, room
         self._keep_quotas, self._spared, self._job = keep_quotas, spared, room.ask.job
-        self._is_unsure = is_unsure
         self._running = [one for one in books.pods.values() if one.runs and one not in room.leaving]
         self._own_pools = quotas.pools(self._job)
 
@@ -117,7 +114,8 @@ class Borrowed:
 
     def _can_spare(self, pool: str, wanted: list[Member], left: list[Member]) -> bool:
         quotas = self._quotas
-        after = quotas.used(pool, (one for one in left if not self._is_unsure(one)))
+        # A pod that starts at this moment may have been placed after the decision that is compared.
+        after = quotas.used(pool, (one for one in left if not self._keep_quotas or one.bound_at < self._books.now))
         if after >= quotas.most[pool]:
             return True
         lost = Counter(one.gang for one in wanted if pool in quotas.pools(one.gang.workload))

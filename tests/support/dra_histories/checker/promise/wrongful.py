@@ -1,7 +1,7 @@
 """Finds the evictions of one moment that break the promise, in the cluster as it was before them."""
 
 from collections.abc import Callable, Iterable, Iterator
-from functools import cached_property, partial
+from functools import cached_property
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask
@@ -200,9 +200,7 @@ class Decision:
         room = room_behind_earlier_jobs(books, quotas, self._ask, self._own, self._others)
         if room:
             room.ask = self._ask._replace(sizes=[*self._ask.sizes, *self._for_others])
-        ways = partial(Borrowed, books, quotas, self._wrongs.grants, keep_quotas=True, spared=spared)
-        # A pod that starts at this moment may have been placed after the decision.
-        return room and ways(room, is_unsure=lambda pod: pod.bound_at == books.now).victims()
+        return room and Borrowed(books, quotas, self._wrongs.grants, room, keep_quotas=True, spared=spared).victims()
 
     def _would_pass_on(self, pod: Member, fallen: list[Member]) -> bool:
         """Whether the pod's replacement could take the place of one that has gone, by their queue's own priorities."""
