@@ -96,36 +96,37 @@ class Occupant:
         self.job = job = _as_running(cluster, job) if hold is None else job
         state = _state_of(cluster, pod) if hold is None else OccupantState.RUNNING
         is_running = state is OccupantState.RUNNING and hold is None
-        is_overrun, protection = cluster.run_limits.is_over(pod, job), cluster.charges.protection.reason(pod, job)
+        key, protected = pod.key, cluster.charges.protection
+        is_overrun, protection = cluster.run_limits.is_over(pod, job), protected.reason(pod, job)
         self.attributes = VictimAttributes(
             state,
             job.queue,
             job.priority,
-            cluster.charges.protection.is_preemptible(pod.key, job),
+            protected.is_preemptible(key, job),
             bool(job.preemptibility),
             protection is not Protection.NONE and is_infrastructure(pod),
             job.manager,
             job.immunity,
             is_cpu_pod(pod),
             job.names_priority,
-            is_in_quota=pod.key in cluster.charges.protection.in_quota,
+            is_in_quota=key in protected.in_quota,
             harm=harm_of(cluster.jobs, pod, job) if is_running else Harm.RESTART,
             is_overrun=is_overrun,
-            is_exchangeable=is_running and not is_overrun and pod.key in cluster.charges.protection.exchangeable,
+            is_exchangeable=is_running and not is_overrun and key in protected.exchangeable,
             protection=protection,
             is_placeholder=job.is_placeholder,
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
         """False for a pod that is only grouped by its owner, which ranks like a lone pod."""
-        self.is_placed_member = self.is_grouped and self.attributes.state >= OccupantState.RUNNING
+        self.is_placed_member = self.is_grouped and state >= OccupantState.RUNNING
         """Whether it counts towards the minimum of a group."""
-        self.is_leaving = self.attributes.state is OccupantState.LEAVING
+        self.is_leaving = state is OccupantState.LEAVING
         """Whether it goes in any case."""
         self.is_evicted_singly = job.is_evicted_singly
         self.leaf = (hold.subgroup if hold else cluster.jobs.leaf_of(job, pod)) if job.root.children else ""
         self.started = seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
-        self.is_starting = not (pod.status.start_time or hold or self.attributes.state is OccupantState.NOMINATED)
+        self.is_starting = not (pod.status.start_time or hold or state is OccupantState.NOMINATED)
         """Whether it has its node, and kubelet has not reported its start. `started` is its creation until then."""
         self.overdue_at = inf if hold else outlives_estimate_at(cluster.jobs, pod)
         self.is_outdated = hold is not None

@@ -197,8 +197,9 @@ class RoomBound:
         free = self._free.get(occupant.node)
         if free is not None:
             gain = occupant.gain
-            for name in free:
-                free[name] += sign * gain.get(name, 0)
+            for name, amount in gain.items():
+                if name in free:
+                    free[name] += sign * amount
             if (freed := self._freed.get(occupant.node)) is not None:
                 for name, amount in self.gap_gain(occupant).items():
                     freed[name] = freed.get(name, 0) + sign * amount

@@ -5,9 +5,10 @@ to free what the job lacks, and the least work that this loses. A member of a ga
 """
 
 import heapq
+from collections import defaultdict
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from itertools import groupby, islice
+from itertools import islice
 from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
 
@@ -312,13 +313,18 @@ class Candidates:
     def _least_cost(self, nodes: Domain) -> Cost | Refusal:
         self._check()
         bound, tiers = RoomBound(self._rooms[0], nodes), self._tiers
-        pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.attributes])
+        by_tier: dict[Tier, list[Occupant]] = defaultdict(list)
+        for node in bound.nodes:
+            for one in self._occupants.on[node]:
+                if (tier := tiers.get(one.attributes)) is not None:
+                    by_tier[tier].append(one)
+        groups = sorted(by_tier.items())
         if bound.is_met:
+            pods = [one for _, some in groups for one in some]
             return least_of([*([self._costs.of_any(pods)] if pods else ()), *self._first_remote])
         paid: list[Occupant] = []
-        for tier, group in groupby(pods, key=lambda one: tiers[one.attributes]):
+        for tier, some in groups:
             self._check()
-            some = list(group)
             bound.release(some)
             paid += some if tier != FREE else ()
             if bound.slots >= bound.count:
