@@ -11,7 +11,7 @@ from math import inf
 from typing import NamedTuple
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.gangs.node_counts import NodeCounts, pods_within
+from dra_scheduling.gangs.node_counts import DEVICES, NodeCounts, pods_within
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.run_times import end_of, endless_from, run_time_of, start_of
 from dra_scheduling.nodeclaims.termination import MIRROR
@@ -60,7 +60,7 @@ class _KeptSlots(NamedTuple):
 
 
 class DrainedDevices(NamedTuple):
-    """The DRA devices of a node that are kept whole, and the `amounts` of its device plugins."""
+    """The DRA devices of a node that are kept whole, and the `amounts` of its other resources."""
 
     names: Sequence[str]
     amounts: Mapping[str, int]
@@ -252,16 +252,29 @@ class RoomTimes:
         return _leaving(map(self._end_if_lent, occupants))
 
     def uncertain_nodes(self, room: FreeRoom) -> Iterator[str]:
-        """Yield the nodes where, by counting, other devices could replace those of an awaited pod of unknown end."""
-        for node, awaited in room.awaited.items():
-            unknown = [one.occupant for one in awaited if one.time == inf and one.occupant.size]
-            if not (unknown and room.pods[node]) or (counts := self._counts.get(node)) is None:
-                continue
-            gains = [one.occupant.gain for one in self.ends_on(node)]
-            most = {name: free + sum(one.get(name, 0) for one in gains) for name, free in counts.free.items()}
-            beside = ({name: free - one.gain.get(name, 0) for name, free in most.items()} for one in unknown)
-            if any(pods_within(counts.need, free) >= room.pods[node] for free in beside):
-                yield node
+        """Yield the nodes that have `uncertain_resources`."""
+        return (node for node in room.awaited if self.uncertain_resources(room, node))
+
+    def uncertain_resources(self, room: FreeRoom, node: str) -> set[str]:
+        """Return what the job awaits of pods with unknown ends, although by counting other pods could free it.
+
+        Devices of any kind are `DEVICES`. Whether the job lacks those is not known by counting.
+        """
+        unknown, pods = [one.occupant for one in room.awaited[node] if one.time == inf], room.pods[node]
+        if not (unknown and pods) or (counts := self._counts.get(node)) is None:
+            return set()
+        gains = [one.occupant.gain for one in self.ends_on(node)]
+        most = {name: free + sum(one.get(name, 0) for one in gains) for name, free in counts.free.items()}
+        # What is free once those pods have ended that the job needs gone in any case.
+        certain, replaceable = Counter(counts.free), []
+        for one in unknown:
+            if pods_within(counts.need, {name: free - one.gain.get(name, 0) for name, free in most.items()}) < pods:
+                certain.update(one.gain)
+            else:
+                replaceable.append(one)
+        lacking = (name for name, need in counts.need.items() if need * pods > certain[name])
+        found = {name for name in lacking if any(one.gain.get(name) for one in replaceable)}
+        return found | {DEVICES} if any(one.size for one in replaceable) else found
 
     def stays(self, one: Occupant) -> bool:
         """Whether an occupant is not expected to leave by itself."""

@@ -1,4 +1,4 @@
-"""The devices that a job reserves besides its own, while nobody knows which will be free first.
+"""The devices, CPUs and memory that a job reserves besides its own, while nobody knows which will be free first.
 
 If they were left over, overlapping small pods could keep them busy for as long as the job awaits an older pod.
 """
@@ -15,6 +15,7 @@ from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_needs import ExtendedNeed
+from dra_scheduling.gangs.node_counts import DEVICES
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.node_state import NodeState, charge_of
 from dra_scheduling.victims.preemptor import Preemptor
@@ -25,14 +26,18 @@ from dra_scheduling.victims.search.trials import Trials
 def devices_to_drain(
     cluster: Cluster, preemptor: Preemptor, times: RoomTimes, room: FreeRoom
 ) -> dict[str, DrainedDevices]:
-    """Return, by node, all devices of the kinds that the job lacks there, except those of pods that stay."""
+    """Return, by node, all of each resource that the job lacks there, except the devices of pods that stay."""
     found = {}
-    for node in times.uncertain_nodes(room):
+    for node in room.awaited:
+        if not (uncertain := times.uncertain_resources(room, node)):
+            continue
         state, placed = cluster.nodes[node], [one for one in room.assignments if one.node == node]
         asked = sum((Counter(charge_of(one.pod, one.of_node).amounts) for one in placed), Counter[str]())
-        of_plugins = (name for name in asked if name in state.offered and is_extended_name(name))
-        amounts = {name: state.allocatable[name] for name in of_plugins if asked[name] > state.free.get(name, 0)}
-        lacking = list(_lacking(cluster, preemptor, state, placed))
+        short = (name for name in asked if name in state.offered and asked[name] > state.free.get(name, 0))
+        amounts = {
+            one: state.allocatable[one] for one in short if (DEVICES if is_extended_name(one) else one) in uncertain
+        }
+        lacking = list(_lacking(cluster, preemptor, state, placed)) if DEVICES in uncertain else []
         names = _usable_later(cluster, preemptor, times, state, lacking) if lacking else []
         if names or amounts:
             found[node] = DrainedDevices(names, amounts)

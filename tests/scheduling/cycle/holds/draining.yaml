@@ -1,4 +1,4 @@
-# Devices beside an awaited pod whose end is unknown. The words are those of reservations.yaml.
+# Devices, CPUs and memory beside an awaited pod whose end is unknown. The words are those of reservations.yaml.
 
 overlapping shares do not keep a card from the job:
   nodes: &node {a: {cpu: 8}}
@@ -85,3 +85,33 @@ a plugin's GPUs are drained from when the awaited end is unknown until it is kno
     - {wait: 60}
     - {<<: *kept, add: {pods: {next: {gpus: 1, by: plugin}}}}
     - {change: {pods: {old: {<<: *two, takes: 600}}}, started: {next: a}}
+
+overlapping pods do not keep the CPUs from the job:
+  nodes: &plain {a: {gpus: 2, cpu: 8, memory: 8Gi}}
+  pods: &beside-old {old: &long {cpu: 4, runs: a, started: 60}, p1: {cpu: 2, runs: a, started: 30}, p2: {cpu: 2, runs: a, started: 0}, big: {gpus: 1, cpu: 4}}
+  steps:
+    - *reserves
+    - {<<: *kept, end: [p1], add: {pods: {next: {cpu: 2}}}}
+    - {end: [p2], started: {big: a}}
+
+nor the memory, while the CPUs that it does not lack are left over:
+  nodes: *plain
+  pods:
+    old: {memory: 4Gi, cpu: 1, runs: a, started: 60}
+    p1: {memory: 2Gi, runs: a, started: 30}
+    p2: {memory: 2Gi, runs: a, started: 0}
+    big: {gpus: 1, cpu: 1, memory: 4Gi}
+  steps:
+    - *reserves
+    - {<<: *kept, end: [p1], add: {pods: {next: {memory: 2Gi}, lean: {cpu: 2}}}, started: {lean: a}}
+    - {end: [p2], started: {big: a}}
+
+CPUs are not drained if the awaited end is known:
+  nodes: *plain
+  pods: {<<: *beside-old, old: {<<: *long, limit: 60}}
+  steps: [*reserves, {<<: *joins, end: [p1], add: {pods: {next: {cpu: 2}}}}]
+
+nor if the job needs those of the awaited pod in any case:
+  nodes: *plain
+  pods: {old: {<<: *long, cpu: 5}, big: {gpus: 1, cpu: 4}}
+  steps: [*reserves, {<<: *joins, add: {pods: {next: {cpu: 2}}}}]

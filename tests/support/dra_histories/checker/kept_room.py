@@ -87,8 +87,10 @@ class KeptRoom:
         return not is_outside and victim.queue != holder.job.queue and self._books.is_preemptible(victim)
 
     def _most_taken(self, holder: Ask, node: str) -> float:
-        """Return the most GPUs that the holder could take of a node; all of it, if both need many CPUs."""
-        if holder.job.cpus and self._ask.job.cpus:
+        """Return the most GPUs that the holder could take of a node; all of it, if they may compete for CPUs."""
+        # While nobody knows which pod frees them first, a holder leaves over no CPUs at all.
+        there = [one for one in self._staying if one.node == node and one.gang.workload.cpus]
+        if holder.job.cpus and (self._ask.job.cpus or there[1:]):
             return inf
         sizes, room = [ceil(one) for one in holder.sizes if one], self._books.nodes.get(node)
         if room is None or len({*sizes}) != 1:
