@@ -102,6 +102,9 @@ class Holder(NamedTuple):
     since: float
     only_waits: bool
     """Whether it may not evict, although others may."""
+    priority: int = 0
+    queued_at: float = inf
+    """Its time in line. That is before `since` if it has lost its pods, and waits again."""
 
 
 def job_rank(
@@ -229,7 +232,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         """After so long a refused job is overdue. It is negative if no job reserves."""
         self._is_waived = False
         self._ranks: dict[Hashable, JobRank] = {}
-        self._arrivals: dict[_Key, str] = {}
+        self._arrivals: dict[_Key, tuple[str, str]] = {}
         self._revisions: object = None
         self._overruns: tuple[float | None, list[Hold]] = None, []
         """The holds that await an overrun, and when they were found."""
@@ -431,6 +434,8 @@ class ReservedNodes(ClockReader, OldReservedNodes):
             demand=whole_amounts(terms.demand),
             since=seconds_of(self._arrival(holder)),
             only_waits=self._only_waits(holder),
+            priority=terms.priority,
+            queued_at=seconds_of(self._arrivals_of(holder)[1]),
         )
         return self.is_owed_at(self.now, job, pod, rank, since, other)
 
@@ -446,11 +451,14 @@ class ReservedNodes(ClockReader, OldReservedNodes):
             return holder.rank.takes_remainder
         if holder.only_waits and self.may_preempt(pod):
             return True
+        own, other = min(since, seconds_of(self.sources.jobs.queued_at(pod))), min(holder.since, holder.queued_at)
         if job.queue == holder.queue:
-            # The job that reserves is the first in its queue's order.
+            # The job that reserves is the first in its queue's order, unless an earlier one has come back since.
+            if own < other <= since and job.priority == holder.priority and job.queue not in self.sources.tree.sharing:
+                return True
             is_held_back = now < since + HELD_BACK_SECONDS and self._is_starved(holder, now)
             return rank.is_owed_room_of(holder.rank) and not is_held_back
-        return rank.is_owed_room_of(holder.rank) or since < holder.since
+        return rank.is_owed_room_of(holder.rank) or own < other
 
     def _is_starved(self, holder: Holder, now: float) -> bool:
         """Whether the job has waited long, although its queue's quota and all limits are large enough for it."""
@@ -474,12 +482,16 @@ class ReservedNodes(ClockReader, OldReservedNodes):
 
     def _arrival(self, waiting: _Key | Pod) -> str:
         """Return when a pod was created, or the oldest pod that a job waits for."""
-        if isinstance(waiting, Pod):
-            return waiting.metadata.creation_timestamp
-        if waiting not in self._arrivals:
-            members = self.sources.jobs.members(Job(key=JobKey(*waiting)))
-            self._arrivals[waiting] = min((self._arrival(one) for one in members if not one.spec.node_name), default="")
-        return self._arrivals[waiting]
+        return waiting.metadata.creation_timestamp if isinstance(waiting, Pod) else self._arrivals_of(waiting)[0]
+
+    def _arrivals_of(self, job: _Key) -> tuple[str, str]:
+        """Return when the oldest pod that a job waits for was created, and its time in line."""
+        if job not in self._arrivals:
+            jobs = self.sources.jobs
+            waiting = (one for one in jobs.members(Job(key=JobKey(*job))) if not one.spec.node_name)
+            first = min(waiting, key=self._arrival, default=None)
+            self._arrivals[job] = ("", "") if first is None else (self._arrival(first), jobs.queued_at(first))
+        return self._arrivals[job]
 
     def wins_tie(self, job: Job, pod: Pod, holder: _Key) -> bool:
         """Whether the pod is of a replica that fits the quota, and could preempt the holder once that has started."""

@@ -235,7 +235,8 @@ class JobOrder:
     def _plain_rank(self, head: _Head) -> tuple[bool, SortKey]:
         """Return the rank of a pod by its own priority: a guest does not get the default class of queued jobs."""
         key, entry = head[0], self._queue[head[1]]
-        return not key.is_repair, sort_key_of(entry.pod, None if key.is_unplanned else key.place, entry.arrived)
+        place, queued_at = None if key.is_unplanned else key.place, self._cluster.jobs.queued_at(entry.pod)
+        return not key.is_repair, sort_key_of(entry.pod, place, entry.arrived, queued_at)
 
 
 def in_job_order(cluster: Cluster, pods: Iterable[Pod], decided: Container[str] = ()) -> Iterator[Pod]:

@@ -138,7 +138,7 @@ class PendingPods(LoopPart, OldPendingPods):
         if before is not self._sharing and (changed := {queue for queue, _ in before.items() ^ self._sharing.items()}):
             uids = [pod.metadata.uid for pod in cluster.pending() if cluster.jobs.job_of(pod).queue in changed]
             for pod in self.queue.pop_these(uids):
-                self.queue.push_or_update(pod, now, *self._tenant_of(pod))
+                self.queue.push_or_update(pod, now, *self._line_of(pod))
 
     def observe_event(self, event: Event, now: float) -> None:
         """Follow the writes of decisions about pods."""
@@ -165,7 +165,7 @@ class PendingPods(LoopPart, OldPendingPods):
         """Put the pod where its outcome says."""
         self.queue.done(outcome, now)
         if (entry := self.queue.entry(outcome.pod)) is not None:
-            self.queue.assign(entry, *self._tenant_of(entry.pod))
+            self.queue.assign(entry, *self._line_of(entry.pod))
         if isinstance(outcome, Assignment):
             self.begin_write(outcome.pod.metadata.uid)
 
@@ -216,6 +216,11 @@ class PendingPods(LoopPart, OldPendingPods):
         if not self._cluster.journal.is_open:
             self._rolled_out[service] = None
 
+    def _line_of(self, pod: Pod) -> tuple[str, int, str]:
+        """Return the pod's tenant, its job's priority, and the `queued_at` of its entry."""
+        queued_at = self._cluster.jobs.queued_at(pod)
+        return *self._tenant_of(pod), "" if queued_at == pod.metadata.creation_timestamp else queued_at
+
     def _tenant_of(self, pod: Pod) -> tuple[str, int]:
         """Return the pod's tenant and its job's priority. One that running or evicted pods wait for has none."""
         cluster, job = self._cluster, self._cluster.jobs.job_of(pod)
@@ -255,7 +260,7 @@ class PendingPods(LoopPart, OldPendingPods):
         if pod is None:
             return
         if self._cluster.is_pending(pod):
-            self.queue.push_or_update(pod, now, *self._tenant_of(pod))
+            self.queue.push_or_update(pod, now, *self._line_of(pod))
         elif pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting:
             self.forget(pod.metadata.uid)
         else:

@@ -104,6 +104,8 @@ class QueueEntry(msgspec.Struct, kw_only=True, metaclass=OldKeywords):
     """Its queue or namespace; empty for a pod that is never rate limited."""
     priority: int = 0
     """That of its job."""
+    queued_at: str = ""
+    """Its time in line, if that is not the creation of the pod."""
 
     @property
     def uid(self) -> str:
@@ -113,7 +115,7 @@ class QueueEntry(msgspec.Struct, kw_only=True, metaclass=OldKeywords):
     @property
     def turn(self) -> SortKey:
         """Its place among those that are ready."""
-        return sort_key_of(self.pod, self.place if self.is_nominated else None, self.arrived)
+        return sort_key_of(self.pod, self.place if self.is_nominated else None, self.arrived, self.queued_at)
 
 
 class RateLimitState(Value, frozen=True, kw_only=True):

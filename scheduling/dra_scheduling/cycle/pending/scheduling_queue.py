@@ -138,7 +138,7 @@ class SchedulingQueue(OldSchedulingQueue):
         """Return those of the pods that are in the queue."""
         return [entry.pod for entry in filter(None, map(self._entries.get, uids))]
 
-    def push_or_update(self, pod: Pod, now: float, tenant: str = "", priority: int = 0) -> None:
+    def push_or_update(self, pod: Pod, now: float, tenant: str = "", priority: int = 0, queued_at: str = "") -> None:
         """Take note of a pending pod. It is ready unless it is known and has not changed in what a decision reads."""
         uid = pod.metadata.uid
         entry = self._entries.get(uid)
@@ -156,15 +156,15 @@ class SchedulingQueue(OldSchedulingQueue):
             entry.tries = 0
             self._single_out(entry)
         if entry.state is not EntryState.PACED:
-            self.assign(entry, tenant, priority)
+            self.assign(entry, tenant, priority, queued_at)
         self._make_ready(entry, now)
 
-    def assign(self, entry: QueueEntry, tenant: str, priority: int) -> None:
-        """Set the tenant of a pod that is not rate limited, and the priority of its job."""
+    def assign(self, entry: QueueEntry, tenant: str, priority: int, queued_at: str = "") -> None:
+        """Set the tenant of a pod that is not rate limited, and the priority and time in line of its job."""
         if tenant != entry.tenant:
             self.rate_limiter.count(entry.tenant, -1)
             self.rate_limiter.count(tenant, 1)
-        entry.tenant, entry.priority = tenant, priority
+        entry.tenant, entry.priority, entry.queued_at = tenant, priority, queued_at
         if self._lines:
             self._lines.update(entry.uid)
 

@@ -13,7 +13,7 @@ from dra_scheduling.jobs.members.membership import LAST_TASK, task_order
 from dra_scheduling.model.pods import Pod, Rank
 
 Age = tuple[str, float]
-"""The creation time, which has only whole seconds, and when the pod entered the queue."""
+"""The time of `JobIndex.queued_at`, which has only whole seconds, and when the pod entered the queue."""
 SortKey = tuple[int, bool, int, Age, Rank]
 """Priority, whether no node was made for the pod, its place in the plan of that node, its age and its rank."""
 NO_QUEUE = ""
@@ -49,13 +49,14 @@ class JobSortKey(NamedTuple):
         return -self.negated_priority > REPAIR_PRIORITY // 2
 
 
-def sort_key_of(pod: Pod, place: int | None, arrived: float) -> SortKey:
+def sort_key_of(pod: Pod, place: int | None, arrived: float, queued_at: str = "") -> SortKey:
     """Return the pod's sort key. `place` is its position in the plan of a node that was made for it, None without one.
 
     Of one priority those come first for which a node was made, in the order of their plan: in another order one pod
     might take the device that only serves the next, and other pods would take the room that the node was made for.
     """
-    return (-pod.spec.priority, place is None, place or 0, (pod.metadata.creation_timestamp, arrived), pod.rank)
+    age = queued_at or pod.metadata.creation_timestamp, arrived
+    return (-pod.spec.priority, place is None, place or 0, age, pod.rank)
 
 
 def sorted_pods(cluster: Cluster, pods: Iterable[Pod], arrival: Callable[[Pod], float] = lambda _: 0.0) -> list[Pod]:
@@ -84,7 +85,7 @@ class JobPositions:
         # Without Queues, pods that merely have the same owner keep the order that kube-scheduler gives them.
         if not job.is_gang and (not has_queues or cluster.jobs.group_of(pod) is None):
             fullness, rank, task = Fullness.BELOW_MINIMUM, own, LAST_TASK
-            age = (pod.metadata.creation_timestamp, arrived)
+            age = (cluster.jobs.queued_at(pod), arrived)
         else:
             missing, rank, task = self._missing_of(job), job.rank, task_order(pod)
             # A driver alone does no work, so its first executor counts towards the minimum.
@@ -97,7 +98,7 @@ class JobPositions:
                 age = self._age_of(job)
             else:
                 # A task priority goes before the order in which the members arrived.
-                age = (job.created, arrived if task == LAST_TASK else 0.0)
+                age = (min(job.created, cluster.jobs.queued_at(pod)), arrived if task == LAST_TASK else 0.0)
             if self._repairs(job, pod):
                 queue, priority = NO_QUEUE, priority + REPAIR_PRIORITY
         return JobSortKey(queue, -priority, place is None, place or 0, fullness, age, rank, task, own)
@@ -132,9 +133,10 @@ class JobPositions:
         As in kube-scheduler, the creation of a group of Kubernetes does not count. As in KAI, that of the others does.
         """
         if gang.key not in self._ages:
-            alive = filter(is_alive, self._cluster.jobs.members(gang))
-            ages = ((pod.metadata.creation_timestamp, self._arrival(pod)) for pod in alive)
-            created, arrived = min(ages, default=("", 0.0))
+            jobs = self._cluster.jobs
+            alive = filter(is_alive, jobs.members(gang))
+            first = min(alive, key=lambda pod: (pod.metadata.creation_timestamp, self._arrival(pod)), default=None)
+            created, arrived = ("", 0.0) if first is None else (jobs.queued_at(first), self._arrival(first))
             is_of_kubernetes = gang.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP}
             self._ages[gang.key] = (created if is_of_kubernetes else gang.created, arrived)
         return self._ages[gang.key]

@@ -32,7 +32,8 @@ class TenantLines:
             if before and (index := bisect_left(line, before)) < len(line) and line[index] == before:
                 del line[index]
         if entry is not None:
-            self._places[uid] = (entry.tenant, -entry.priority, *entry.pod.rank[1:], uid)
+            _, created, namespace, name = entry.pod.rank
+            self._places[uid] = (entry.tenant, -entry.priority, entry.queued_at or created, namespace, name, uid)
             insort(self._all, self._places[uid])
             self._young.push(uid, entry.arrived)
             self._latest = max(self._latest, entry.arrived)

@@ -268,7 +268,7 @@ class _Forecaster:
         order = ServingOrder(self._shares)
         order.update(self._shares, {queue: attempt.demand for queue, attempt in firsts.items() if queue != GUEST_QUEUE})
         served, guest = order.first() or next(iter(firsts)), firsts.get(GUEST_QUEUE)
-        if guest is None or not guest.pods[0].rank < firsts[served].pods[0].rank:
+        if guest is None or not guest.pods[0].rank < self._cluster.jobs.rank_in_line(firsts[served].pods[0]):
             return served
         return served if reclaims_from_guest(self._shares, served, firsts[served].demand, guest.demand) else GUEST_QUEUE
 
@@ -312,7 +312,8 @@ class _Forecaster:
             return False
         reserved = self._cluster.reservations
         only_waits = reserved.only_waits(other.job, other.pods[0])
-        holder = Holder(other.job.queue, self._rank(shares, other), other.demand, other.created, only_waits)
+        place = other.job.priority, seconds_of(self._cluster.jobs.queued_at(other.pods[0]))
+        holder = Holder(other.job.queue, self._rank(shares, other), other.demand, other.created, only_waits, *place)
         return reserved.is_owed_at(self._time, attempt.job, attempt.pods[0], rank, attempt.created, holder)
 
     def _rank(self, shares: ShareTable, attempt: ForecastAttempt) -> JobRank:

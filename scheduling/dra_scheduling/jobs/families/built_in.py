@@ -120,6 +120,14 @@ def is_sweep(job: BatchJob) -> bool:
     return (job.spec.completions or 0) > job.spec.parallelism
 
 
+def keeps_its_place(job: BatchJob) -> bool:
+    """Whether the Job's new pods are as old in line as the Job. They are if they can only replace lost ones.
+
+    The later pods of a sweep are new work. An edit could resume or enlarge a Job that was created just to grow old.
+    """
+    return job.metadata.generation <= 1 and not is_sweep(job) and _creates_pods(job)
+
+
 def is_uncounted_loss(pod: Pod) -> bool:
     """Whether the pod is lost, and the status of its Job may not show that yet. The Job's finalizer goes after that."""
     if pod.is_finished:

@@ -1,6 +1,7 @@
 """What a pod's workload does with it: whether it ends, is replaced, or is needed by a job that runs."""
 
 from dra_scheduling.jobs.drivers import DriverIndex
+from dra_scheduling.jobs.families.built_in import keeps_its_place
 from dra_scheduling.jobs.families.family import BUILD, Lifetime, MemberPlace, Replacement
 from dra_scheduling.jobs.index.job_lookup import JobLookup
 from dra_scheduling.jobs.job import (
@@ -25,7 +26,7 @@ from dra_scheduling.jobs.relatives import Relatives
 from dra_scheduling.jobs.run_time_annotations import TimeTerms
 from dra_scheduling.jobs.services import ServiceIndex
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, Rank
 from dra_scheduling.model.workloads import (
     BatchJob,
 )
@@ -49,6 +50,35 @@ class PodWorkloads(JobLookup):
     def pods_of_batch_job(self, key: ObjectKey) -> list[ObjectKey]:
         """Return the pods of a Job in any state."""
         return self._owners.pods_below(BatchJob, key)
+
+    def queued_at(self, pod: Pod) -> str:
+        """Return the time that gives a pending pod its place in line: its creation, or that of the job it restarts.
+
+        Only a Job and the gang of a batch workload keep their place. Guests, and all pods without Queues, have
+        kube-scheduler's order.
+        """
+        own = pod.metadata.creation_timestamp
+        if not (self._has_queues and pod.metadata.owner_references) or self.remainder.is_guest(pod):
+            return own
+        if (job := self.batch_job_of(pod)) is not None:
+            created = job.metadata.creation_timestamp
+            return created if "" < created < own and keeps_its_place(job) and not self._has_strangers(job) else own
+        member = self.membership(pod)
+        gang = self._jobs.get(member.job) if member and member.source is GroupSource.OWNER else None
+        is_kept = gang is not None and "" < gang.created < own and self.lifetime(pod) is Lifetime.JOB
+        return gang.created if gang and is_kept else own
+
+    def rank_in_line(self, pod: Pod) -> Rank:
+        """Return the pod's `rank` with the time at which it was queued."""
+        return -pod.spec.priority, self.queued_at(pod), pod.metadata.namespace, pod.metadata.name
+
+    def _has_strangers(self, job: BatchJob) -> bool:
+        """Whether more living pods name the Job as their owner than it runs at once. Any pod can name it."""
+        most = job.spec.parallelism
+        if not self._owners.has_more_pods_than(BatchJob, job.key, most):
+            return False
+        pods = filter(None, map(self._placements.pods.get, self.pods_of_batch_job(job.key)))
+        return sum(not _is_ending(pod) for pod in pods) > most
 
     def service_created(self, pod: Pod) -> str:
         """Return when the pod's topmost known owner was created; empty for a notebook, which may have been stopped."""

@@ -175,6 +175,11 @@ class OwnerIndex:
         controllers = self._readers.get(OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key), ())
         return [pod for one in controllers for pod in self._families[key.namespace, one].pods]
 
+    def has_more_pods_than(self, kind: type[OwnerObject], key: ObjectKey, most: int) -> bool:
+        """Whether the owner has more `pods_below` it. They are not read."""
+        controllers = self._readers.get(OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key), ())
+        return sum(len(self._families[key.namespace, one].pods) for one in controllers) > most
+
     def pods_in(self, namespace: str) -> Collection[ObjectKey]:
         """Return the pods of a namespace, in no order."""
         if self._by_namespace is None:

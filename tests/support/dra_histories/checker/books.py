@@ -140,6 +140,7 @@ class Books:
         self.nodes: dict[str, ev.NodeSet] = {}
         self.workloads: dict[str, ev.Submitted] = {}
         self.submitted_at: dict[str, float] = {}
+        self.scaled: set[str] = set()
         self.gangs: dict[str, Gang] = {}
         self.pods: dict[str, Member] = {}
         self.known: dict[str, Member] = {}
@@ -232,6 +233,8 @@ class Books:
                 self.colliding.remove(next(one for one in self.colliding if one.made.pod == name))
             case ev.Acted(ev.REJECT, name):
                 self.rejected.append((self.now, self.pods[name]))
+            case ev.Acted("scale", name):
+                self.scaled.add(name)
             case ev.PoolSet():
                 self.pool = event
             case ev.DelaySet():

@@ -138,6 +138,8 @@ class Submitted(NamedTuple):
     """The label `user` of its pod. All workloads that have one are equal lone pods of one queue."""
     may_evict: bool = True
     """False with `preemptionPolicy: Never`."""
+    keeps_place: bool = False
+    """It is a Job whose pods all run at once. Until it is edited, their replacements are as old as it is."""
 
 
 SMALL_SECONDS = 600

@@ -72,6 +72,7 @@ class Workload:
                 names_priority=bool(wish.priority),
                 is_semi=wish.is_semi and wish.source not in {KUEUE, GUEST},
                 may_evict=wish.may_evict,
+                keeps_place=wish.kind in {"Job", "Gang"} and not (wish.further_completions or is_guest),
             )
         )
         self._working: LivePod | None = None

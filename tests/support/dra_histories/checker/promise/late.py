@@ -72,10 +72,13 @@ def _needs_none(ask: Ask) -> bool:
 
 
 def _is_earlier(books: Books, one: Gang, other: Gang) -> bool:
-    """Whether the one may be the older job, or its queue puts it first. A gang keeps its age when pods are replaced."""
+    """Whether the one may be the older job, or its queue puts it first. Gangs and Jobs keep their age with new pods."""
     if one.workload.queue == other.workload.queue and one.workload.priority > other.workload.priority:
         return True
-    came = books.submitted_at[one.workload.workload]
+    came, job = books.submitted_at[one.workload.workload], other.workload
+    takes_turns = job.queue == one.workload.queue and any(queue.fair_by for queue in books.path(job.queue))
+    if job.keeps_place and job.workload not in books.scaled and not takes_turns:
+        return came <= books.submitted_at[job.workload] + ROUNDING
     return came <= max(pod.created_at for pod in other.members) + ROUNDING
 
 
