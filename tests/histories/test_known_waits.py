@@ -281,3 +281,20 @@ def test_a_job_that_a_sibling_queue_keeps_passing_gives_up_its_room_in_their_par
     }
     queues = (ev.QueueSet("ab", 4, 4), ev.QueueSet("a", 0, parent="ab"), ev.QueueSet("b", 2, parent="ab"))
     assert 1200 <= starts_of(wishes, restarts, queues=queues)["late"] < 1300
+
+
+@pytest.mark.parametrize("restarts", [(), (Step(150, "restart"),)], ids=["one leader", "restart"])
+def test_a_new_replica_reclaims_as_soon_as_its_rollout_is_within_the_quota(restarts):
+    wishes = (
+        Wish("web", "Deployment", "a", "build", gpus=2, surge=1),
+        Wish("own", "Pod", "a", "build", gpus=2, run_time=200),
+        Wish("borrower", "Pod", "b", gpus=4),
+        # Beside other waiting jobs, the end of a pod wakes the replica only if a precheck sees a chance for it.
+        Wish("backlog", "Deployment", "b", gpus=4, size=3),
+        Wish("brief", "Pod", "a", gpus=0, run_time=130),
+    )
+    steps = (Step(30, "cordon", "n0"), Step(40, "roll", "web"), *restarts)
+    history, faults = judged(plan(*wishes, steps=steps, queues=(ev.QueueSet("a", 4), ev.QueueSet("b", 0))))
+
+    assert faults == []
+    assert [(one.pod, time // 10) for time, one in history if isinstance(one, ev.Evicted)] == [("borrower", 21)]

@@ -176,7 +176,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
     shared = frozenset(index for index, key in claims if users[key] > 1)
     minimum = _cheapest_minimum(cluster, job, pods) if cluster.queues and len(pods) > count else ()
     is_refused_by_queue = any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in refused[0].reasons)
-    return Preemptor(
+    preemptor = Preemptor(
         job=job,
         pods=pods,
         classes=tuple(dict.fromkeys(classes)),
@@ -187,9 +187,17 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         minimum=minimum,
         is_suspect=any(map(cluster.rejections.is_suspect, pods)),
         has_yielded=has_yielded(cluster, pods[0]),
-        is_surge=cluster.limits.borrows_for_rollout(minimum or pods[:count] or pods),
-        may_borrow=cluster.charges.is_preemptible(pods[0], job),
-        is_in_quota=cluster.charges.would_protect(minimum or pods[:count]),
+    )
+    return with_present_quota(cluster, preemptor)
+
+
+def with_present_quota(cluster: Cluster, job: Preemptor) -> Preemptor:
+    """Return the preemptor with the rights that follow from what its queue holds now. A kept one needs this anew."""
+    return msgspec.structs.replace(
+        job,
+        is_surge=cluster.limits.borrows_for_rollout(job.needed_pods or job.pods),
+        may_borrow=cluster.charges.is_preemptible(job.pods[0], job.job),
+        is_in_quota=cluster.charges.would_protect(job.needed_pods),
     )
 
 

@@ -26,7 +26,7 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_room import NodeRoom
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
-from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
+from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor, with_present_quota
 
 NO_MORE = QueueSums()
 
@@ -89,7 +89,7 @@ class Prechecks:
         if self._room[shape] and (result := self._beside_reservations(equal, ask, self._room[shape])):
             return result
         if shape not in self._rights:
-            preemptor = replace(ask.preemptor, is_over_limit=not is_within)
+            preemptor = replace(with_present_quota(self._cluster, ask.preemptor), is_over_limit=not is_within)
             self._rights[shape] = self._preemption.has_rights(preemptor, ask.least)
         return PrecheckResult.UNSURE if self._rights[shape] else PrecheckResult.NONE
 
