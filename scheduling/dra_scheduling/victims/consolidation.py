@@ -1,7 +1,7 @@
 """The right to move pods for a job, which it has only where that gains more work than it loses.
 
-The gain is the job's devices for one hour, or for less if the job or the moved pods end sooner. The loss is the work of
-the moved pods since their last checkpoint, plus a restart. Each must have a controller and a place on another node.
+`move_gain` has the gain. The loss is the work of the moved pods since their last checkpoint, plus a restart. Each must
+have a controller and a place on another node.
 """
 
 from collections import Counter
@@ -10,6 +10,7 @@ from functools import cached_property
 from itertools import accumulate
 from math import inf
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
@@ -27,14 +28,13 @@ from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.victims.eviction_units import Cost, Unit, occupants_of
-from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK, lost_seconds, lost_work
+from dra_scheduling.victims.lost_work import STOP_WORK, lost_seconds, lost_work
+from dra_scheduling.victims.move_gain import MoveGain
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import DemandRooms
 
-GAINED_SECONDS = 3_600.0
-"""How much earlier a job is taken to start by a move, unless run times say that it is less."""
 KEPT_PARTS = 1024
 NO_PLACE = "without another place"
 NOT_WORTH = "with more work to lose than a move gains"
@@ -122,6 +122,13 @@ class Consolidate(Rights):
         self._least = _devices(occupants.cluster, demand.classes, demand.shared)
         super().__init__(occupants, preemptor)
         self.refusal = self._next_victim()
+        self._gains: list[MoveGain] = []
+        """The gain, once it is needed. Copies of the rights share it."""
+
+    @property
+    def retry_at(self) -> float:
+        """When a move that was too dear will be worth it."""
+        return self._gains[0].retry_at if self._gains else inf
 
     def protection(self, unit: Unit) -> str:
         """Return why the unit would not come back elsewhere, or is not worth moving."""
@@ -143,7 +150,7 @@ class Consolidate(Rights):
 
     def why_too_dear(self, unit: Unit) -> str:
         """Return why the unit alone is not worth moving; empty if it may be."""
-        return NOT_WORTH if self._lost((unit,)) >= self._weight * self._seconds else ""
+        return "" if self._gain.covers(self._lost((unit,)), unit.occupants) else NOT_WORTH
 
     def _why_not_back(self, pods: Sequence[Pod]) -> str:
         if any(pod.metadata.controller is None for pod in pods):
@@ -160,14 +167,14 @@ class Consolidate(Rights):
         pods, now = occupants_of(units), self._occupants.now
         end = last_end(self._cluster.jobs, (one.pod for one in pods), now)
         # Nobody knows when a pod ends that is past its estimate.
-        seconds = self._seconds if end is None or end.time < now else min(self._seconds, end.time - now)
-        if not units or self._lost(units) < self._weight * seconds:
+        left = inf if end is None or end.time < now else end.time - now
+        if not units or self._gain.covers(self._lost(units), pods, left):
             return {}
         return dict.fromkeys(units, NOT_WORTH)
 
     def rules_out(self, nodes: Collection[str], least: Cost) -> Refusal | None:
         """Return why a domain is not worth a search: the cheapest move loses too much, or too few pods could move."""
-        if any(self._sizes) and least.loss // ON_TIME >= self._weight * self._seconds:
+        if any(self._sizes) and not self._gain.may_cover(least):
             return TOO_DEAR
         if not (each := self._least):
             return None
@@ -203,10 +210,10 @@ class Consolidate(Rights):
         return sum(map(known.__getitem__, nodes))
 
     def _cheap_on(self, node: str) -> list[Occupant]:
-        now, gain = self._occupants.now, self._weight * self._seconds
+        now, gain = self._occupants.now, self._gain
         lost = lost_work if any(self._sizes) else lost_seconds
         pods = (one for one in self._occupants.on[node] if one.attributes in self.tiers and not one.is_leaving)
-        return [one for one in pods if lost(one, now) < gain and one.pod.metadata.controller]
+        return [one for one in pods if one.pod.metadata.controller and gain.covers(lost(one, now), (one,))]
 
     def _lost(self, units: Sequence[Unit]) -> int:
         """Return the work that is lost. Unlike in the order of victims, that of an overdue pod counts in full."""
@@ -217,19 +224,15 @@ class Consolidate(Rights):
         return sum([lost_work(one, now) for one in pods]) + stops * STOP_WORK
 
     @cached_property
-    def _weight(self) -> float:
-        return _weight(self._occupants, self._spare, self._job, self._classes, self._sizes)
+    def _gain(self) -> MoveGain:
+        if not self._gains:
+            weight = _weight(self._occupants, self._spare, self._job, self._classes, self._sizes)
+            self._gains.append(MoveGain(self._occupants, self._pods, weight, has_devices=any(self._sizes)))
+        return self._gains[0]
 
     @cached_property
     def _spare(self) -> SpareDevices:
         return SpareDevices(self._occupants)
-
-    @cached_property
-    def _seconds(self) -> float:
-        """For how long the job gains from an earlier start: no longer than it runs."""
-        now = self._occupants.now
-        end = last_end(self._cluster.jobs, self._pods, now)
-        return min(GAINED_SECONDS, inf if end is None else end.time - now)
 
     def _next_victim(self) -> str:
         """Return why the job would soon be reclaimed: its queue is above its share, and another is short of its own."""
@@ -310,3 +313,6 @@ def _devices(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[i
 
 def _freed(one: Occupant) -> int:
     return sum([amount for name, amount in one.gain.items() if name == DEVICES or is_extended_name(name)])
+
+
+keep_old_names(__name__)

@@ -23,6 +23,7 @@ from dra_scheduling.model.crds.eviction_records import (
     EvictionRecordSpec,
     LoneStart,
     Overrun,
+    Setback,
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
@@ -35,6 +36,9 @@ FIRST_PAUSE = 300.0
 LONGEST_PAUSE = 3_600.0
 KEPT_BENEFICIARIES = 16
 FIRST_LONE_PAUSE, LONGEST_LONE_PAUSE = 3_600.0, 8 * 3_600.0
+SETBACK_SECONDS = 3_600.0
+"""A move that loses more of a pod's time is a setback, which is remembered for `SETBACK_KEPT_SECONDS`."""
+SETBACK_KEPT_SECONDS = 7 * 86_400.0
 
 
 class EvictionBackoff:
@@ -140,6 +144,21 @@ def has_yielded(cluster: Cluster, pod: Pod) -> bool:
     return bool(overrun and overrun.has_yielded and cluster.queues.max_run_time(cluster.jobs.job_of(pod).queue))
 
 
+def is_set_back(cluster: Cluster, pod: Pod, now: float) -> bool:
+    """Whether the pod has come after a move that cost its job much work lately."""
+    record = cluster.eviction_records.get(record_key(cluster, pod)) if cluster.eviction_records else None
+    if record is None or (setback := record.spec.setback) is None:
+        return False
+    return now < seconds_of(setback.until) and seconds_of(setback.since) <= seconds_of(pod.metadata.creation_timestamp)
+
+
+def with_setback(spec: EvictionRecordSpec, now: float) -> EvictionRecordSpec:
+    """Return the record after a move that loses much work."""
+    earlier = spec.setback if spec.setback and now < seconds_of(spec.setback.until) else None
+    since = earlier.since if earlier else time_of(now // 1)
+    return replace(spec, setback=Setback(since=since, until=time_of(now // 1 + SETBACK_KEPT_SECONDS)))
+
+
 def was_evicted_for(cluster: Cluster, job: ObjectKey, other: ObjectKey, now: float) -> bool:
     """Whether a job was evicted for the other within an hour, also by way of further jobs. Both are keys of records."""
     seen, rest = {job}, [job]
@@ -206,6 +225,8 @@ def next_lone_start(record: EvictionRecord | None, now: float) -> LoneStart:
 def is_forgotten(spec: EvictionRecordSpec, now: float) -> bool:
     """Whether the record has no effect any more."""
     if spec.lone_start.failures and now < seconds_of(spec.lone_start.retry_at) + LONGEST_LONE_PAUSE:
+        return False
+    if spec.setback and now < seconds_of(spec.setback.until):
         return False
     times = (*spec.evictions, *(one.time for one in spec.evicted_for))
     last = max(map(seconds_of, (spec.spared_until, *times)))

@@ -37,6 +37,11 @@ class ReclaimAndMove(Rights):
         has_both = bool(self.reclaim.victim_attributes and self._move.victim_attributes)
         return has_both and self._move.has_enough_with(self.reclaim.tiers)
 
+    @property
+    def retry_at(self) -> float:
+        """When a move that was too dear will be worth it."""
+        return self._move.retry_at
+
     def moving(self, uids: Collection[str]) -> "ReclaimAndMove":
         """Return the rights if exactly these pods move."""
         settled = copy(self)

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Mapping, Sequence
 from copy import copy
+from math import inf
 from typing import ClassVar, Self
 
 from dra_deprecated.old_places import keep_old_names
@@ -67,6 +68,11 @@ class Rights:
     def victim_attributes(self) -> list[VictimAttributes]:
         """The attributes of the pods that it may evict, without those that leave anyway."""
         return [one for one, tier in self.tiers.items() if tier != FREE]
+
+    @property
+    def retry_at(self) -> float:
+        """When time alone will allow victims that these rights have refused."""
+        return inf
 
     @property
     def keeps_budgets(self) -> bool:

@@ -73,6 +73,18 @@ spec:
                 isLimited:
                   description: No eviction was in vain, so the pause keeps off no other job but those that are in turn.
                   type: boolean
+                setback:
+                  description: A move has cost the job over an hour of work, so another job's wait justifies no further move.
+                  type: object
+                  properties:
+                    since:
+                      description: That holds for the pods that were created from then on.
+                      type: string
+                      format: date-time
+                    until:
+                      description: When it ends.
+                      type: string
+                      format: date-time
                 loneStart:
                   description: The gang's leader was evicted because its later pods got no nodes.
                   type: object

@@ -16,9 +16,10 @@ from dra_scheduling.cycle.evictions.awaited_starts import AwaitedStarts
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import DisruptionMode, JobKey
+from dra_scheduling.jobs.run_times import work_since
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.crds import eviction_records
-from dra_scheduling.model.crds.bindrequests import OVERRUN
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN
 from dra_scheduling.model.crds.eviction_records import DecidedEviction, EvictionRecord, EvictionRecordSpec
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
@@ -101,9 +102,9 @@ class DecidedEvictions(LoopPart):
         for unit in units.values():
             self.decided((unit,), now, beneficiaries=nominees.get(unit[0].metadata.uid, ()))
         terms = filter(None, (one.assignment.promise for one in at.promised()))
-        overran = sorted({victim.uid for one in terms for victim in one.victims if one.reason_for(victim) == OVERRUN})
-        for pod in filter(None, map(at.pod_with, overran)):
-            self.note_overrun(pod, now)
+        for uid, reason in sorted({(victim.uid, one.reason_for(victim)) for one in terms for victim in one.victims}):
+            if evicted := at.pod_with(uid):
+                self.note_reason(evicted, reason, now)
 
     def decided(
         self,
@@ -199,6 +200,16 @@ class DecidedEvictions(LoopPart):
         key = eviction_backoff.record_key(self._cluster, leader)
         spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(self._cluster, leader))
         self._set(key, replace(spec, lone_start=start), now)
+
+    def note_reason(self, pod: Pod, reason: str, now: float) -> None:
+        """Store what later decisions have to know about a victim: that it has overrun, or that a move sets it back."""
+        cluster = self._cluster
+        if reason == OVERRUN:
+            self.note_overrun(pod, now)
+        elif reason == CONSOLIDATE and now - work_since(cluster.jobs, pod, now) > eviction_backoff.SETBACK_SECONDS:
+            key = eviction_backoff.record_key(cluster, pod)
+            spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(cluster, pod))
+            self._set(key, eviction_backoff.with_setback(spec, now), now)
 
     def note_overrun(self, pod: Pod, now: float, *, message: str = "") -> None:
         """Store that the pod's job has outrun its maximum: it is reported with a `message`, or else evicted for it."""
@@ -317,4 +328,4 @@ class DecidedEvictions(LoopPart):
 def _is_stored(spec: EvictionRecordSpec) -> bool:
     units = () if spec.under_way is None else spec.under_way.units
     lasting = spec.evictions or spec.evicted_for or spec.readiness or spec.lone_start.failures or spec.overrun
-    return bool(lasting) or any(unit[1:] for unit in units)
+    return bool(lasting or spec.setback) or any(unit[1:] for unit in units)

@@ -28,7 +28,6 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.search_policy import SearchBackoff, SearchBackoffs
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.model.crds.bindrequests import OVERRUN
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import (
@@ -223,8 +222,7 @@ class Preemption(LoopPart):
         self._evictions.pass_on((one.pod for one in found.pods if not one.pod.spec.node_name), pods, now)
         self._evictions.decided(units, now, beneficiaries=pods)
         for first, *_ in filter(None, units):
-            if found.reason_for(first.metadata.uid) == OVERRUN:
-                self._evictions.note_overrun(first, now)
+            self._evictions.note_reason(first, found.reason_for(first.metadata.uid), now)
 
     def delayed(self, refused: Sequence[Refused], end: float, lost_to: str = "") -> Sequence[Outcome]:
         """Return the outcomes of a job that may not evict before `end`: its binds fail, or it `lost_to` others."""

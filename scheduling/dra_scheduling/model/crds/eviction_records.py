@@ -66,6 +66,13 @@ class Overrun(Value, frozen=True, kw_only=True):
     has_yielded: bool = False
 
 
+class Setback(Value, frozen=True, kw_only=True):
+    """A move has cost the job much work. For its pods that were created `since`, waiting justifies no move `until`."""
+
+    since: str = ""
+    until: str = ""
+
+
 class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     """Times are RFC 3339. Pods that have started since `spared_since` are not evicted before `spared_until`.
 
@@ -86,6 +93,7 @@ class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     is_limited: bool = False
     lone_start: LoneStart = LoneStart()
     overrun: Overrun | None = None
+    setback: Setback | None = None
 
 
 class EvictedPod(Value, frozen=True, kw_only=True):

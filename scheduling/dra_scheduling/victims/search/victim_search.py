@@ -536,7 +536,8 @@ class VictimSearch:
                 place = f"node {min(nodes)}" if len(nodes) == 1 else f"{len(nodes)} nodes"
                 stay = f"{STAYING} {place}: {in_short(staying, SHOWN)}"
                 forms = [forms[0], stay, f"{forms[0]}; {stay}", f"{forms[-1]}; {stay}"]
-        return NoVictims(message=forms[-1], retry_at=self._protections.retry_at, searched=searched, forms=tuple(forms))
+        retry_at = min(self._protections.retry_at, self._rights.retry_at)
+        return NoVictims(message=forms[-1], retry_at=retry_at, searched=searched, forms=tuple(forms))
 
 
 def _running(found: Victims) -> set[Occupant]:

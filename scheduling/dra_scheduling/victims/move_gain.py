@@ -1,0 +1,68 @@
+"""Weighs what a job gains by a move against the work that the moved pods lose.
+
+The job is taken to start an hour earlier, plus the time for which it has waited beside those pods: GPUs that have idled
+for so long will probably idle as long again. It gains no more than it runs, or than the pods have left. All times are
+read from objects, so a restart changes nothing.
+
+Waiting would make any job movable again and again, and a long one might never end. So it does not count against a job
+that a move has set back lately.
+"""
+
+from collections.abc import Sequence
+from math import floor, inf
+
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.devices.pool_shares import ONE
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.run_times import last_end
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.eviction_backoff import is_set_back
+from dra_scheduling.victims.eviction_units import Cost
+from dra_scheduling.victims.lost_work import ON_TIME, RESTART_SECONDS, STOP_WORK
+from dra_scheduling.victims.occupants import Occupant, Occupants
+
+GAINED_SECONDS = 3_600.0
+"""How much earlier a job that has not waited is taken to start by a move."""
+
+
+class MoveGain:
+    """The gain of one job with so many devices. `retry_at` is when it will first suffice for a move that it refused."""
+
+    def __init__(self, occupants: Occupants, pods: Sequence[Pod], weight: float, *, has_devices: bool) -> None:
+        self._cluster, self._now, self._weight = occupants.cluster, occupants.now, weight
+        end = last_end(self._cluster.jobs, pods, self._now)
+        self._longest = inf if end is None else end.time - self._now
+        created = max([pod.metadata.creation_timestamp for pod in pods if not is_stand_in(pod)], default="")
+        self._grows = bool(has_devices and created)
+        self._waited = max(self._now - seconds_of(created), 0.0) if self._grows else 0.0
+        self._least = weight * min(GAINED_SECONDS, self._longest)
+        self._most = weight * min(GAINED_SECONDS + self._waited, self._longest)
+        self.retry_at = inf
+
+    def may_cover(self, least: Cost) -> bool:
+        """Whether victims that cost at least so much may be worth moving."""
+        if (lost := least.loss // ON_TIME) < self._most:
+            return True
+        # The loss of the pods is their devices times their ages, and a bound knows only the greatest age.
+        devices = (lost - least.jobs * STOP_WORK) / (RESTART_SECONDS + max(self._now + least.age, 0.0))
+        self._note(lost, devices, self._waited, inf)
+        return False
+
+    def covers(self, lost: int, pods: Sequence[Occupant], left: float = inf) -> bool:
+        """Whether the job gains more than these pods lose. They end in `left` seconds anyway."""
+        if lost < self._least and lost < self._weight * left:
+            return True
+        if not self._grows:
+            return False
+        waited = min(self._waited, max(self._now - max([one.started for one in pods]), 0.0))
+        if lost < self._weight * min(GAINED_SECONDS + waited, self._longest, left):
+            return not any(is_set_back(self._cluster, one.pod, self._now) for one in pods)
+        self._note(lost, sum([one.weight for one in pods if one.works_since < inf]) / ONE, waited, left)
+        return False
+
+    def _note(self, lost: int, devices: float, waited: float, left: float) -> None:
+        """Note when the gain overtakes a loss that grows with so many devices, if it does before either side ends."""
+        if self._grows and devices < self._weight:
+            seconds = floor((lost - self._weight * (GAINED_SECONDS + waited)) / (self._weight - devices)) + 1
+            if seconds > 0 and lost + devices * seconds < self._weight * min(self._longest, left - seconds):
+                self.retry_at = min(self.retry_at, self._now + seconds)
