@@ -959,7 +959,7 @@ spec:
                       items:
                         type: string
                     awaited:
-                      description: The UIDs of pods that have to go too, but are terminating or victims of another promise.
+                      description: The UIDs of pods that have to go too, but are terminating, victims of another promise, or replicas that move later.
                       type: array
                       items:
                         type: string

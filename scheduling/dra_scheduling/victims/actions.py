@@ -14,7 +14,7 @@ from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
-from dra_scheduling.victims.consolidation import Consolidate, is_queue_full, may_move
+from dra_scheduling.victims.consolidation import Consolidate, ConsolidateInTurn, is_queue_full, may_move
 from dra_scheduling.victims.eviction_units import Cost, Unit
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants, OccupantState
@@ -216,7 +216,7 @@ class _Searches(msgspec.Struct):
         # One that took several attempts stays at its end. If it started over, two of them might never end together.
         searched = {name: one.searched for name, one in failures.items() if one.is_cut or name in self.attempt.searched}
         # Other rights have said already who stays.
-        silent = {ReclaimAndMove.title, EvictPlaceholders.title}
+        silent = {ReclaimAndMove.title, ConsolidateInTurn.title, EvictPlaceholders.title}
         parts = tuple(_part(title, one) for title, one in failures.items() if title not in silent)
         parts += (RemarkPart((f"a pod in its way is {min(unmoved)}",), Topic.REPLICAS),) if unmoved else ()
         return SearchResult(
@@ -230,20 +230,23 @@ class _Searches(msgspec.Struct):
 
     def _in_turn(self, failures: Mapping[str, NoVictims]) -> Iterator[Rights]:
         """Yield the rights that are worth a search. Moves join the others last, once these have failed everywhere."""
-        widest = None
+        widest, needs_turns = None, False
         for rights in rights_of(self.occupants, self.preemptor, self.settings):
             widest = rights if isinstance(rights, Reclaim) else widest
             yield from (rights,) if rights.is_relevant else ()
-        if widest is None or not widest.tiers or not self._may_move(widest):
-            return
+            needs_turns |= isinstance(rights, Consolidate) and bool(rights.out_of_turn)
         # A reclaim that is only delayed is not among the failures.
-        if not self.is_delayed and not any(one.is_cut for title, one in failures.items() if title != Consolidate.title):
+        if self.is_delayed or any(one.is_cut for title, one in failures.items() if title != Consolidate.title):
+            return
+        if widest is not None and widest.tiers and self._may_move(widest):
             # If counting has ruled out every domain, only further candidates can help.
             others = (one for one, why in widest.verdicts.items() if isinstance(why, str))
             was_searched = any(one.searched for title, one in failures.items() if title != Consolidate.title)
             if was_searched or any(one.may_move and one.state is OccupantState.RUNNING for one in others):
                 both = ReclaimAndMove(self.occupants, self.preemptor, widest)
                 yield from (both,) if both.is_relevant else ()
+        if needs_turns and (in_turn := ConsolidateInTurn(self.occupants, self.preemptor)).is_relevant:
+            yield in_turn
 
     def _may_move(self, beside: Reclaim) -> bool:
         """Whether moves may join these rights. In a full queue they help only with victims of that queue."""

@@ -23,11 +23,13 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter
 from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.run_times import last_end
+from dra_scheduling.jobs.services import Replica, ServiceKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES
-from dra_scheduling.victims.eviction_units import Cost, Unit, occupants_of
+from dra_scheduling.victims.eviction_units import FREE, Cost, Unit, occupants_of
 from dra_scheduling.victims.lost_work import STOP_WORK, lost_seconds, lost_work
 from dra_scheduling.victims.move_gain import MoveGain
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
@@ -124,6 +126,8 @@ class Consolidate(Rights):
         self.refusal = self._next_victim()
         self._gains: list[MoveGain] = []
         """The gain, once it is needed. Copies of the rights share it."""
+        self.out_of_turn: set[Unit] = set()
+        """The units that were proposed with, or consist of, several replicas of a service."""
 
     @property
     def retry_at(self) -> float:
@@ -134,6 +138,8 @@ class Consolidate(Rights):
         """Return why the unit would not come back elsewhere, or is not worth moving."""
         if why := self.why_tied(unit):
             return why
+        if unit.is_gang and _has_lone_replicas(self._cluster, unit):
+            self.out_of_turn.add(unit)
         has_place = all(self._spare.may_take(one, self._least) for one in unit.occupants)
         return self.why_too_dear(unit) if has_place else NO_PLACE
 
@@ -171,6 +177,11 @@ class Consolidate(Rights):
         if not units or self._gain.covers(self._lost(units), pods, left):
             return {}
         return dict.fromkeys(units, NOT_WORTH)
+
+    def later_among(self, units: Sequence[Unit]) -> Collection[Unit]:
+        """Return none, but note those that `ConsolidateInTurn` would return."""
+        self.out_of_turn.update(_further_replicas(self._cluster, units))
+        return ()
 
     def rules_out(self, nodes: Collection[str], least: Cost) -> Refusal | None:
         """Return why a domain is not worth a search: the cheapest move loses too much, or too few pods could move."""
@@ -250,6 +261,47 @@ class Consolidate(Rights):
         if attributes.priority > self._job.priority:
             return "of higher priority"
         return "nominated" if attributes.state is OccupantState.NOMINATED else 0
+
+
+class ConsolidateInTurn(Consolidate):
+    """The same for several replicas of a service. One moves now, and the job's promise awaits the turn of the others.
+
+    That takes as long as replicas take to start, so it comes after all other rights.
+    """
+
+    title = "consolidation in turn"
+
+    @property
+    def is_relevant(self) -> bool:
+        """Whether the job can wait: no running member idles meanwhile."""
+        is_running = self._job.is_gang and self._cluster.jobs.tally(self._job).bound
+        return not (is_running or any(map(is_stand_in, self._preemptor.pods)))
+
+    def as_taken(self, units: list[Unit]) -> list[Unit]:
+        """Return each replica as a unit of its own. In turn, a service can spare even its last."""
+        split = {unit for unit in units if _has_lone_replicas(self._cluster, unit)}
+        pods = {
+            one: Unit((one,), self.tiers[one.attributes]) for one in occupants_of(split) if one.attributes in self.tiers
+        }
+        others = (unit for unit in units if unit not in split)
+        return sorted((*others, *pods.values()), key=lambda unit: unit.order(self._occupants.now))
+
+    def later_among(self, units: Sequence[Unit]) -> Collection[Unit]:
+        """Return the units behind the first replica of each service."""
+        return _further_replicas(self._cluster, units)
+
+
+def _has_lone_replicas(cluster: Cluster, unit: Unit) -> bool:
+    return unit.job.is_evicted_singly and all(map(cluster.jobs.services.is_whole_replica, unit.pods))
+
+
+def _further_replicas(cluster: Cluster, units: Sequence[Unit]) -> list[Unit]:
+    services, first, found = cluster.jobs.services, dict[ServiceKey, Replica](), []
+    for unit in units if services else ():
+        replicas = filter(None, map(services.replica_of, unit.pods)) if unit.tier != FREE else ()
+        if any(first.setdefault(one.service, one) != one for one in replicas):
+            found.append(unit)
+    return found
 
 
 def is_queue_full(cluster: Cluster, preemptor: Preemptor) -> bool:

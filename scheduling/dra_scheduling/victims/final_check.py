@@ -204,7 +204,8 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     protections = Protections(occupants, preemptor, rights, now, brake=settings.brake)
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit in units if (why := protections.reason(unit)))
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.unjustified(units).items())
-    yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.against_services(units).items())
+    due = [unit for unit in units if not all(one.uid in found.later for one in unit.occupants)]
+    yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.against_services(due).items())
     running = [one for one in victims if one.pod.spec.node_name]
     moved = rights.moved_among(units)
     yield from (f"{one.pod.key}: {NO_PLACE}" for one in occupants_of(moved) if one.uid not in found.moves)
@@ -214,8 +215,8 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     for job, pods in _by_job(running):
         yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
     may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and not rights.keeps_budgets
-    forced = {one.uid for one in found.violating if may_violate}
-    yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in forced))
+    unasked = found.later.union(one.uid for one in found.violating if may_violate)
+    yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in unasked))
 
 
 def _guessed_full(cluster: Cluster, eviction: ForJob, rights: Rights, units: Sequence[Unit]) -> Iterator[str]:

@@ -10,9 +10,11 @@ from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
-from dra_scheduling.disruption.service_outages import ServiceOutages
+from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
+from dra_scheduling.disruption.service_outages import START_SECONDS, ServiceOutages
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, BindPromise, Victim
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.lost_work import end_of
@@ -29,7 +31,12 @@ EVICTIONS_A_SECOND = 5
 
 
 def expiry(found: Victims, now: float) -> float:
-    """Return until when the victims are waited for, in seconds since 1970."""
+    """Return until when the victims are waited for, and the turn of the later ones, in seconds since 1970."""
+    return gone_by(found, now) + START_SECONDS * bool(found.later)
+
+
+def gone_by(found: Victims, now: float) -> float:
+    """Return until when the victims that are evicted now are waited for."""
     last_end = max([now, *(end_of(one.pod, now) for one in found.pods)])
     return last_end + MARGIN_SECONDS + len(found.pods) // EVICTIONS_A_SECOND
 
@@ -52,7 +59,7 @@ def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]
         return Victim(*one.pod.key, one.uid, one in found.violating, "" if reason == found.reason else reason)
 
     def promise(part: list[Occupant]) -> BindPromise:
-        awaited = dict.fromkeys(one for one in part if is_leaving(cluster, one.uid))
+        awaited = dict.fromkeys(one for one in part if is_leaving(cluster, one.uid) or one.uid in found.later)
         claims = (claim for one in part for claim in one.claims if not claim.reserving_group or claim.key in freed)
         destinations = {place.node for one in part if (place := found.moves.get(one.uid))}
         return BindPromise(
@@ -86,20 +93,38 @@ def _victims_by_member(cluster: Cluster, found: Victims) -> list[list[Occupant]]
 
 
 def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
-    """Whether the promises of one job have expired, have lost a node or a member, or wait for a pod that stays."""
+    """Whether the promises of one job have expired, have lost a node or a member, or wait for a pod that stays.
+
+    A replica that is to move later may stay until its turn has come. A new search then evicts it.
+    """
     job = cluster.jobs.job_of(promises[0].assignment.pod)
     counts = cluster.jobs.counts(job) if job.is_gang else Counter[str]()
     leaves = Counter(cluster.jobs.leaf_of(job, one.assignment.pod) for one in promises)
     terms = [one.assignment.promise for one in promises if one.assignment.promise]
-    awaited = (uid for one in terms for uid in one.awaited if cluster.placements.takes_room(uid))
+    staying = staying_pods(cluster, promises)
     return (
         not job.root.is_satisfied_above(leaves, counts + leaves)
         or any(has_lost_node(cluster, one) for one in promises)
         or any(seconds_of(one.expires) <= now for one in terms)
-        or not all(is_leaving(cluster, uid) for uid in awaited)
+        or bool(staying and not (terms[0].reason == CONSOLIDATE and _awaits_turn(cluster, staying)))
         or moves_last_replica(cluster, promises)
         or not all(cluster.blocked.keeps_promise(one.assignment.pod) for one in promises)
     )
+
+
+def staying_pods(cluster: Cluster, promises: Sequence[Promise]) -> list[Pod]:
+    """Return the pods that the promises await, and that nothing makes leave yet."""
+    at = cluster.placements
+    awaited = (uid for one in promises if one.assignment.promise for uid in one.assignment.promise.awaited)
+    return [pod for uid in awaited if at.takes_room(uid) and not is_leaving(cluster, uid) and (pod := at.pod_with(uid))]
+
+
+def _awaits_turn(cluster: Cluster, pods: Sequence[Pod]) -> bool:
+    """Whether all are replicas, and one of them could not move now even alone."""
+    if not all(map(cluster.jobs.services.replica_of, pods)):
+        return False
+    outages, budgets = ServiceOutages(cluster), budgets_left(cluster) if cluster.budgets else None
+    return any(outages.out_of_turn({pod.key: (pod,)}) or (budgets and budgets.refusals((pod,))) for pod in pods)
 
 
 def moves_last_replica(cluster: Cluster, promises: Sequence[Promise]) -> bool:

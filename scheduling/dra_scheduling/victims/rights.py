@@ -110,6 +110,14 @@ class Rights:
         """Return those of a set of victims that need another place."""
         return [unit for unit in units if unit.tier != FREE] if self.has_moves else []
 
+    def as_taken(self, units: list[Unit]) -> list[Unit]:
+        """Return the candidates in the units in which these rights take them, the first victim first."""
+        return units
+
+    def later_among(self, units: Sequence[Unit]) -> Collection[Unit]:  # noqa: ARG002 - by default all go at once
+        """Return those of a set of victims that move only after the others."""
+        return ()
+
     def against_services(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
         """Return the units that would move a replica out of turn, or cause an outage too many, each with the reason."""
         if not (services := self._cluster.jobs.services):

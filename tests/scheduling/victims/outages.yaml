@@ -72,7 +72,8 @@
   nodes: *nodes
   quotas: *quotas
   pods: {s: *here, t: *here, r: *there, e: *fixed, h: *whole}
-  says: one of several replicas of ReplicationController default/web that would go at once
+  victims: [s]
+  says: and for default/t to move in turn
 - name: no replica moves while another is not ready
   nodes: *nodes
   quotas: *quotas

@@ -63,9 +63,9 @@ def test_the_pod_of_a_job_is_reclaimed_before_the_younger_step_of_a_workflow(res
 @restarted
 def test_all_replicas_are_not_moved_at_once(restart):
     world = RestartedWorld(scattered("aa"), DEFAULT_SETTINGS, restart)
-    world.step(600)
-    assert not world.victims
-    assert "that would go at once" in world.says["h"]
+    world.step(60)
+    assert world.victims == ["r0"]
+    assert "and for default/r1 to move in turn" in world.says["h"]
 
 
 @restarted

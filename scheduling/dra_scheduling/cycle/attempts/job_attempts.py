@@ -7,6 +7,7 @@ takes are gathered for a plan of new nodes, and tried once more before it.
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import closing
 from functools import partial
+from math import inf
 from typing import cast
 
 from msgspec.structs import replace
@@ -53,6 +54,7 @@ from dra_scheduling.state.assignments import (
     Assignment,
     Nominated,
     Outcome,
+    Promise,
     Refused,
     Unschedulable,
     Waiting,
@@ -336,7 +338,7 @@ class JobAttempts:
         if held := promises.held_by(pods):
             if waiting := promises.while_under_way(pods, now):
                 return waiting, 0
-            held = promises.valid(held, now)
+            held = self._valid(held, pods, budget, now)
         tried = promises.in_promised_subgroups(pods) if held else pods
         places = beside_promises(self.cluster, held, search or TO_THE_END, now) if held else search or TO_THE_END
         places = places if self._yielding is None else self._yielding.around(places)
@@ -353,6 +355,17 @@ class JobAttempts:
             return found, steps
         searched, more = self._with_victims(pods, refused, budget, now, search)
         return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
+
+    def _valid(self, held: list[Promise], pods: Sequence[Pod], budget: SearchBudget, now: float) -> list[Promise]:
+        """Return the promises that the job keeps: they still hold, and no victims have turned up that leave sooner."""
+        held = self._promises.valid(held, now)
+        other = self._preemption.instead_of_turns(pods, now, budget.is_late)
+        if other.victims is not None:
+            self._promises.withdraw(held)
+            return []
+        if other.retry_at < inf:
+            self._promises.retries[pods[0].metadata.uid] = other.retry_at
+        return held
 
     def _with_victims(
         self,

@@ -92,6 +92,7 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
         violating=tuple(sorted(one.uid for one in found.violating)),
         moved=() if found.reason == CONSOLIDATE else tuple(sorted(found.moves)),
         overruns=tuple(sorted(found.overruns)),
+        later=tuple(sorted(found.later)),
         outages=len(found.outages),
         spared=dict(found.spared),
         pods_on={one.node: _pods_on(occupants.cluster, one.node) for one in found.assignments},
@@ -151,7 +152,7 @@ def checked_victims(
     occupants.refresh(now)
     units = list(_units(occupants, found))
     pods = occupants_of(units)
-    outages = ServiceOutages(cluster).caused_by(one.pod for one in pods)
+    outages = ServiceOutages(cluster).caused_by(one.pod for one in pods if one.uid not in found.later)
     if _has_changed(units, found) or (found.outages is not None and len(outages) > found.outages):
         return None
     bounds = _bounds(occupants, preemptor, found.places[0].node, units)
@@ -186,6 +187,7 @@ def checked_victims(
         spared=found.spared,
         outages=outages,
         overruns=frozenset(found.overruns),
+        later=frozenset(found.later),
     )
     return SearchResult(victims=victims, steps=found.steps)
 
@@ -275,7 +277,9 @@ def _units(occupants: Occupants, found: FoundVictims) -> Iterator[Unit]:
 
 
 def _has_changed(units: Sequence[Unit], found: FoundVictims) -> bool:
-    """Whether a pod that was leaving stays, a nominee has been placed elsewhere, or a reclaim has only moves left."""
+    """Whether a pod that was leaving stays, a nominee has been placed elsewhere, or only (later) moves are left."""
+    if found.later and all(one.is_leaving or one.uid in found.later for one in occupants_of(units)):
+        return True
     if moved := set(found.moved):
         lost = {uid for unit in found.units if unit.tier != FREE for uid in unit.uids} - moved
         # Moves alone are a consolidation, which has conditions of its own.

@@ -52,6 +52,8 @@ class FoundVictims(Value, frozen=True, kw_only=True):
     """The victims of a reclaim that need another place. In a consolidation all do."""
     overruns: tuple[str, ...] = ()
     """The victims that go for outrunning a `maxRunTime`, if others go for another reason."""
+    later: tuple[str, ...] = ()
+    """The replicas that move in their turn."""
     outages: int | None = None
     """How many services lose their last ready replica; None in old recordings."""
     spared: dict[str, int] = field(default_factory=dict)

@@ -22,7 +22,7 @@ from dra_scheduling.cycle.background.result_checks import as_victims
 from dra_scheduling.cycle.background.search_results import FoundVictims
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions, DecidedState
 from dra_scheduling.cycle.evictions.outranked_reclaims import RETRY_SECONDS, OutrankedReclaims
-from dra_scheduling.cycle.evictions.promised_jobs import SHOWN_VICTIMS, PromisedJobs
+from dra_scheduling.cycle.evictions.promised_jobs import NEW_RIGHTS, SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import SILENT
@@ -55,13 +55,13 @@ from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
 from dra_scheduling.victims.occupants import Occupants
-from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
+from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_preemptor
+from dra_scheduling.victims.promises import staying_pods
 from dra_scheduling.victims.reclaim_delay import delay_end
 from dra_scheduling.victims.rights import BEING_BOUND, Preempt
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
-NEW_RIGHTS = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.VICTIMS
 MAY_EVICT = RELEASED | NEW_RIGHTS | ClusterEvent.NODE | ClusterEvent.SLICES
 """Nodes and devices that are of no use to the job may take a pod that consolidation moves."""
 PROMISE_STEPS = 1_500
@@ -170,6 +170,21 @@ class Preemption(LoopPart):
             self._results[key] = result
             return refused, result.steps
         return self._promised(preemptor, result.victims, refused, now), result.steps + PROMISE_STEPS
+
+    def instead_of_turns(self, pods: Sequence[Pod], now: float, is_late: IsLate) -> SearchResult:
+        """Return the victims of a job within quota that only awaits the turn of replicas, which may take long."""
+        cluster, held = self._cluster, self.promises.held_by(pods)
+        victims = (each.uid for one in held if one.assignment.promise for each in one.assignment.promise.victims)
+        if not staying_pods(cluster, held) or any(map(cluster.placements.takes_room, victims)):
+            return SearchResult()
+        with cluster.statement():
+            for one in held:
+                cluster.placements.set_plan(one.assignment.pod, None)
+            preemptor = waiting_preemptor(cluster, pods)
+            if preemptor is None or not preemptor.is_within_quota(cluster):
+                return SearchResult()
+            result = self.checked(preemptor, now, is_late)
+        return replace(result, victims=None) if result.victims and result.victims.later else result
 
     def _promised(self, job: Preemptor, found: Victims, refused: Sequence[Refused], now: float) -> list[Outcome]:
         if not found.pods:

@@ -4,6 +4,7 @@ The promises themselves are in the cluster, which also reads them from BindReque
 """
 
 from collections.abc import Iterable, Mapping, Sequence
+from math import inf
 
 from msgspec.structs import replace
 
@@ -34,11 +35,13 @@ from dra_scheduling.victims.promises import (
     awaits_only_volumes,
     detach_seconds,
     expiry,
+    gone_by,
     has_lost_node,
     is_half_evicted,
     is_void,
     moves_last_replica,
     promised,
+    staying_pods,
 )
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.wire import KubernetesObject
@@ -49,6 +52,7 @@ WRITE_SECONDS = 1.0
 MAY_FIT = RELEASED | ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.DOMAINS | ClusterEvent.CLAIMS
 MAY_FIT_DEVICES = (MAY_FIT & ~ClusterEvent.ROOM) | ClusterEvent.NOMINATIONS
 """For a job that is not short of cpu or the like. The end of another promise may still void its own."""
+NEW_RIGHTS = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.VICTIMS
 
 
 class PromisedJobs(LoopPart, OldPromisedJobs):
@@ -275,11 +279,11 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self._cluster.holds.end(*(one.hold for one in found.pods if one.hold is not None and one not in later))
         found = replace(found, pods=[one for one in found.pods if one.hold is None])
         self._reporter.evicting(found)
-        self._wasted.evicting((one.uid for one in found.pods if not one.is_leaving), now)
+        self._wasted.evicting((one.uid for one in found.pods if not (one.is_leaving or one.uid in found.later)), now)
         displaced = self.held_by(one.pod for one in found.pods if one.attributes.state is OccupantState.NOMINATED)
         self.withdraw(displaced)
-        until = expiry(found, now)
-        self.moves.hold(HeldMove(uid, place, until) for uid, place in found.moves.items())
+        first, last = gone_by(found, now), expiry(found, now)
+        self.moves.hold(HeldMove(uid, to, last if uid in found.later else first) for uid, to in found.moves.items())
         return found
 
     def _note_awaiting_others(self, found: Victims) -> None:
@@ -334,7 +338,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
     def _waiting(self, pods: Sequence[Pod], refused: Sequence[Outcome] = ()) -> list[Outcome]:
         held = {one.assignment.pod.metadata.uid: one.assignment for one in self.held_by(pods)}
         terms = {uid: one.promise for uid, one in held.items() if one.promise is not None}
-        self.retries.update({uid: seconds_of(one.expires) for uid, one in terms.items()})
+        self.retries |= {uid: min(seconds_of(one.expires), self.retries.get(uid, inf)) for uid, one in terms.items()}
         names = sorted(str(victim.key) for one in terms.values() for victim in one.victims)
         awaited = "waiting for terminating pods to release their resources"
         if awaits_only_volumes(self._cluster, self.held_by(pods)):
@@ -344,6 +348,8 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             awaited = f"waiting for the eviction of {in_short(names, SHOWN_VICTIMS)} ({reason})"
         wakes = {one.wake if isinstance(one, Unschedulable) else MAY_FIT for one in refused} or {MAY_FIT}
         wake = MAY_FIT_DEVICES if all(may_ignore_room(self._cluster, pods, one) for one in wakes) else MAY_FIT
+        if later := sorted(str(pod.key) for pod in staying_pods(self._cluster, self.held_by(pods))):
+            awaited, wake = f"{awaited}, and for {in_short(later, SHOWN_VICTIMS)} to move in turn", wake | NEW_RIGHTS
         found: list[Outcome] = []
         for pod in pods:
             own = held.get(pod.metadata.uid)

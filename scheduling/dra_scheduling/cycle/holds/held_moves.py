@@ -19,7 +19,7 @@ from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_backoff import is_being_evicted
-from dra_scheduling.victims.promises import is_leaving
+from dra_scheduling.victims.promises import is_leaving, staying_pods
 from dra_scheduling.victims.search.trials import Trials
 
 
@@ -62,11 +62,12 @@ class HeldMoves(OldHeldMoves):
     def rebuild(self) -> None:
         """Find the places again for the victims of promises that another process made."""
         cluster, known = self._cluster, {one.victim for one in self.state}
-        for terms in (one.assignment.promise for one in cluster.placements.promised()):
-            if terms is None or not terms.destinations:
+        for promise in cluster.placements.promised():
+            if (terms := promise.assignment.promise) is None or not terms.destinations:
                 continue
             uids = {one.uid for one in terms.victims if terms.reason_for(one) == CONSOLIDATE} - known
             pods = [pod for one in terms.victims if (pod := cluster.pod(one.key)) and pod.metadata.uid in uids]
+            pods += [pod for pod in staying_pods(cluster, (promise,)) if pod.metadata.uid not in known]
             with cluster.statement() as statement:
                 for pod in self._reclaimed_on(terms.destinations) if pods and terms.reason != CONSOLIDATE else ():
                     if pod.metadata.uid not in uids:
@@ -100,14 +101,14 @@ class HeldMoves(OldHeldMoves):
 
 
 def needless_moves(cluster: Cluster) -> list[Hold]:
-    """Return the holds of moves whose victims stay after all."""
-    moves = cluster.holds.of_kind(MOVE)
-    running = [one for one in moves if cluster.placements.takes_room(one.id) and not is_leaving(cluster, one.id)]
+    """Return the holds of moves whose victims stay after all. A replica may be awaited until its turn."""
+    moves, at = cluster.holds.of_kind(MOVE), cluster.placements
+    running = [one for one in moves if at.takes_room(one.id) and not is_leaving(cluster, one.id)]
     gangs = {one.beneficiary for one in running if one.is_gang_move and one.former_pod is not None}
     # A part of a gang's places is of no use.
     staying = {one for one in gangs if not is_being_evicted(cluster, JobKey(*one))}
     of_gangs = (one for one in moves if one.beneficiary in staying and one.is_gang_move) if staying else ()
-    return [*(one for one in running if not one.is_gang_move), *of_gangs]
+    return [*(one for one in running if not (one.is_gang_move or at.plans.awaiting(one.id))), *of_gangs]
 
 
 def is_moving(cluster: Cluster, gang: JobKey) -> bool:

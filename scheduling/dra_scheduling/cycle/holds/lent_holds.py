@@ -16,6 +16,7 @@ from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.victims.promises import is_leaving
 
 NOTHING_LENT: Mapping[str, Hold] = {}
 
@@ -47,8 +48,8 @@ def places_for(cluster: Cluster, pods: Sequence[Pod]) -> Mapping[str, Hold]:
         return NOTHING_LENT
     leaves = {leaf.name for leaf in job.root.leaves()}
     holds = [one for beneficiary in (job.key, *owners) for one in book.held_for(beneficiary)]
-    # A place that is free already comes before one whose pod is still terminating.
-    holds.sort(key=lambda one: cluster.placements.takes_room(one.id) and one.former_pod is not None)
+    # A place that is free already comes before one whose pod is still terminating, and that before a later move's.
+    holds.sort(key=lambda one: (stays := _is_pod_there(cluster, one), stays and not is_leaving(cluster, one.id)))
     held = [
         (_Place(one.pod, one.beneficiary, one.subgroup if one.subgroup in leaves else None), one)
         for one in holds
@@ -61,6 +62,10 @@ def places_for(cluster: Cluster, pods: Sequence[Pod]) -> Mapping[str, Hold]:
     of_owners = [(place._replace(subgroup=None), one) for place, one in held]
     _match([_Place(pod, controller_of(pod), None) for pod in pods], of_owners, found)
     return found
+
+
+def _is_pod_there(cluster: Cluster, hold: Hold) -> bool:
+    return hold.former_pod is not None and cluster.placements.takes_room(hold.id)
 
 
 def _match(pods: Sequence[_Place], held: Sequence[tuple[_Place, Hold]], found: dict[str, Hold]) -> None:

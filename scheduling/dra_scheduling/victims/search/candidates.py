@@ -184,7 +184,8 @@ class Candidates:
     def units(self, nodes: Domain, *, frees_quota: bool = False) -> list[Unit]:
         """Return the units that could make room on these nodes, or also in the job's quota, the first victim first."""
         pods = dict.fromkeys((*self._local(nodes), *self._remote(nodes), *(self._of_own_queue if frees_quota else ())))
-        return units_of(self._occupants, [(one, self._tiers[one.attributes]) for one in pods], self._tiers)
+        units = units_of(self._occupants, [(one, self._tiers[one.attributes]) for one in pods], self._tiers)
+        return self._rights.as_taken(units)
 
     def with_excluding(self, helpful: Domain, nodes: Domain) -> Domain:
         """Return the helpful nodes, and those of the others on which a candidate keeps the job out by anti-affinity."""

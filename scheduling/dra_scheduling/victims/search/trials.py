@@ -25,6 +25,8 @@ EVICTION_STEPS = 40
 """In steps of the device search, by the time that it takes."""
 HALVINGS = 3
 """So often the steps of a placement are halved after one has run out of them."""
+ARRANGEMENTS = 24
+"""So many places of moved jobs are tried, for a gang that has to fit around them."""
 NO_FIT = Refusal(reason="TooFewVictims", message="its pods do not fit together", wake=ClusterEvent.ROOM)
 
 
@@ -108,21 +110,61 @@ class Trials:
         self, placed: Iterable[Assignment], victims: Sequence[Pod], nodes: Collection[str] | None = None
     ) -> dict[str, Assignment]:
         """Return, by a victim's UID, the place of its replacement once the job is placed, if there is one."""
-        jobs: dict[JobKey, list[Pod]] = {}
         found: dict[str, Assignment] = {}
-        self.steps += EVICTION_STEPS * len(victims)
         with self.undone(), self._cluster.clock.starting_at(is_move=True):
-            for pod in victims:
-                jobs.setdefault(self._cluster.jobs.job_of(pod).key, []).append(pod)
-                self._statement.evict(pod, EvictedAs.GONE)
+            jobs = self._evict_by_job(victims)
             for assignment in placed:
                 self._statement.assume(assignment)
-            for pods in jobs.values():
-                uids = {pod.key: pod.metadata.uid for pod in pods}
-                pending = [self._statement.recreate(pod) for pod in _kept_together(self._cluster, pods)]
-                while pending and (assignments := self._place(pending, nodes, self._share)):
-                    found |= {uids[one.pod.key]: one for one in assignments}
-                    pending = [pod for pod in pending if uids[pod.key] not in found]
+            for pods in jobs:
+                found |= self._replace(pods, nodes)
+        return found
+
+    def around_moves(
+        self, moved: Collection[Occupant], victims: Iterable[Occupant], nodes: Collection[str]
+    ) -> tuple[tuple[Assignment, ...], dict[str, Assignment]] | None:
+        """Return the job's placement on these nodes and the moves, if it fits after the moved jobs have chosen.
+
+        Each of these tries one node after the other, so the order of the job's members does not count.
+        """
+        pods, tries = [one.pod for one in sorted(moved, key=lambda one: -one.size)], iter(range(ARRANGEMENTS))
+
+        def search(jobs: Sequence[list[Pod]]) -> tuple[tuple[Assignment, ...], dict[str, Assignment]] | None:
+            if not jobs:
+                return (placed, {}) if (placed := self.place(nodes)) else None
+            own = {pod.spec.node_name for pod in jobs[0]}
+            # Back on its only node, it would not have moved.
+            others = self._cluster.nodes.keys() - (own if len(own) == 1 else ())
+            while others and not self.is_spent and next(tries, None) is not None:
+                with self.undone():
+                    with self._cluster.clock.starting_at(is_move=True):
+                        moves = self._replace(jobs[0], others)
+                    found = search(jobs[1:]) if len(moves) == len(jobs[0]) else None
+                if found is not None:
+                    return found[0], moves | found[1]
+                if len(moves) < len(jobs[0]):
+                    break
+                others -= {max(moves.values(), key=lambda one: one.node in own).node}
+            return None
+
+        with self.undone():
+            self.evict_only(one for one in victims if one not in moved)
+            return search(self._evict_by_job(pods))
+
+    def _evict_by_job(self, victims: Sequence[Pod]) -> list[list[Pod]]:
+        jobs: dict[JobKey, list[Pod]] = {}
+        self.steps += EVICTION_STEPS * len(victims)
+        for pod in victims:
+            jobs.setdefault(self._cluster.jobs.job_of(pod).key, []).append(pod)
+            self._statement.evict(pod, EvictedAs.GONE)
+        return list(jobs.values())
+
+    def _replace(self, pods: Sequence[Pod], nodes: Collection[str] | None) -> dict[str, Assignment]:
+        """Place the replacements of one job's evicted pods, and return their places by the UIDs of these."""
+        found, uids = dict[str, Assignment](), {pod.key: pod.metadata.uid for pod in pods}
+        pending = [self._statement.recreate(pod) for pod in _kept_together(self._cluster, pods)]
+        while pending and (assignments := self._place(pending, nodes, self._share)):
+            found |= {uids[one.pod.key]: one for one in assignments}
+            pending = [pod for pod in pending if uids[pod.key] not in found]
         return found
 
     def places_of(

@@ -76,6 +76,8 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     """The services that lose their last ready replica."""
     overruns: frozenset[str] = frozenset()
     """The UIDs of those that go for outrunning a `maxRunTime`, if others go for another `reason`."""
+    later: frozenset[str] = frozenset()
+    """The UIDs of the replicas that are not evicted yet. Each moves in its turn."""
 
     def reason_for(self, uid: str) -> str:
         """Return why one of the pods goes."""
@@ -464,9 +466,11 @@ class VictimSearch:
     def _offenders_under(self, rights: Rights, units: Sequence[Unit]) -> dict[Unit, str]:
         found = dict.fromkeys(beyond_surplus(self._occupants, units), OF_MINIMUM)
         paid = [unit for unit in units if unit.tier != FREE and unit not in found]
-        violating = {} if self._may_violate else self._budgets.violations(occupants_of(paid))
-        found |= {unit: violating[one] for unit in paid for one in unit.occupants if one in violating}
-        found |= rights.against_services([unit for unit in paid if unit not in found])
+        later = rights.later_among(paid)
+        due = [unit for unit in paid if unit not in later] if later else paid
+        violating = {} if self._may_violate else self._budgets.violations(occupants_of(due))
+        found |= {unit: violating[one] for unit in due for one in unit.occupants if one in violating}
+        found |= rights.against_services([unit for unit in due if unit not in found])
         return found | dict(rights.unjustified([unit for unit in paid if unit not in found]))
 
     def _accepted(self, solution: Solution) -> Victims | Mapping[Unit, str]:
@@ -479,11 +483,18 @@ class VictimSearch:
             return pinned
         moves = self._places_of(moved, solution)
         if stuck := [unit for unit in moved if any(one.uid not in moves for one in unit.occupants)]:
-            if (larger := self._with_room_for(moved, solution, rights)) is None:
+            if other := self._rearranged(moved, solution):
+                solution, moves = other
+            elif larger := self._with_room_for(moved, solution, rights):
+                solution, moves = larger, self._places_of([unit for unit in moved if unit in larger.units], larger)
+            else:
                 return dict.fromkeys(stuck, NO_PLACE)
-            solution, moves = larger, self._places_of([unit for unit in moved if unit in larger.units], larger)
         pods = occupants_of(solution.units)
-        violating = frozenset(self._budgets.violations(pods))
+        later = frozenset(one.uid for one in occupants_of(rights.later_among(solution.units)))
+        due = [one for one in pods if one.uid not in later] if later else pods
+        if later and (blocked := _awaiting_later(moved, moves, later)):
+            return dict.fromkeys(blocked, NO_PLACE)
+        violating = frozenset(self._budgets.violations(due))
         reason, overruns = rights.reason_of([unit for unit in solution.units if unit not in moved])
         return Victims(
             reason=reason,
@@ -494,8 +505,22 @@ class VictimSearch:
             cost=cost_of(solution.units, self._now, len(violating)),
             violating=violating,
             moves=moves,
-            outages=rights.outages.caused_by(one.pod for one in pods),
+            outages=rights.outages.caused_by(one.pod for one in due),
+            later=later,
         )
+
+    def _rearranged(self, moved: Sequence[Unit], solution: Solution) -> tuple[Solution, dict[str, Assignment]] | None:
+        """Return other places for a gang of unequal members, and the moves: a small one may have taken their room."""
+        if not self._preemptor.classes[1:]:
+            return None
+        nodes = next((one for one in self._preemptor.domains or () if solution.assignments[0].node in one), ())
+        found = self._trials.around_moves(occupants_of(moved), occupants_of(solution.units), frozenset(nodes))
+        if found is None:
+            return None
+        placed, moves = found
+        rights = self._rights_for(placed)
+        is_allowed = rights.moved_among(solution.units) == moved and not self._offenders_under(rights, solution.units)
+        return (Solution(solution.units, placed), moves) if is_allowed else None
 
     def _places_of(self, moved: Sequence[Unit], solution: Solution) -> dict[str, Assignment]:
         if not moved:
@@ -538,6 +563,12 @@ class VictimSearch:
                 forms = [forms[0], stay, f"{forms[0]}; {stay}", f"{forms[-1]}; {stay}"]
         retry_at = min(self._protections.retry_at, self._rights.retry_at)
         return NoVictims(message=forms[-1], retry_at=retry_at, searched=searched, forms=tuple(forms))
+
+
+def _awaiting_later(moved: Sequence[Unit], moves: Mapping[str, Assignment], later: Collection[str]) -> list[Unit]:
+    """Return the units whose new place may be that of a later replica, which would in turn wait for them."""
+    nodes = {one.node for one in occupants_of(moved) if one.uid in later}
+    return [unit for unit in moved if any(moves[one.uid].node in nodes for one in unit.occupants)]
 
 
 def _running(found: Victims) -> set[Occupant]:
