@@ -73,6 +73,7 @@
   quotas: *quotas
   pods: {s: *here, t: *here, r: *there, e: *fixed, h: *whole}
   victims: [s]
+  placed: []
   says: and for default/t to move in turn
 - name: no replica moves while another is not ready
   nodes: *nodes
