@@ -33,11 +33,17 @@ class SimulatedGrouping(PodGroupsRole):
         self.due: dict = {}
 
     def set_workload(self, raw: dict) -> None:
+        self._workloads[raw["metadata"]["name"]] = raw
+        self._tell(raw, raw)
+
+    def drop_workload(self, raw: dict) -> None:
+        self._tell(raw, None)
+
+    def _tell(self, raw: dict, state: dict | None) -> None:
         meta = raw["metadata"]
-        self._workloads[meta["name"]] = raw
         kind = self._grouper.kind_of(OwnerReference(raw["apiVersion"], raw["kind"]))
         key = WorkloadKey(kind, ObjectKey(meta["namespace"], meta["name"]))
-        self._watches[kind]._touch(self._grouper.set_workload(key, raw))  # noqa: SLF001  as its watch would
+        self._watches[kind]._touch(self._grouper.set_workload(key, state))  # noqa: SLF001  as its watch would
 
     def work(self) -> None:
         for key in sorted(key for key, when in self.due.items() if when <= self._store.time):

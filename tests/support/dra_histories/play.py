@@ -221,5 +221,6 @@ class Outside:
             workload.finished_at = world.now
             workload.finish()
         else:
+            world.delete_owner(workload.name)
             workload.end()
         workload.wake()

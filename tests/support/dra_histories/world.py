@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_histories.checker import events as ev
 from dra_histories.failed_starts import FailedStarts
-from dra_histories.manifests import NAMESPACE, RACK, START, classes, manifest, node_objects
+from dra_histories.manifests import NAMESPACE, RACK, START, classes, manifest, node_objects, reference
 from dra_histories.stage import RESERVATIONS, Stage
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.inventory.nominations import nominees_of
@@ -121,10 +121,19 @@ class World:
         """Delete an object, and the PodGroups that it owns."""
         api, meta = self.stage.api, raw["metadata"]
         del self._stored[raw["kind"], meta["name"]]
-        api.remove(read(raw))
+        self.stage.grouping.drop_workload(raw) if raw["kind"] in CUSTOM_KINDS else api.remove(read(raw))
         for group in api.of(PodGroup):
             if any(one.uid == meta["uid"] for one in group.metadata.owner_references):
                 api.remove(group)
+
+    def delete_owner(self, name: str) -> None:
+        """Delete the object that a workload's user has written, and all below it but the pods."""
+        kinds = ("Job", "StatefulSet", "Deployment", *CUSTOM_KINDS)
+        owners = [raw for kind in kinds if (raw := self._stored.get((kind, name)))]
+        while owners:
+            self.drop(raw := owners.pop(0))
+            below = (one for (kind, _), one in self._stored.items() if kind != "Pod" and one not in owners)
+            owners += [one for one in below if reference(raw) in one["metadata"].get("ownerReferences", ())]
 
     def label_namespace(self, queue: str) -> None:
         labels = {"dra-scheduler.dev/queue": queue} if queue else {}

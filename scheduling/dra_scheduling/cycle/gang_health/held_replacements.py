@@ -31,7 +31,9 @@ from dra_scheduling.gangs.lost_places import (
 )
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.membership import has_completed
-from dra_scheduling.model.base import Value
+from dra_scheduling.jobs.owners.owner_index import AWAITED
+from dra_scheduling.jobs.owners.owner_kinds import group_and_kind
+from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, hold_key
 from dra_scheduling.model.crds.kueue import KueueWorkload
@@ -39,11 +41,13 @@ from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod
 from dra_scheduling.model.shards import NODE_ELSEWHERE
-from dra_scheduling.model.workloads import ScalableObject
+from dra_scheduling.model.workloads import BatchJob, ScalableObject
 from dra_scheduling.victims.promises import is_leaving
 
 SLACK_SECONDS = 5.0
 """The end of a hold moves by no less, or each member of a large gang would have all HoldSets written again."""
+COLLECTION_SECONDS = 600.0
+"""For so long a deleted owner is remembered. The garbage collector deletes its pods only after it."""
 TO_BE_REPLACED = frozenset({EvictionCause.DEVICE_FAULT, EvictionCause.COLLISION})
 EVICTED = frozenset({"EvictionByEvictionAPI", "PreemptionByScheduler"})
 
@@ -58,6 +62,7 @@ class ReplacementsState(Value, frozen=True):
     wanting: tuple[JobKey, ...] = ()
     placeless: tuple[Hold, ...] = ()
     faulty: tuple[ObjectKey, ...] = ()
+    deleted: tuple[tuple[str, float], ...] = ()
 
 
 class HeldReplacements(LoopPart):
@@ -78,6 +83,8 @@ class HeldReplacements(LoopPart):
         self._changed = set(state.changed)
         self._evicted = set(state.evicted)
         """The UIDs of the pods that this loop evicts as stale."""
+        self._deleted = dict(state.deleted)
+        """By UID, when the owners were deleted that nobody creates again, the oldest first."""
         self._is_leading, self._is_taking_over = is_leading, state.is_taking_over
         self._now = 0.0
         self._repairs = cluster.repairs
@@ -102,6 +109,7 @@ class HeldReplacements(LoopPart):
             is_taking_over=self._is_taking_over,
             blocked=tuple(sorted(self._repairs.blocked)),
             faulty=tuple(sorted(self._faulty)),
+            deleted=tuple(self._deleted.items()),
             wanting=tuple(sorted(self.wanting)),
             placeless=tuple(sorted(self._all_placeless(), key=lambda one: one.key)),
         )
@@ -110,6 +118,8 @@ class HeldReplacements(LoopPart):
     def advance(self, now: float) -> None:
         """Take note of the time."""
         self._now = now
+        while self._deleted and self._deleted[oldest := next(iter(self._deleted))] + COLLECTION_SECONDS < now:
+            del self._deleted[oldest]
 
     def next_time(self) -> float | None:
         """Return now if a gang with holds has changed."""
@@ -122,7 +132,7 @@ class HeldReplacements(LoopPart):
         self.wanting.clear()
         self._repairs.blocked.clear()
 
-    @hears(Pod, ResourceClaim, ScalableObject, KueueWorkload, foreign=False)
+    @hears(Pod, ResourceClaim, ScalableObject, BatchJob, KueueWorkload, foreign=False)
     def before_change(self, change: ObservedChange) -> ClusterEvent | None:
         """Hold the place of a member that ends, or whose claim shows that first."""
         before, value = change.before, change.value
@@ -134,10 +144,34 @@ class HeldReplacements(LoopPart):
                 self._evicted.discard(before.metadata.uid)
         elif isinstance(before, ResourceClaim) and before.status.reserved_for and isinstance(value, ResourceClaim):
             return self._claim_changed(before, None if change.is_removed else value)
+        elif isinstance(value, ScalableObject | BatchJob) and (change.is_removed or value.metadata.is_deleting):
+            self._owner_deleted(value.metadata, change.now)
         elif isinstance(value, ScalableObject | KueueWorkload):
-            held = (one.beneficiary for one in (*self._book.of_kind(REPLACEMENT), *self._all_placeless()))
-            self._changed.update(JobKey(*one) for one in held if one.namespace == value.metadata.namespace)
+            self._touch_namespace(value.metadata.namespace)
         return None
+
+    def _owner_deleted(self, owner: ObjectMeta, now: float) -> None:
+        """Note an owner whose pods nobody replaces. One with an owner of its own may be made anew, as by a JobSet."""
+        above = owner.controller
+        if owner.uid and (above is None or above.kind == "CronJob" or above.uid in self._deleted):
+            self._deleted.setdefault(owner.uid, now)
+        self._touch_namespace(owner.namespace)
+
+    def _touch_namespace(self, namespace: str) -> None:
+        held = (one.beneficiary for one in (*self._book.of_kind(REPLACEMENT), *self._all_placeless()))
+        self._changed.update(JobKey(*one) for one in held if one.namespace == namespace)
+
+    def _is_abandoned(self, pod: Pod) -> bool:
+        """Whether the pod has no controller that could replace it."""
+        return (owner := pod.metadata.controller) is None or owner.uid in self._deleted
+
+    def _seems_abandoned(self, job: Job, pod: Pod) -> bool:
+        """Whether the pod's controller is not there, and no owner of the group could create it again."""
+        jobs, owner = self._cluster.jobs, pod.metadata.controller
+        group = jobs.groups.get(job.key)
+        is_watched = owner is not None and group_and_kind(owner) in AWAITED
+        is_known = jobs.batch_job_of(pod) or jobs.wanted_pods(pod)
+        return is_watched and not is_known and group is not None and not group.metadata.owner_references
 
     @hears(Pod, Node, wakes=True, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
@@ -254,7 +288,7 @@ class HeldReplacements(LoopPart):
             and uid not in self._evicted
             and not cluster.placements.is_victim(uid)
             and self._hold_for(job, pod) is None
-            and pod.metadata.controller is not None
+            and not self._is_abandoned(pod)
             and not cluster.jobs.is_stopped(pod)
         )
 
@@ -315,7 +349,9 @@ class HeldReplacements(LoopPart):
                 continue
             lost = (pod for pod in jobs.members(job) if pod.spec.node_name and not is_alive(pod))
             held = [pod for pod in lost if not has_completed(pod) and self._is_held_for(job, pod)]
-            runs = bool(jobs.tally(job).bound)
+            if not (runs := bool(jobs.tally(job).bound)):
+                # A new leader has not seen the deletion.
+                held = [pod for pod in held if not self._seems_abandoned(job, pod)]
             # A place that has been promised since is no longer the gang's.
             for pod in (one for one in held if not (one.is_finished or plans.awaiting(one.metadata.uid))):
                 hold = left_place(cluster, job, pod)
@@ -390,7 +426,9 @@ class HeldReplacements(LoopPart):
         yield from renamed[: root.lacking(counts)]
 
     def _is_over(self, hold: Hold, former: Pod | None) -> bool:
-        """Whether the hold's time is up, its replacement is not ours, or a given-up member runs on after all."""
+        """Whether the hold's time is up, no replacement of ours can come, or a given-up member runs on after all."""
+        if hold.pod and (owner := hold.pod.metadata.controller) and owner.uid in self._deleted:
+            return True
         if (lost := former or hold.pod) is not None and self._cluster.opt_in.is_handed_back(lost):
             return True
         if hold.charge is None and former is not None and is_alive(former) and not self._is_given_up(former):

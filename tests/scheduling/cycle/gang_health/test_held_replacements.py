@@ -153,6 +153,43 @@ def test_places_are_held_only_for_the_replicas_that_the_owner_wants(kind, is_own
     assert (len(gang.scheduler.cluster.holds), gang.placed) == (held, {} if held == 2 else {"rival": "n"})
 
 
+def deletable(kind, above=None):
+    """Return an owner of all four members, and the terms of those."""
+    version = "batch/v1" if kind == "Job" else "apps/v1"
+    meta = {"name": "first", "namespace": "default", "uid": "uid-first"}
+    meta |= owned_by("top", above)["metadata"] if above else {}
+    spec = {"parallelism": 4, "completions": 4} if kind == "Job" else {"replicas": 4}
+    member = owned_by("first", kind)
+    member["metadata"]["ownerReferences"][0]["apiVersion"] = version
+    return read({"apiVersion": version, "kind": kind, "metadata": meta, "spec": spec}), member
+
+
+@pytest.mark.parametrize(
+    ("kind", "above", "is_free"),
+    [
+        ("Job", None, True),
+        ("Job", "CronJob", True),
+        ("StatefulSet", None, True),
+        ("ReplicaSet", "Deployment", True),
+        ("Job", "Restarter", False),
+    ],
+)
+def test_a_deleted_gang_keeps_no_places_unless_its_owner_may_be_made_anew(kind, above, is_free, restart):
+    owner, member = deletable(kind, above)
+    owners = [scaled("Deployment", "top", 4), owner] if above == "Deployment" else [owner]
+    gang = Gang(restart=restart, member=member)
+    gang.put(*owners)
+    gang.ends("m0")
+    gang.step(5)
+    assert (len(gang.scheduler.cluster.holds), gang.placed) == (1, {})
+    for one in owners:
+        gang.remove(one)
+    for name in NAMES[1:]:
+        gang.edit(name, deleting=30)
+    gang.step(2)
+    assert (len(gang.scheduler.cluster.holds), gang.placed) == ((0, {"rival": "n"}) if is_free else (4, {}))
+
+
 def test_the_room_of_a_terminating_member_is_not_taken_twice():
     gang = Gang("plugin", world={"nodes": {"n": {"has": {"nvidia.com/gpu": 5}}}}, rival={"gpus": 9})
     gang.edit("m0", deleting=30)

@@ -37,6 +37,8 @@ class Promise:
         self._grants, self._moves = Grants(books), Moves(books)
         self._lateness = Lateness(books, self._grants)
         self._has_changed = False
+        self._deleted: set[str] = set()
+        """The workloads that their users have deleted."""
         self._held_at: dict[float, list[ev.Held]] = {}
 
     @property
@@ -67,7 +69,7 @@ class Promise:
     def read(self, events: list[ev.Event]) -> Faults:
         """Take in events of this moment. The evictions of one decision have to come together."""
         if (evicted := [one for one in events if isinstance(one, ev.Evicted)]) and self._applies():
-            wrongs = Wrongs(self.books, self._grants, evicted, self._held_at.get(self.books.now, ()))
+            wrongs = Wrongs(self.books, self._grants, evicted, self._held_at.get(self.books.now, ()), self._deleted)
             yield from wrongs.faults()
             self.owed.update(one.gang for one in wrongs.decisions if one.is_within_quota)
             self._moves.evicting(evicted)
@@ -75,6 +77,8 @@ class Promise:
             self.books.add(event)
             self._has_changed |= isinstance(event, ev.Bound | ev.Gone | ev.Needs | ev.QueueSet | ev.Rolled | ev.Held)
             self._moves.see(event)
+            if isinstance(event, ev.Acted) and event[0] == "cancel":
+                self._deleted.add(event[1])
             if isinstance(event, ev.Bound):
                 self._lateness.started(self.books.pods[event.pod].gang)
 

@@ -1,6 +1,6 @@
 """Finds the evictions of one moment that break the promise, in the cluster as it was before them."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from functools import cached_property
 
 from dra_histories.checker import events as ev
@@ -23,7 +23,15 @@ def names(pods) -> str:
 class Wrongs:
     """A pod's reason counts only where it claims a move. All else is told from who goes for whom."""
 
-    def __init__(self, books: Books, grants: Grants, evicted: list[ev.Evicted], held: Iterable[ev.Held] = ()) -> None:
+    def __init__(
+        self,
+        books: Books,
+        grants: Grants,
+        evicted: list[ev.Evicted],
+        held: Iterable[ev.Held] = (),
+        deleted: Container[str] = (),
+    ) -> None:
+        self._deleted = deleted
         self.reserved = [one for event in held for one in event.reserved]
         """The reservations of this moment, which the history tells after the evictions."""
         self.books, self.grants, self.quotas = books, grants, Quotas(books)
@@ -116,7 +124,7 @@ class Wrongs:
         """The GPUs of the places that are held from this moment on. The history tells them after the evictions."""
         books, found = self.books, {}
         evicted = {one for one, _ in books.evictions}
-        for gang in books.gangs.values():
+        for gang in (one for one in books.gangs.values() if one.workload.workload not in self._deleted):
             had_several = gang.members[1:] or sum(gang.needs.minimum.values()) > 1
             if gang.lost_at == books.now:
                 found[gang] = gang.lost_gpus
