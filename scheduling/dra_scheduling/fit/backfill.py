@@ -382,7 +382,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         if (why := self._charges.why_protected(pod, job)).stops_preemption or (why and job.queue != terms.queue):
             return inf
         if tree and job.queue != terms.queue:
-            has_right = terms.may_reclaim and not job.is_guest and self._exceeds_quota(pod, job.queue, terms)
+            has_right = terms.may_reclaim and self._exceeds_quota(pod, job.queue, terms)
         else:
             has_right = job.priority < terms.priority and (job.names_priority or not terms.spares_unnamed)
         if not has_right or self.is_protected(pod, self.now):
@@ -393,7 +393,12 @@ class ReservedNodes(ClockReader, OldReservedNodes):
     def _exceeds_quota(self, pod: Pod, queue: str, terms: ReservationTerms) -> bool:
         """Whether the pod alone is above the quota of its side of the tree, in devices that the job asks for."""
         tree = self.sources.tree
-        if tree.refusal(queue) is not None or tree.refusal(terms.queue) is not None:
+        if queue == GUEST_QUEUE:
+            # Those who share the remainder owe each other none of it.
+            is_open = tree.takes_remainder(queue) and not tree.takes_remainder(terms.queue)
+        else:
+            is_open = tree.refusal(queue) is None
+        if not is_open or tree.refusal(terms.queue) is not None:
             return False
         side = tree.terms(tree.diverging_ancestors(terms.queue, queue)[1])
         own = self._charges.demand((pod,)) or self._charges.held_by((pod,))

@@ -37,6 +37,7 @@ CASES |= load_yaml(Path(__file__).with_name("reclaim_delays.yaml").read_text())
 CASES |= load_yaml(Path(__file__).with_name("models.yaml").read_text())
 CASES |= load_yaml(Path(__file__).with_name("draining.yaml").read_text())
 CASES |= load_yaml(Path(__file__).with_name("within_quota.yaml").read_text())
+CASES |= load_yaml(Path(__file__).with_name("backfills.yaml").read_text())
 RESTARTS = ("never", "stored", "replayed")
 REFUSED = (PodCondition(type="PodScheduled", status="False", reason="Unschedulable"),)
 

@@ -6,6 +6,7 @@ from math import ceil, inf
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, fits, is_allowed, is_in_quota, may_start, min_runtime
 from dra_histories.checker.books import Books, Member, gpus
+from dra_histories.checker.promise.quotas import REMAINDER, Quotas, has_models
 from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.room import contested_nodes
 from dra_histories.checker.services import is_safe_in_quota, may_surge
@@ -67,7 +68,10 @@ class KeptRoom:
         """Whether the holder can reclaim from the job, whichever other pods end meanwhile."""
         books, ask = self._books, self._ask
         side = [one for one in books.path(ask.job.queue) if one not in books.path(holder.job.queue)]
-        if not side or not self._may_reclaim(holder, ask.job) or any(one.quota >= min(ask.sizes) for one in side):
+        quotas = [one.quota for one in side]
+        if ask.job.is_guest and not has_models(books) and holder.job.queue in Quotas(books).most:
+            quotas = [Quotas(books).most[REMAINDER]]
+        if not quotas or not self._may_reclaim(holder, ask.job) or max(quotas) >= min(ask.sizes):
             return False
         return is_in_quota(books, holder, [one for one in self._staying if self._may_start(holder, [one])])
 
@@ -83,7 +87,7 @@ class KeptRoom:
 
     def _may_reclaim(self, holder: Ask, victim: ev.Submitted) -> bool:
         """Whether the holder could reclaim from the job if the quotas allowed it. Nobody is evicted for Kueue's."""
-        is_outside = holder.job.is_kueues or holder.job.is_guest or victim.is_guest
+        is_outside = holder.job.is_kueues or holder.job.is_guest
         return not is_outside and victim.queue != holder.job.queue and self._books.is_preemptible(victim)
 
     def _most_taken(self, holder: Ask, node: str) -> float:
