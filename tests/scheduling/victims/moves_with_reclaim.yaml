@@ -18,6 +18,12 @@
   pods: &lent {k: *k, l: *l, x: &x {runs: a, gpus: 3, queue: r}, h: &h {gpus: 4, queue: p}}
   victims: [k, x]
   moves: {k: b}
+- name: the pod moves while the borrower beside it terminates anyway
+  nodes: *nodes
+  quotas: *quotas
+  pods: {<<: *lent, x: {<<: *x, deleting: true}}
+  victims: [k]
+  says: (Consolidate)
 - name: a second borrower goes to give the moved pod a place
   nodes: *nodes
   quotas: *quotas

@@ -65,7 +65,7 @@ def test_an_outdated_result_evicts_nobody_whom_a_new_search_finds_protected(case
 @pytest.mark.parametrize(
     ("name", "change", "subject", "victims"),
     [
-        ("a borrower goes, and the pod beside it moves to idle GPUs", terminate, "x", []),
+        ("a borrower goes, and the pod beside it moves to idle GPUs", terminate, "x", ["k"]),
         ("a borrower goes, and the pod beside it moves to idle GPUs", remove, "x", ["k"]),
         ("W16 a leaf within its quota pays for its department", remove, "left", ["l"]),
         ("it goes together with a lower priority of the job's queue", remove, "q", ["b", "l"]),

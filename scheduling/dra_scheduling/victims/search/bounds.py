@@ -8,7 +8,9 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_class import PodClass
@@ -32,7 +34,7 @@ class PodDemand(msgspec.Struct, frozen=True):
 
 
 class _Room(NamedTuple):
-    """A node's `counts`, None if it would refuse the pod even when empty. `spare` is what is free, counted in pods."""
+    """A node's `counts`, None if it would refuse the pod even when empty. `spare` is as `_spare` counts it."""
 
     counts: NodeCounts | None
     spare: Mapping[str, float]
@@ -46,7 +48,7 @@ class DemandRooms:
         self._nodes = occupants.cluster.nodes
         self._counter = NodeCounter(occupants.cluster, demand.classes, demand.shared)
         self._known: dict[str, _Room] = occupants.table((demand.classes, demand.shared))
-        self._cluster = occupants.cluster
+        self._cluster, self._on = occupants.cluster, occupants.on
         self._gaps: dict[str, DeviceGaps | None] = occupants.table((DeviceGaps, demand.classes, demand.shared))
 
     def helpful(self, nodes: Iterable[str]) -> dict[str, NodeCounts]:
@@ -69,7 +71,7 @@ class DemandRooms:
         return found
 
     def has_spare(self) -> bool:
-        """Whether the free resources of all nodes together would meet the demand."""
+        """Whether all nodes together would meet the demand with what is free, or being freed by leaving pods."""
         for node in self._nodes.keys() - self._known.keys():
             self._read(node)
         rooms = [room.spare for room in self._known.values()]
@@ -90,14 +92,17 @@ class DemandRooms:
         state = self._nodes[node]
         counts = self._counter.on(state)
         helpful = counts if counts and _fits_when_empty(counts, state) else None
-        room = self._known[node] = _Room(helpful, _spare(counts) if counts else self._spare_elsewhere(state))
+        freed = sum_of([one.gain for one in self._on.get(node, ()) if one.is_leaving])
+        spare = _spare(counts, freed) if counts else self._spare_elsewhere(state, freed)
+        room = self._known[node] = _Room(helpful, spare)
         return room
 
-    def _spare_elsewhere(self, state: NodeState) -> dict[str, float]:
+    def _spare_elsewhere(self, state: NodeState, freed: Mapping[str, int]) -> dict[str, float]:
         """Return what is free on a node without the job's devices. Pods that need none can move there."""
         least = self._counter.least_need(frozenset[str]().union(*(one.needs.extended for one in self._classes)))
         needs = least.resources.items() if least else ()
-        return {name: max(state.free.get(name, 0), 0) / each for name, each in needs if not is_extended_name(name)}
+        free = plus(state.free, freed) if freed else state.free
+        return {name: max(free.get(name, 0), 0) / each for name, each in needs if not is_extended_name(name)}
 
 
 class RoomBound:
@@ -220,10 +225,11 @@ def _fits_when_empty(counts: NodeCounts, state: NodeState) -> bool:
     )
 
 
-def _spare(counts: NodeCounts) -> dict[str, float]:
-    """Return what is free, in pods. A pod can move between a device plugin and DRA, so both count as `DEVICES`."""
+def _spare(counts: NodeCounts, freed: Mapping[str, int]) -> dict[str, float]:
+    """Return what is free or `freed`, in pods. Pods move between a device plugin and DRA, so both are `DEVICES`."""
     least, free = counts.least, counts.free
     spare = {
-        DEVICES if is_extended_name(name) else name: max(free[name], 0) / each for name, each in least.resources.items()
+        DEVICES if is_extended_name(name) else name: max(free[name] + freed.get(name, 0), 0) / each
+        for name, each in least.resources.items()
     }
-    return {**spare, DEVICES: counts.free_devices / least.devices} if least.devices else spare
+    return {**spare, DEVICES: (counts.free_devices + freed.get(DEVICES, 0)) / least.devices} if least.devices else spare
