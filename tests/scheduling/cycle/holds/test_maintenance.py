@@ -361,6 +361,34 @@ def test_a_gang_reserves_for_the_end_of_a_window_and_lends_the_room_until_then(g
     assert loop.started == ["short", "large-00", "large-01"]
 
 
+@pytest.mark.parametrize("goes_on", [Backlog.settle, restart_with_holds, Backlog.resume])
+def test_a_job_that_outlasts_a_far_window_starts_only_after_it(goes_on):
+    loop = settled({"n": {"gpus": 2, **maintenance(168, 170)}}, {"long": GPU | {"hours": 336}})
+    goes_on(loop)
+    loop.submit("short", **GPU, **AN_HOUR)
+    loop.settle(1000)
+    assert loop.started == ["short"]
+
+    loop.now = NOW + 170 * HOUR
+    loop.settle()
+
+    assert loop.started == ["short", "long"]
+
+
+@pytest.mark.parametrize("goes_on", [Backlog.settle, restart_with_holds, Backlog.resume])
+def test_a_lost_replica_starts_on_a_closing_node(goes_on):
+    loop = settled({"n": GPU | maintenance(20, 22)}, {})
+    loop.put(replica_set("a", HOUR), *objects(timed({"pods": {"old": replica("a", runs="n", waited=60)}})))
+    loop.settle()
+    loop.end("old")
+    goes_on(loop)
+
+    loop.put(*objects(timed({"pods": {"p": replica("a")}})))
+    loop.settle()
+
+    assert loop.started == ["p"]
+
+
 @pytest.mark.parametrize(("old", "rooms"), [({"hours": 9}, {"n": 3}), ({"hours": 2}, {"m": 2})])
 def test_a_job_reserves_the_node_that_opens_or_is_free_first(old, rooms):
     loop = settled({"n": GPU | maintenance(-1, 3), "m": GPU}, {"old": GPU | {"runs": "m"} | old, "p": GPU})
