@@ -78,6 +78,25 @@ def test_the_tables_have_the_cause_and_its_remedy():
     assert f"Quota: within it, but {BUDGET['detail']} (DisruptionBudget: let the budget allow" in explained
 
 
+@pytest.mark.parametrize(
+    ("change", "is_advised"),
+    [
+        ({}, True),
+        ({"quotas": {"a": 0, "b": 0}}, True),
+        ({"pods": {"x": {"priority": 0}, "job": {"queue": "a", "priority": 9}}}, True),
+        ({"quotas": {"a": 8, "b": 0}}, False),
+    ],
+    ids=["quota", "fair share", "priority", "no right to evict"],
+)
+def test_explain_advises_to_loosen_just_the_budget_in_the_way(change, is_advised):
+    found = manifests(merged(change, {"budgets": {"other": 0}}))
+
+    remedies = json.loads(output(found, "explain", "pod", "job", "-o", "json"))["wait"]["remedies"]
+
+    advice = "let PodDisruptionBudget default/all allow more disruptions; other jobs are then evicted for it"
+    assert [one["text"] for one in remedies if one["kind"] == "AllowDisruption"] == [advice] * is_advised
+
+
 def test_the_pages_of_the_queue_and_of_the_job_name_the_cause():
     site = site_of_objects(map(read, manifests()))
     paths = ("/", "/queues", "/queues/b", "/pods/default/job", "/queues/a")

@@ -8,6 +8,7 @@ from dra_cli.reports.explain.cluster_changes import (
     Room,
     higher_limits,
     jobs_ending,
+    looser_budgets,
     mended_mistakes,
     old_replicas_first,
     uncordoned,
@@ -30,7 +31,7 @@ from dra_cli.reports.explain.recreation import recreation_note
 from dra_scheduling.model.base import Value
 
 MOST_REMEDIES = 3
-GIVE_RIGHTS = frozenset({RemedyKind.RAISE_LIMIT, RemedyKind.BORROW})
+GIVE_RIGHTS = frozenset({RemedyKind.RAISE_LIMIT, RemedyKind.BORROW, RemedyKind.ALLOW_DISRUPTION})
 """After these, a job may evict where it could not before."""
 
 
@@ -86,6 +87,7 @@ def _proposals(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) 
         old_replicas_first(trial),
         with_run_time(trial),
         [jobs_ending(trial, room)] if room else [],
+        looser_budgets(trial),
         higher_limits(trial),
         as_borrower(trial),
         uncordoned(trial, groups),

@@ -18,6 +18,7 @@ from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.attempts.stalled_rollouts import stalled_rollout
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
+from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import NON_PREEMPTIBLE_PRIORITY, JobKey
@@ -26,6 +27,7 @@ from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
+from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, Amounts, figure
@@ -68,6 +70,22 @@ def old_replicas_first(trial: JobTrial) -> Iterator[Proposal]:
     found = stalled_rollout(trial.cluster, trial.lead, lambda pods: trial.fits(TrialChange(ended=pods)))
     if found and found.max_unavailable:
         yield Proposal(RemedyKind.ALLOW_UNAVAILABLE, found.remedy, TrialChange(ended=found.ended))
+
+
+def looser_budgets(trial: JobTrial) -> Iterator[Proposal]:
+    """Yield the PodDisruptionBudgets that keep the job from its victims."""
+    cluster = trial.cluster
+    edits = {key: Edit(one, _allowing_all(one, len(cluster.placements.pods))) for key, one in cluster.budgets.items()}
+    victims = trial.victims(TrialChange(list(edits.values()))) if edits else ()
+    refusals = budgets_left(cluster).refusals(victims).values()
+    if keys := sorted({one.key for refusal in refusals for one in refusal.budgets}):
+        names = in_short([str(key) for key in keys], SHOWN)
+        text = f"let PodDisruptionBudget{'s' if keys[1:] else ''} {names} allow more disruptions"
+        yield Proposal(RemedyKind.ALLOW_DISRUPTION, text, TrialChange([edits[key] for key in keys]))
+
+
+def _allowing_all(budget: PodDisruptionBudget, pods: int) -> PodDisruptionBudget:
+    return replace(budget, status=replace(budget.status, disruptions_allowed=pods))
 
 
 def own_excess(trial: JobTrial) -> str:

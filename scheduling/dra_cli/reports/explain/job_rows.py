@@ -87,7 +87,15 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
 
 def has_victims(kept: ExplainCache, settings: EvictionSettings, now: float, refused: JobPlacement) -> bool:
     """Whether the scheduler would evict for a job after this refusal."""
-    return settings.mode is EvictionMode.ON and _search(kept, refused, settings, now).victims is not None
+    return victims_after(kept, settings, now, refused) is not None
+
+
+def victims_after(
+    kept: ExplainCache, settings: EvictionSettings, now: float, refused: JobPlacement
+) -> list[Pod] | None:
+    """Return the pods that the scheduler would evict or await after this refusal; None if it finds no room."""
+    found = _search(kept, refused, settings, now).victims if settings.mode is EvictionMode.ON else None
+    return None if found is None else [one.pod for one in found.pods]
 
 
 def _tried(cluster: Cluster, pods: Sequence[Pod], nodes: Collection[str] | None = None) -> JobPlacement:

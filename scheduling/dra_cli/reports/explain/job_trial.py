@@ -55,8 +55,9 @@ class JobTrial:
         leads: Sequence[Pod],
         effort: int,
         has_victims: Callable[[JobPlacement], bool] | None = None,
+        victims_after: Callable[[JobPlacement], Sequence[Pod] | None] | None = None,
     ) -> None:
-        self._has_victims = has_victims
+        self._has_victims, self._victims_after = has_victims, victims_after
         self.cluster, self.effort, self.lead = cluster, effort, leads[0]
         self._leads = [pod.key for pod in leads]
         self.pods = [one for pod in leads for one in (pod, *other_members(cluster, pod))]
@@ -105,6 +106,13 @@ class JobTrial:
             return False
         with self._edited(change.edits):
             return self._has_victims(self.placement())
+
+    def victims(self, change: TrialChange) -> Sequence[Pod]:
+        """Return the pods that the scheduler would evict for the job after these edits."""
+        if self._victims_after is None or self._leads[1:] or self.is_spent:
+            return ()
+        with self._edited(change.edits):
+            return self._victims_after(self.placement()) or ()
 
     @cached_property
     def _rivals(self) -> list[ObjectKey]:

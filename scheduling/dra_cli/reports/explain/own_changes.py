@@ -69,6 +69,7 @@ class RemedyKind(StrEnum):
     CREATE_QUEUE = "CreateQueue"
     SERVE_RESOURCE = "ServeResource"
     ALLOW_UNAVAILABLE = "AllowUnavailable"
+    ALLOW_DISRUPTION = "AllowDisruption"
     JOBS_END = "JobsEnd"
     DECLARE_RUN_TIME = "DeclareRunTime"
     RAISE_LIMIT = "RaiseLimit"

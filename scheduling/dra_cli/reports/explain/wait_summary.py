@@ -24,7 +24,7 @@ from dra_cli.reports.explain.cluster_changes import (
 )
 from dra_cli.reports.explain.explain_pod import Explanation, as_the_loop_has_it, class_of
 from dra_cli.reports.explain.hold_rows import why_it_is_held
-from dra_cli.reports.explain.job_rows import has_victims, promise_text
+from dra_cli.reports.explain.job_rows import has_victims, promise_text, victims_after
 from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
 from dra_cli.reports.explain.other_schedulers import contesting_scheduler
@@ -224,7 +224,8 @@ def wait_summary(
         if summary is None:
             alone = [one for one in (pod, *siblings) if not cluster.jobs.job_of(one).is_gang]
             leads = list({one.key: one for one in alone}.values()) if pod in alone[:1] else [pod]
-            trial = JobTrial(cluster, leads, effort, partial(has_victims, kept, eviction, seconds_of(now)))
+            terms = kept, eviction, seconds_of(now)
+            trial = JobTrial(cluster, leads, effort, partial(has_victims, *terms), partial(victims_after, *terms))
             summary = _or_waiting(_tried(trial, found, _groups(kept, found), eviction), found.line)
             rollout = cluster.jobs.rollouts.of(pod)
             if rollout and rollout.is_under_way and (cause := StalledRollout(rollout).cause) not in summary.cause:
