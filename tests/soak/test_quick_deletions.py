@@ -263,3 +263,27 @@ def test_no_bind_is_refused_under_churn(seed: int) -> None:
         assert site.refusals == []
 
     ChurnSite(gpus=4, seed=seed).run(story)
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("roles", [APART, TOGETHER])
+@pytest.mark.parametrize("way", ["extended", "template"])
+def test_a_pod_whose_binding_is_always_refused_leaves_the_device_to_a_younger_one(way, roles, restarts) -> None:
+    async def story(site: ChurnSite) -> None:
+        handle = site.server.handle
+
+        def deny(method: str, path: str, *rest):
+            return (403, {"message": "denied"}) if "/pods/old/binding" in path else handle(method, path, *rest)
+
+        site.server.handle = deny
+        site.add("old", way)
+        await asyncio.sleep(2)
+        if restarts:
+            site.scheduler.kill()
+        site.add("young", way)
+        if restarts:
+            site.scheduler.start()
+        await asyncio.sleep(28)
+        assert site.bound() == {"young"}
+
+    ChurnSite(roles).run(story)

@@ -205,6 +205,14 @@ def test_a_pod_whose_binds_fail_leaves_its_device_to_others_meanwhile(world: Wor
     assert world.decide() == [("b", "n1")]
 
 
+def test_they_go_first_even_if_the_failure_is_seen_after_its_back_off(world: World) -> None:
+    world.now = 1_767_225_660.0
+    world.gpu_node("n1")
+    world.put(failed(bind_request(gpu_pod("a"), "gpu-0"), 1, "2026-01-01T00:00:00Z"), gpu_pod("a"), gpu_pod("b"))
+
+    assert world.decide() == [("b", "n1")]
+
+
 def test_decisions_are_not_made_faster_than_they_are_written() -> None:
     world = World(cycle_pods=2)
     world.gpu_node("n1", 10)

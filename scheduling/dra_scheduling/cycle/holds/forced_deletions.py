@@ -85,7 +85,9 @@ class CooldownHolds(LoopPart):
         """Hold the devices of a pod before its claim gives them up."""
         if change.is_removed:
             return self.replacing(change.value, None, change.now)
-        return None if change.before is None else self.replacing(change.before, change.value, change.now)
+        # The loop keeps no earlier state of a request, and its pod is all that is read of that.
+        before = change.value if isinstance(change.value, BindRequest) else change.before
+        return None if before is None else self.replacing(before, change.value, change.now)
 
     def members_of(self, group: ObjectKey) -> list[PodCooldown]:
         """Return the pods in cool-down that name this PodGroup of Kubernetes."""

@@ -245,7 +245,7 @@ class PendingPods(LoopPart, OldPendingPods):
             most = 1 if request.refused_victim else MOST_FAILURES
             # Not later than now, whatever the binder's clock says.
             when = min(now, seconds_of(request.status.last_attempt_time) or now)
-            self.queue.back_off(request.pod_uid, request.status.failed_attempts, when, most)
+            self.queue.back_off(request.pod_uid, request.status.failed_attempts, when, most, now)
             if request.spec.volume_bindings:
                 before = self.failed_nodes.get(request.pod_uid, ())
                 self.failed_nodes[request.pod_uid] = with_failure(before, request.spec.selected_node)

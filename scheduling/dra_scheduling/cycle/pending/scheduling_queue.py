@@ -320,17 +320,19 @@ class SchedulingQueue(OldSchedulingQueue):
         entry = self._entries.get(pod.metadata.uid)
         return entry is not None and entry.state is not EntryState.HELD
 
-    def back_off(self, uid: str, attempts: int, at: float, most: int = MOST_FAILURES) -> None:
+    def back_off(self, uid: str, attempts: int, at: float, most: int = MOST_FAILURES, seen: float = -inf) -> None:
         """Record that a bind of the pod failed for the `attempts`-th time at that moment; `most` failures count.
 
-        A failure reported twice counts once. Attempts start again at 1 with a new BindRequest; the pause does not.
+        A failure reported twice counts once. Attempts start again at 1 with a new BindRequest; the back-off does not.
+        It lasts for a moment after the failure was `seen`, so that other pods get the freed device first.
         """
         before = self._failures.get(uid, NO_FAILURES)
         if at <= before.last and attempts <= before.count:
             return
         count = min(max(attempts, before.count + (at > before.last)), most)
         first = before.first if before.count else at
-        failures = self._failures[uid] = BindFailures(count=count, first=first, last=at, until=at + backoff(count))
+        until = max(at + backoff(count), seen + FIRST_BACKOFF)
+        failures = self._failures[uid] = BindFailures(count=count, first=first, last=at, until=until)
         entry = self._entries.get(uid)
         if entry is not None:
             self._back_off_until(entry, failures.until)
