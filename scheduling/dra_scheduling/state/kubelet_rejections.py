@@ -22,9 +22,10 @@ from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
 from dra_scheduling.state.node_state import charge_of
 
 MOST_REJECTIONS = 3
-AVOID_SECONDS = 300.0
-WINDOW_SECONDS = 900.0
-"""Longer than a node is avoided, so that one more rejection closes it again."""
+AVOID_SECONDS = 720.0
+"""Longer than a Job's back-off, which doubles from 10 seconds to 10 minutes. Otherwise its last retry would return."""
+WINDOW_SECONDS = MOST_REJECTIONS * AVOID_SECONDS
+"""It spans the rejections of pods that each waited for the node to open, so that one more closes it again."""
 OF_NODES = (ADMISSION_ERROR, OUT_OF, "Evicted", "NodeShutdown")
 """How the reasons begin that point to a fault of the node."""
 SUSPECT = "another kubelet may reject it too"

@@ -128,7 +128,7 @@ def test_a_collision_is_explained_for_both_pods_and_ours_gives_way():
     assert [(one["pod"], one["reason"]) for one in result["evictions"]] == [("default/ours", "Collision")]
 
 
-@pytest.mark.parametrize(("seconds", "reasons"), [(299, ["NodeRejectsPods"]), (300, [])])
+@pytest.mark.parametrize(("seconds", "reasons"), [(719, ["NodeRejectsPods"]), (720, [])])
 def test_a_node_that_rejects_pods_is_explained_while_it_is_avoided(seconds, reasons):
     text = manifests_of(
         old={"runs": {"n": 3}, "started": 0, "status": {"phase": "Failed", "reason": "OutOfcpu"}}, new={}

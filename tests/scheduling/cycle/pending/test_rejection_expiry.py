@@ -39,7 +39,8 @@ def node_of_next(world, name="next", **said):
         ({}, "good"),
         ({"reason": "Evicted"}, "good"),
         ({"names": "ab"}, "bad"),
-        ({"ago": 301}, "bad"),
+        ({"ago": 719}, "good"),
+        ({"ago": 721}, "bad"),
         ({"reason": "Evicted", "status": {"message": "The node was low on resource: memory."}}, "bad"),
         ({"spec": {"schedulerName": "other"}}, "bad"),
     ],
@@ -86,8 +87,8 @@ def test_a_pod_says_why_it_waits_and_one_more_rejection_closes_the_node_again(re
     rejects(world, ago=100)
 
     assert node_of_next(world) is None
-    assert f"kubelet keeps rejecting pods ({ADMISSION}), next try at {time_of(NOW + 200)}" in world.says["next"]
-    world.step(199)
+    assert f"kubelet keeps rejecting pods ({ADMISSION}), next try at {time_of(NOW + 620)}" in world.says["next"]
+    world.step(619)
     assert world.placed == {}
     world.step(1)
     assert world.placed == {"next": "bad"}
@@ -104,11 +105,36 @@ def test_deleted_pods_count_and_a_clock_that_is_ahead_prolongs_nothing(restart):
     world.step()
 
     assert node_of_next(world) is None
-    world.step(300)
+    world.step(720)
     assert world.placed == {"next": "bad"}
-    world.step(1500)
+    world.step(3000)
     world.put(world.find(Node, "bad"))
     assert not world.cluster.rejections
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+@pytest.mark.parametrize("earlier", [0, 3, 6])
+def test_no_retry_of_a_job_returns_to_the_node_after_three_rejections(restart, earlier):
+    """A Job backs off for 10 seconds after its first failure, and for twice as long after each, up to 10 minutes."""
+    world = world_of(restart, good=8)
+    for failures, name in enumerate("abc", earlier):
+        rejects(world, name)
+        world.step(min(10 * 2**failures, 600))
+
+    assert node_of_next(world) == "good"
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+def test_the_only_node_costs_one_retry_each_time_that_it_opens(restart):
+    world = world_of(restart)
+    rejects(world)
+    for name in "defg":
+        assert node_of_next(world, name) is None
+        world.step(719)
+        assert name not in world.placed
+        world.step(1)
+        assert name in world.placed
+        rejects(world, name)
 
 
 def test_a_new_node_of_the_same_name_is_not_avoided():

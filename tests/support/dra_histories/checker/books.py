@@ -351,9 +351,9 @@ class Books:
         return [one for one in withdrawn if one.gang in losers]
 
     def keeps_rejecting(self, counts=lambda _time, _pod: True, slack: float = 0) -> bool:
-        """Whether three of the rejections that count were within 15 minutes, and the last within the past five."""
+        """Whether three of the rejections that count were within 36 minutes, and the last within the past 12."""
         times = [time for time, pod in self.rejected if counts(time, pod)]
-        return len(times) >= 3 and times[-1] - times[-3] <= 900 + slack and self.now < times[-1] + 300 + slack
+        return len(times) >= 3 and times[-1] - times[-3] <= 2160 + slack and self.now < times[-1] + 720 + slack
 
     def is_spared(self, workload: str) -> bool:
         """Whether the eviction back-off protects it now."""
