@@ -23,14 +23,14 @@ from dra_scheduling.charges.restricted_nodes import DOWN, NodeBarrier, barrier_o
 from dra_scheduling.charges.usable_requests import UsableRequests
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
-from dra_scheduling.model.claims import ResourceClaimTemplate
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.metadata.grant import Grant
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, OWN_PODS, Amounts, DeviceResource
 from dra_scheduling.queues.bottlenecks import Bottleneck
 from dra_scheduling.queues.daily_hours import ModelSample
@@ -66,7 +66,7 @@ class ClusterCharges:
         self._kept_at, self._kept_by_unnamed, self._free = tuple[object, ...](), dict[Pool, int](), dict[Pool, int]()
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
-        self.pauses = PausedQueues(sources, journal)
+        self.pauses = PausedQueues(sources, journal, self._devices_asked)
         self.protection = ProtectedPods(sources)
         self.protection.watchers.append(self._touch_keys)
         sources.jobs.watchers.append(self._touch_pods)
@@ -412,6 +412,8 @@ class ClusterCharges:
         if book is None:
             return ClusterEvent.NOTHING
         self._is_demand_stale |= kind is ResourceClaimTemplate
+        if self.pauses.policies and kind in {ResourceClaim, ResourceClaimTemplate, DeviceClass, ResourceSlice}:
+            self.pauses.touch_demands()
         if kind is InstanceType:
             book.reader.estimator.shares.follow_instance_types()
         # Not `book()`: the tree and the capacity wait for a reader, or a burst of their objects would be quadratic.
@@ -437,13 +439,8 @@ class ClusterCharges:
             if not self._journal.is_open:
                 self.protection.settle(None)
             return None
-        if self._class_revision != self.sources.classes.revision:
-            book.reader, self._is_demand_stale = self._new_reader(book.reader.measure), True
-            self._follow_requests(book)
-        if self._capacity.refresh():
-            self._revision += 1
-            book.touch_estimates()
-        if book.reader.estimator.shares.revise() or self._is_demand_stale:
+        self._follow_estimates(book)
+        if self._is_demand_stale:
             self._is_demand_stale = False
             book.touch_pending()
         book.refresh()
@@ -585,6 +582,24 @@ class ClusterCharges:
     def _touch_claim(self, key: ObjectKey) -> None:
         if self._followed is not None:
             self._followed.touch_claim(key)
+
+    def _devices_asked(self, pod: Pod, counted: set[ObjectKey]) -> Amounts:
+        """Measure a pod for the `pauses`. The book waits for their verdicts, so only its reader is renewed."""
+        if self._tree_revision != self.sources.tree.revision:
+            self._follow_tree()
+        if (book := self._book) is None:
+            return NO_AMOUNTS
+        self._follow_estimates(book)
+        return book.reader.devices_asked(pod, counted)
+
+    def _follow_estimates(self, book: ChargeBook) -> None:
+        if self._class_revision != self.sources.classes.revision:
+            book.reader, self._is_demand_stale = self._new_reader(book.reader.measure), True
+            self._follow_requests(book)
+        if self._capacity is not None and self._capacity.refresh():
+            self._revision += 1
+            book.touch_estimates()
+        self._is_demand_stale |= book.reader.estimator.shares.revise()
 
     def _follow_tree(self) -> None:
         tree, book = self.sources.tree, self._book

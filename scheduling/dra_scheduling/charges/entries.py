@@ -17,7 +17,7 @@ from dra_deprecated.old_members import OldTuple
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.requirements import pinned_node
 from dra_scheduling.basics.tolerations import effective_tolerations
-from dra_scheduling.charges.demand import ChargeRange, Estimator
+from dra_scheduling.charges.demand import ChargeRange, Estimator, sum_of
 from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure, drawn_from_cards
 from dra_scheduling.charges.maintenance import PlannedMaintenance
 from dra_scheduling.charges.model_match import ModelScope, scope_of
@@ -37,7 +37,7 @@ from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey, shared_key
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_names
-from dra_scheduling.queues.amounts import Amounts
+from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.claim_book import ClaimBook
@@ -160,6 +160,16 @@ class EntryReader(OldTuple, frozen=True, gc=True):
             claims[_special_key(pod)] = ClaimUser(payer, pod=key)
         entry = _placed_entry(self.measure, payer, tuple(commitment.charge.amounts.items()), tuple(from_dra))
         return PodEntry(entry.own, claims) if claims else entry
+
+    def devices_asked(self, pod: Pod, counted: set[ObjectKey]) -> Amounts:
+        """Return the devices that a pod asks for, placed or not, without the claims that are `counted`; add its own."""
+        parts = [self.estimator.of_requests(pod_requests(pod)).expected]
+        claims = _claims_of(pod, self.sources.jobs.kubernetes.named_by(pod), Payer("", Stage.PENDING))
+        for key in claims.keys() - counted:
+            counted.add(key)
+            requests = self.requests_of(key, self.sources.claims.get(key), (claims[key],))
+            parts.append(self.estimator.of_claim(requests).expected)
+        return {name: amount for name, amount in sum_of(parts).items() if name not in NODE_RESOURCES}
 
     def of_claim(self, key: ObjectKey, users: Collection[ClaimUser], last: LastCharge | None) -> ClaimEntry | None:
         """Return the entry of a claim, None if no queue has to do with it."""

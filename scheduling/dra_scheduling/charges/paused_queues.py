@@ -1,32 +1,37 @@
 """Which pending pods a Queue's `stopPolicy` keeps waiting. Like gated pods, they request nothing of their queue.
 
-Under `Hold` a workload keeps the size that it had: a pod may start for each one that it loses. The loop stores that
-size in a hold, since no object shows it once a pod is gone. A gang that runs gets its minimum, and a driver its
-executors, or they would keep their devices and never end. A trial changes no verdict.
+Under `Hold` a workload keeps the size that it had: a pod may start for each one that it loses, if all together ask for
+no more devices than before. The loop stores both figures in a hold, since no object shows them once a pod is gone. A
+gang that runs gets its minimum, and a driver its executors, or they would keep their devices and never end. A trial
+changes no verdict.
 
 The minimum includes later stages, and may be raised during the pause. A drain that only an earlier spec asks for, after
 a deletion, a move or an invalid edit, counts as `Hold`.
 """
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
-from heapq import nlargest
 from typing import NamedTuple
 
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.mappings import exchange, move_member, plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.blocked.reasons import QUEUE_PAUSED
+from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.kept_queues import is_loose
 from dra_scheduling.jobs.system_pods import is_agent
-from dra_scheduling.model.crds.holds import PAUSED_SIZE, Hold, hold_key
+from dra_scheduling.model.crds.holds import PAUSED_SIZE, Hold, hold_key, whole_amounts
 from dra_scheduling.model.crds.queues import HOLD
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.queues.queue_spec import QueueTerms
+
+DevicesAsked = Callable[[Pod, set[ObjectKey]], Amounts]
+"""As `EntryReader.devices_asked`."""
 
 
 class PausedPod(NamedTuple):
@@ -49,11 +54,35 @@ class PausedWorkload:
     passing: set[ObjectKey] = field(default_factory=set)
 
 
+class _RoomLeft:
+    """The pods and devices that a workload has lost since the pause."""
+
+    def __init__(self, hold: Hold | None, placed: Sequence[Pod], asked: DevicesAsked) -> None:
+        self._asked, self._counted = asked, set[ObjectKey]()
+        self.pods, self._devices = 0, None
+        if hold is not None and hold.size > len(placed):
+            self.pods, self._devices = hold.size, None if hold.devices is None else whole_amounts(hold.devices)
+            self.take(placed, is_forced=True)
+
+    def take(self, pods: Sequence[Pod], *, is_forced: bool = False) -> bool:
+        """Count the pods in if there is room for them, or in any case; return whether they were."""
+        if self.pods <= 0:
+            return is_forced
+        if self._devices is not None:
+            counted = set(self._counted)
+            asked = sum_of(self._asked(pod, counted) for pod in pods)
+            if not is_forced and any(amount > self._devices.get(name, 0) for name, amount in asked.items()):
+                return False
+            self._devices, self._counted = plus(self._devices, asked, -1), counted
+        self.pods -= len(pods)
+        return True
+
+
 class PausedQueues:
     """The pods of paused queues. A workload is named by its queue, a space, and its owner."""
 
-    def __init__(self, sources: ChargeSources, journal: Journal) -> None:
-        self._sources, self._journal = sources, journal
+    def __init__(self, sources: ChargeSources, journal: Journal, asked: DevicesAsked = lambda *_: NO_AMOUNTS) -> None:
+        self._sources, self._journal, self._asked = sources, journal, asked
         self._tree, self._jobs, self._placements = sources.tree, sources.jobs, sources.placements
         self.policies: dict[str, tuple[str, str]] = {}
         """By paused queue, its policy and the queue that sets it."""
@@ -62,6 +91,8 @@ class PausedQueues:
         self.watchers: list[Callable[[set[ObjectKey], set[str]], object]] = []
         """Each is called with the pods and workloads that were judged again."""
         self._touched, self._resized, self._revision = set[ObjectKey](), set[str](), 0
+        self._with_room: set[str] = set()
+        """The workloads whose verdicts depend on what their pods ask for."""
         self._by_driver: dict[ObjectKey, set[ObjectKey]] = {}
         if sources.holds is not None:
             sources.holds.watchers.append(self._touch_hold)
@@ -98,6 +129,15 @@ class PausedQueues:
         """Note that a pod, its commitment or its job has changed."""
         self._touched.add(key)
 
+    def touch_demands(self) -> None:
+        """Note that pods may count as other devices than before."""
+        self._resized |= self._with_room
+
+    def devices_of(self, keys: Iterable[ObjectKey]) -> dict[str, int]:
+        """Return the devices that these pods ask for together."""
+        counted: set[ObjectKey] = set()
+        return sum_of(self._asked(self._placements.pods[key], counted) for key in keys)
+
     @property
     def is_stale(self) -> bool:
         """Whether `settle` has anything to do."""
@@ -116,6 +156,7 @@ class PausedQueues:
         touched.update([key for driver in touched for key in self._by_driver.get(driver, ())])
         pods = set(filter(self._read, touched))
         names, self._resized = self._resized - {""}, set()
+        self._with_room -= names
         for name in self.workloads.keys() & names:
             workload = self.workloads[name]
             passed, workload.passing = workload.passing, set(self._passing(name) if workload.pending else ())
@@ -179,16 +220,25 @@ class PausedQueues:
     def _passing(self, name: str) -> Iterator[ObjectKey]:
         """Yield the members of gangs below their minimum, then single pods, as far as the workload has lost any."""
         workload, hold, jobs = self.workloads[name], self.size_hold(name), self._jobs
-        room = (hold.size if hold else 0) - len(workload.placed)
+        room = _RoomLeft(hold, [self._placements.pods[key] for key in workload.placed], self._asked)
+        if room.pods > 0:
+            self._with_room.add(name)
         gangs = [(workload.placed.isdisjoint(pods), key) for key, pods in workload.gangs.items()]
-        taken: set[ObjectKey] = set()
+        taken, refused = set[ObjectKey](), set[ObjectKey]()
         for is_new, key in sorted(gangs):
-            if (room > 0 or not is_new) and (job := jobs.get(key)) and (lacking := self._lacking(job)):
-                room -= lacking
-                taken |= workload.gangs[key] & workload.pending
+            if (room.pods > 0 or not is_new) and (job := jobs.get(key)) and (lacking := self._lacking(job)):
+                members = sorted(workload.gangs[key] & workload.pending)
+                first = [self._placements.pods[one] for one in members[:lacking]]
+                if room.take(first, is_forced=not is_new):
+                    # Members that are yet to be created count too.
+                    room.pods -= lacking - len(first)
+                    taken.update(members)
+                else:
+                    refused.update(members)
         yield from taken
-        if room > 0:
-            yield from (pod.key for pod in nlargest(room, self._ungated(workload.pending - taken), key=self._urgency))
+        if room.pods > 0:
+            pods = sorted(self._ungated(workload.pending - taken - refused), key=self._urgency, reverse=True)
+            yield from (pod.key for pod in pods if room.take((pod,)))
 
     def _lacking(self, job: Job) -> int:
         return self._jobs.whole(job).root.lacking(self._jobs.tally(job).counts)

@@ -133,6 +133,64 @@ def test_a_failed_pod_is_replaced_but_the_next_one_after_a_success_waits(phase: 
     assert set(site.add().placed) == placed
 
 
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("by", ["template", "name"])
+@pytest.mark.parametrize(
+    ("before", "lost", "after", "started"),
+    [
+        ([1], 1, [8], 0),
+        ([0], 1, [1], 0),
+        ([2], 1, [1], 1),
+        ([1, 1], 1, [2], 0),
+        ([1, 1], 2, [2, 2], 1),
+        ([1], 1, [1, 8], 1),
+    ],
+)
+def test_new_pods_get_no_more_devices_than_the_lost_ones_had(before, lost, after, started, by, restarts) -> None:
+    site = Site.of({f"old{n}": WEB | {"runs": "n", "gpus": gpus} for n, gpus in enumerate(before)}).stop(HOLD)
+    site.ends(*(f"old{n}" for n in range(lost)))
+    site.run(60)
+    if restarts:
+        site.restart([*site.objects, *site.hold_sets()])
+
+    site.add(pods={f"new{n}": WEB | {"gpus": gpus, "by": by} for n, gpus in enumerate(after)})
+
+    assert (len(site.placed), [*site.says.values()]) == (started, [PAUSED] * (len(after) - started))
+
+
+def test_a_claim_that_is_seen_after_its_pod_counts_too() -> None:
+    site = Site.of({"old": WEB | {"runs": "n"}}).stop(HOLD)
+    site.ends("old")
+    *claims, pod = objects({"pods": {"new": WEB | {"gpus": 4}}})
+    site.put(pod)
+    site.run()
+
+    site.put(*claims)
+
+    assert (site.add().placed, site.says["new"]) == ({}, PAUSED)
+
+
+def test_the_devices_of_a_pod_that_has_succeeded_are_not_left_for_a_larger_replacement() -> None:
+    task = POD | {"moves": True, "replaces": "job"}
+    site = Site.of({name: task | {"runs": "n"} for name in ("done", "lost")}).stop(HOLD)
+    done = site.find(Pod, "done")
+    site.put(replace(done, status=replace(done.status, phase="Succeeded")))
+    site.ends("lost")
+
+    assert list(site.add(pods={"large": task | {"gpus": 2}}).add(pods={"equal": task}).placed) == ["equal"]
+
+
+def test_a_size_that_an_earlier_release_has_stored_lets_a_lost_pod_be_replaced() -> None:
+    site = Site.of({"old": WEB | {"runs": "n"}}).stop(HOLD)
+    site.ends("old")
+    (stored,) = site.add().hold_sets()
+    holds = tuple(replace(one, devices=None) for one in stored.spec.holds)
+
+    site.restart([*site.objects, replace(stored, spec=replace(stored.spec, holds=holds))])
+
+    assert list(site.add(pods={"new": WEB}).placed) == ["new"]
+
+
 def test_a_gang_that_runs_gets_its_minimum_and_no_surplus() -> None:
     site = Site.of({"old": MEMBER | {"runs": "n"}, "new": MEMBER | {"count": 3}}).stop(HOLD)
 

@@ -9,17 +9,20 @@ from heapq import nsmallest
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.charges.paused_queues import PausedWorkload
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import controller_of
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.jobs.members.membership import has_completed
-from dra_scheduling.model.crds.holds import MOVE, PAUSED_SIZE, REPLACEMENT, Hold
+from dra_scheduling.model.crds.holds import MOVE, PAUSED_SIZE, REPLACEMENT, Hold, StoredAmounts, whole_amounts
 from dra_scheduling.model.crds.queues import HOLD, Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.queues.amounts import NODE_RESOURCES
 
 ABSENT_SECONDS = 900.0
 """So long a workload without pods keeps its size. A Job backs off for up to ten minutes."""
@@ -54,7 +57,8 @@ class PauseTracker(LoopPart):
         known, is_leading = self._pauses.pods.get(pod.key), self._cluster.stored_holds.is_writing
         is_done = known and not (known.gang or pod.metadata.is_deleting or self._cluster.jobs.serves(pod))
         if known and is_done and is_leading and (hold := self._pauses.size_hold(known.workload)):
-            self._book.put(replace(hold, size=hold.size - 1))
+            left = plus(whole_amounts(hold.devices or {}), self._pauses.devices_of((pod.key,)), -1)
+            self._book.put(replace(hold, size=hold.size - 1, devices=hold.devices and {**left}))
 
     @hears(Queue, Node)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
@@ -85,7 +89,9 @@ class PauseTracker(LoopPart):
     def _store(self, name: str, now: float) -> None:
         hold, workload, nodes = self._pauses.size_hold(name), self._pauses.workloads.get(name), self._cluster.nodes
         terms = self._cluster.queues.paused.get(name.partition(" ")[0])
-        size = max(hold.size if hold else 0, len(workload.placed) + self._held_places(workload) if workload else 0)
+        places = self._held_places(workload) if workload else []
+        present = len(workload.placed) + len(places) if workload else 0
+        size = max(hold.size if hold else 0, present)
         if terms is None or terms.stop_policy != HOLD or size <= 0:
             self._book.end(*filter(None, (hold,)))
             return
@@ -96,18 +102,30 @@ class PauseTracker(LoopPart):
             node = nsmallest(1 + self._book.count_of(PAUSED_SIZE) // SIZES_PER_NODE, nodes)[-1]
         until = None if workload else (hold and hold.until) or now + ABSENT_SECONDS
         reason = f"for the replacements of a workload while queue {terms.name} is paused"
-        if (new := Hold(kind=PAUSED_SIZE, id=name, node=node, reason=reason, size=size, until=until)) != hold:
+        devices = hold.devices if hold else None
+        # An earlier release's hold gets them when the workload is whole.
+        if workload and present == size and (hold is None or devices is None or size > hold.size):
+            devices = self._most_devices(devices or {}, workload, places)
+        new = Hold(kind=PAUSED_SIZE, id=name, node=node, reason=reason, size=size, devices=devices, until=until)
+        if new != hold:
             self._book.put(new)
 
-    def _held_places(self, workload: PausedWorkload) -> int:
-        """Return how many of its pending pods have a place that is held since a loss or a move."""
+    def _most_devices(self, before: StoredAmounts, workload: PausedWorkload, places: list[Hold]) -> StoredAmounts:
+        """Return the devices of its placed pods and its held places, or the earlier figures where these are higher."""
+        held = (whole_amounts(one.charge.amounts) for one in places if one.charge)
+        now = sum_of((self._pauses.devices_of(workload.placed), *held))
+        names = sorted({*before, *now}.difference(NODE_RESOURCES))
+        return {name: max(before.get(name, 0), now.get(name, 0)) for name in names}
+
+    def _held_places(self, workload: PausedWorkload) -> list[Hold]:
+        """Return the places that are held for its pending pods since a loss or a move."""
         book, at = self._book, self._cluster.placements
         if not (book.count_of(REPLACEMENT) or book.count_of(MOVE)):
-            return 0
+            return []
         owners = {*workload.gangs, *(controller_of(at.pods[key]) for key in workload.pending)}
-        held = (one.id for owner in owners for one in book.held_for(owner) if one.kind in {REPLACEMENT, MOVE})
-        left = sum(pod is None or pod.key not in workload.placed for pod in map(at.pod_with, held))
-        return min(left, len(workload.pending))
+        held = (one for owner in owners for one in book.held_for(owner) if one.kind in {REPLACEMENT, MOVE})
+        left = (one for one in held if (pod := at.pod_with(one.id)) is None or pod.key not in workload.placed)
+        return sorted(left, key=lambda one: one.key)[: len(workload.pending)]
 
 
 keep_old_names(__name__)

@@ -169,6 +169,8 @@ class Hold(Value, frozen=True, kw_only=True):
     """A Queue as it was before a harmful edit. Like `quota`, it keeps nothing of its `node`."""
     size: int = 0
     """How many pods a workload may have while its queue is paused. It too keeps nothing of its `node`."""
+    devices: StoredAmounts | None = None
+    """What those pods may ask for together, by device resource. Releases before 0.22.0 have only the `size`."""
 
     @property
     def key(self) -> ObjectKey:

@@ -18,6 +18,7 @@ class Pauses:
         self._edited_at = 0.0
         self._most = Counter[str]()
         """By workload, the most pods that it has run at once."""
+        self._most_gpus: dict[str, float] = {}
 
     def see(self, event: ev.Event) -> Iterator[tuple[str, str]]:
         books = self._books
@@ -29,14 +30,17 @@ class Pauses:
         elif isinstance(event, ev.Bound):
             pod = books.pods[event.pod]
             name = pod.made.workload
-            count = 1 + sum(one.runs and one.made.workload == name for one in books.pods.values())
-            if seconds > self._bind_seconds and (books.is_barred(pod.gang) or self._grows(pod, count)):
+            running = [pod, *(one for one in books.pods.values() if one.runs and one.made.workload == name)]
+            count, gpus = len(running), sum(one.made.gpus for one in running)
+            if seconds > self._bind_seconds and (books.is_barred(pod.gang) or self._grows(pod, count, gpus)):
                 yield "pause", f"{event.pod} starts in a paused queue, and replaces no pod"
             self._most[name] = max(self._most[name], count)
+            self._most_gpus[name] = max(self._most_gpus.get(name, 0), gpus)
 
-    def _grows(self, pod: Member, count: int) -> bool:
+    def _grows(self, pod: Member, count: int, gpus: float) -> bool:
         is_needed = pod.made.parent or _lacks_members(pod.gang)
-        return bool(self._books.stop_policy(pod.gang)) and count > self._most[pod.made.workload] and not is_needed
+        is_larger = count > self._most[pod.made.workload] or gpus > self._most_gpus.get(pod.made.workload, 0)
+        return bool(self._books.stop_policy(pod.gang)) and is_larger and not is_needed
 
     def _left_over(self) -> Iterator[str]:
         books = self._books
