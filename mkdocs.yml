@@ -70,6 +70,7 @@ nav:
       - develop/architecture.md
       - develop/decisions.md
       - develop/binding.md
+      - develop/order.md
       - develop/reservations.md
       - develop/testing.md
       - develop/releasing.md

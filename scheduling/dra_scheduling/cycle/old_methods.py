@@ -36,6 +36,8 @@ class OldSchedulingQueue:
     pace = OldAttribute("rate_limit")
     pacing = OldAttribute("rate_limiter")
     put_back = OldAttribute("requeue")
+    sitting_out = OldAttribute("round.sitting_out")
+    tried_in_round = OldAttribute("round.tried")
     resume = OldAttribute("activate")
     rouse = OldAttribute("activate_entry")
     settle = OldAttribute("done")

@@ -9,9 +9,8 @@ Four limits apply, each to its own kind of work:
   pause after each while other tenants have pods.
 - Reviews of reservations take about a tenth of the time, after a short burst.
 
-A call of `decide` has limits of time, steps and pods, and always begins with the most important ready job. A round
-lasts until a call leaves no pod ready. If a call reaches a limit at a job that is refused for the second time in a
-round, it goes on through the retries. Otherwise jobs that every change wakes would starve those behind them.
+A call of `decide` has limits of time, steps and pods, and always begins with the most important ready job.
+`docs/develop/order.md` says how these limits bear on the order of jobs.
 """
 
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence

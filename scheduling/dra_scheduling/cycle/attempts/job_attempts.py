@@ -182,7 +182,7 @@ class JobAttempts:
         admitted = self._pods.queue.admit_limited(now)
         with self._reporter.timed(Phase.ALLOCATE):
             attempt = partial(self._attempt_in_order, outcomes, admitted, now, steps)
-            if (last := attempt(limit)) in self._pods.queue.tried_in_round:
+            if (last := attempt(limit)) in self._pods.queue.round.tried:
                 self._go_through_retries(attempt, outcomes, limit)
         self._pods.queue.rate_limit(one for one in admitted if one.uid not in outcomes)
         orders = () if self._both is None else self._both.orders(now)
@@ -203,7 +203,7 @@ class JobAttempts:
             if not attempt(left):
                 return
             if is_over():
-                queue.sitting_out.update(list(outcomes)[first:])
+                queue.round.sit_out(list(outcomes)[first:])
                 return
 
     def _attempt_in_order(
@@ -224,7 +224,7 @@ class JobAttempts:
                     self._equal.follow_holds(now)
                     admitted += self._count_attempt(pod, outcomes.get(uid), now)
                 entry, outcome = queue.entry(pod), outcomes.get(uid)
-                is_retry = (entry is not None and entry.tries > 0) or uid in queue.tried_in_round
+                is_retry = (entry is not None and entry.tries > 0) or uid in queue.round.tried
                 # A member is ready again if its gang was placed without it.
                 is_placed = type(outcome) is Assignment or queue.state_of(uid) is EntryState.READY
                 retried = uid if is_retry and not is_placed else ""

@@ -6,7 +6,6 @@ that change state. Pods with a seat among equal jobs (`sets`) are woken by `equa
 Times are seconds on one clock of the caller's, which is passed in.
 """
 
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from copy import copy
 from math import inf
@@ -20,6 +19,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.cycle.old_methods import OldSchedulingQueue
 from dra_scheduling.cycle.pending.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
+from dra_scheduling.cycle.pending.rounds import RetryRound
 from dra_scheduling.cycle.pending.sort_keys import JobSortKey, SortKey
 from dra_scheduling.cycle.pending.tenant_lines import TenantLines
 from dra_scheduling.cycle.pending.tenant_rate_limit import TenantRateLimiter
@@ -84,10 +84,7 @@ class SchedulingQueue(OldSchedulingQueue):
         """`JobOrder` sorts the drained pods into these two. A pod leaves its heap when its state changes."""
         self.touched_queues: set[str] = set()
         """The Queues of the entries that have changed state since `drain`. Its caller clears this."""
-        self.tried_in_round = set(state.tried_in_round)
-        """The UIDs of the pods that have had an attempt since a call of `decide` last left no pod ready."""
-        self.sitting_out = Counter(state.sitting_out)
-        """By UID, how many calls have refused a pod and then run out of time for retries. Changes wake it later."""
+        self.round = RetryRound(state.tried_in_round, state.sitting_out)
         self.wake_watchers: list[Callable[[ClusterEvent], None]] = []
         self.rate_limiter = TenantRateLimiter(state.pacing)
         self._restore(state)
@@ -221,8 +218,7 @@ class SchedulingQueue(OldSchedulingQueue):
         if (entry := self._entries.pop(uid, None)) is not None:
             self._single_out(entry)
             self._leave(entry)
-            self.tried_in_round.discard(uid)
-            del self.sitting_out[uid]
+            self.round.forget(uid)
             if self._lines:
                 self._lines.update(uid)
             self._counts[entry.state] -= 1
@@ -289,8 +285,7 @@ class SchedulingQueue(OldSchedulingQueue):
     def activate_entry(self, entry: QueueEntry, now: float, *, at_once: bool) -> None:
         """Make a waiting pod ready, `at_once` or after its retry interval. It stays in its set of equal jobs."""
         if entry.state is EntryState.WAITING:
-            # A job that sits out is woken for room that seems to fit, unless that has been in vain before.
-            (self._make_ready if at_once and self.sitting_out[entry.uid] <= 1 else self._activate_or_delay)(entry, now)
+            (self._make_ready if at_once and self.round.may_hurry(entry.uid) else self._activate_or_delay)(entry, now)
 
     def deactivate(self, entry: QueueEntry) -> None:
         """Return a pod of a set of equal jobs to waiting, without an attempt."""
@@ -365,13 +360,9 @@ class SchedulingQueue(OldSchedulingQueue):
 
     def end_call(self, tried: Iterable[str], now: float) -> None:
         """Add these pods to the round, or end the round if no pod is ready."""
-        if self.depth.ready:
-            self.tried_in_round.update(uid for uid in tried if uid in self._entries)
-        else:
-            self.tried_in_round.clear()
-        if self.sitting_out and not self.ready:
-            entries, self.sitting_out = filter(None, map(self._entries.get, sorted(self.sitting_out))), Counter()
-            for entry in [one for one in entries if one.state is EntryState.WAITING and one.is_due]:
+        known, is_any_limited = filter(self._entries.__contains__, tried), self._counts[EntryState.PACED] > 0
+        for uid in self.round.end_call(known, is_any_ready=self.ready > 0, is_any_limited=is_any_limited):
+            if (entry := self._entries.get(uid)) and entry.state is EntryState.WAITING and entry.is_due:
                 self._make_ready(entry, now)
 
     def pop(self, now: float, limit: int) -> tuple[Pod, ...]:
@@ -418,13 +409,13 @@ class SchedulingQueue(OldSchedulingQueue):
             change=self.sets.change,
             new_terms=self.sets.new_terms,
             pacing=self.rate_limiter.state,
-            tried_in_round=tuple(sorted(self.tried_in_round)),
-            sitting_out=dict(self.sitting_out),
+            tried_in_round=tuple(sorted(self.round.tried)),
+            sitting_out=dict(self.round.sitting_out),
         )
 
     def next_time(self) -> float | None:
         """Return when the next pod becomes ready by itself; 0.0 if one is, None if none ever will."""
-        if self._counts[EntryState.READY] or self.sitting_out:
+        if self._counts[EntryState.READY] or self.round.sitting_out:
             return 0.0
         first = min(self._next_timer(), self.sets.next_time(), self.rate_limiter.next_time())
         return first if first < inf else None
@@ -488,7 +479,7 @@ class SchedulingQueue(OldSchedulingQueue):
         """Make a waiting pod ready, at once unless it was tried so often that it may wait a moment."""
         is_prompt = (entry.tries < PROMPT_TRIES or self.is_repair(entry.pod)) and not entry.node_claim
         again = entry.settled + (NOMINATED_INTERVAL if entry.node_claim else RETRY_INTERVAL)
-        if self.sitting_out and entry.uid in self.sitting_out and not self.is_repair(entry.pod):
+        if entry.uid in self.round.sitting_out and not self.is_repair(entry.pod):
             entry.is_due = True
         elif is_prompt or again <= now:
             self._make_ready(entry, now)
@@ -498,7 +489,7 @@ class SchedulingQueue(OldSchedulingQueue):
             self._note_delay(entry)
 
     def _note_delay(self, entry: QueueEntry) -> None:
-        is_in_queue = entry.job_turn is not None and entry.job_turn.queue and entry.uid not in self.sitting_out
+        is_in_queue = entry.job_turn is not None and entry.job_turn.queue and entry.uid not in self.round.sitting_out
         if entry.is_due and is_in_queue and not entry.node_claim and not self._is_limited(entry):
             self._delayed[entry.uid] = None
 

@@ -466,7 +466,7 @@ class ForecastAttempts:
             has_devices=any(one.has_devices for one in classes),
             demand=demand,
             run_time=run_time_of(cluster.jobs, pod),
-            since=seconds_of(pod.metadata.creation_timestamp),
+            since=seconds_of(cluster.jobs.queued_at(pod)),
         )
 
     def _batches(self, waiting: Sequence[WaitingJob]) -> Iterator[tuple[Job, Sequence[Pod], bool]]:

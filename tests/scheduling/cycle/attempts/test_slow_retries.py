@@ -110,7 +110,7 @@ def test_the_round_is_part_of_the_state() -> None:
     world = SlowGangs()
     world.one_call(small=SMALL)
 
-    assert SchedulingQueue(world.scheduler.state.pending.queue).tried_in_round == {"g00-000", "g00-001"}
+    assert SchedulingQueue(world.scheduler.state.pending.queue).round.tried == {"g00-000", "g00-001"}
 
 
 def overloaded(**given) -> SlowGangs:
@@ -135,7 +135,9 @@ def test_jobs_that_sat_out_a_change_are_retried_once_nobody_else_is_ready(is_del
     world = overloaded()
     world.ends(*(one.key.name for one in world.pods if one.spec.node_name and one.key.name.endswith("-7")))
     queue = world.scheduler.state.pending.queue
-    assert SchedulingQueue(queue).sitting_out.keys() == {f"g0{gang}-00{pod}" for gang in range(1, 5) for pod in (0, 1)}
+    assert SchedulingQueue(queue).round.sitting_out.keys() == {
+        f"g0{gang}-00{pod}" for gang in range(1, 5) for pod in (0, 1)
+    }
     if is_deleted:
         world.ends(*(one.uid for one in queue.entries if one.uid not in queue.sitting_out))
     world.slow_prefix, world.slow_attempts = "g03", 0
@@ -156,7 +158,7 @@ def test_a_job_that_sits_out_takes_its_promised_place_at_once() -> None:
 def test_room_that_seems_to_fit_wakes_a_job_that_sits_out_once(refusals, ready) -> None:
     world = SlowGangs(is_promised=False)
     queue = SchedulingQueue(world.scheduler.state.pending.queue)
-    queue.sitting_out["g00-000"] = refusals
+    queue.round.sitting_out["g00-000"] = refusals
     queue.activate_entry(queue["g00-000"], world.now, at_once=True)
 
     assert queue.ready == ready
