@@ -49,7 +49,18 @@ SCATTERED = [SECOND, A._replace(quota=4), *running("x", "b", 1), *running("y", "
 MOVE = [*SCATTERED, *evicting("x0", reason=ev.MOVED), ev.Created("x1", "x", "x1", 1)]
 RAISED = [*running("old", "b", 1, 1, 1, 1, minimum=2, is_semi=True), ev.Needs("old", {"": 4}), 10]
 AGAIN = [ev.Created("v0", "v", "v0", 1), 1, ev.Bound("v0", "n"), 1, ev.Evicted("v0", "Preempt", "p0"), ev.Gone("v0")]
+MOVABLE = [SECOND, A._replace(quota=4), B._replace(quota=4), *running("y", "b", 1, on="m")]
+WHOLE = waiting("new", "a", 4)
 PLANTED = {
+    "a small job is not moved": ("unmoved", [*MOVABLE, *running("x", "b", 1, comes_back=True), *WHOLE]),
+    "an old job is not moved after a long wait": (
+        "unmoved",
+        [*MOVABLE, *running("x", "b", 1, comes_back=True), 36_000, *WHOLE, 86_400, ev.Acted("look")],
+    ),
+    "two replicas are not moved": (
+        "unmoved",
+        [*MOVABLE, *running("x", "b", 1, 1, comes_back=True, **SERVICE), *WHOLE],
+    ),
     "borrowers stay": ("late", [*LENT, *NEW]),
     "idle room stays idle": ("late", NEW),
     "a guest stays": ("late", [*running("old", "", 4, is_guest=True), *NEW]),
@@ -154,7 +165,10 @@ RIGHT = {
         ev.Created("x1", "x", "x1", 1),
         *map(ev.Bound, ("new0", "new1", "x1"), "nmm"),
     ],
-    "only a move would help": SCATTERED,
+    "only a move would help, of a pod that may not come back": SCATTERED,
+    "a move would lose ten hours": [*MOVABLE, *running("x", "b", 1, comes_back=True), 36_000, *WHOLE],
+    "the pod to move has a higher priority": [*MOVABLE, *running("x", "b", 1, comes_back=True, priority=9), *WHOLE],
+    "the pod to move is the only replica": [*MOVABLE, *running("x", "b", 1, comes_back=True, **SERVICE), *WHOLE],
     "the job is above its quota": [*LENT, *waiting("new", "a", 3)],
     "the quotas do not fit": [A._replace(quota=3), *LENT, *NEW],
     "another scheduler has the room": [*running("old", "", 4, is_rivals=True), *NEW],

@@ -71,6 +71,13 @@ def test_a_campaign_finds_a_scheduler_that_evicts_nobody(capsys):
     assert ": late: " in capsys.readouterr().out
 
 
+def test_a_campaign_finds_a_scheduler_that_moves_nobody(monkeypatch):
+    monkeypatch.setattr(play, "settings_of", lambda _: {"eviction": EvictionSettings(consolidation=False)})
+    scattered = (seed for seed in range(1000) if "scattered pods" in kinds_of(seed))
+
+    assert any(one.invariant == "unmoved" for seed in scattered for one in judge(world_of(seed))[1])
+
+
 @pytest.mark.usefixtures("without_evictions")
 def test_a_failing_world_is_shrunk_told_and_written_for_the_simulator(tmp_path):
     plan = shrunk(LENT, "late", judge)

@@ -5,10 +5,14 @@ from collections.abc import Iterator
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.promise import reader
+from dra_histories.checker.promise.unmoved import PromiseWithMoves
 from dra_histories.failures import Judged, judged
 from dra_histories.plans import Plan
 
-FINDINGS = reader.FINDINGS | {"endless": "evictions come to an end"}
+FINDINGS = reader.FINDINGS | {
+    "unmoved": "a job within its quota gets a move that is clearly worth it",
+    "endless": "evictions come to an end",
+}
 OWED = "jobs were owed a start"
 MOST_RETURNS = 2
 """So often each pod of a workload may start and be evicted again while nothing comes from outside."""
@@ -20,7 +24,7 @@ def judge(plan: Plan, counts: Counter | None = None) -> Judged:
 
 def findings(history: ev.History, counts: Counter | None = None) -> list[ev.Violation]:
     """Return the first finding of each kind. The jobs that were owed a start are added to `counts`."""
-    promise, first = reader.Promise(), {}
+    promise, first = PromiseWithMoves(), {}
     for one in (*promise.findings(history), *_loops(history)):
         first.setdefault(one.invariant, one)
     if counts is not None:

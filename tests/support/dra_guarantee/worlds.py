@@ -2,10 +2,10 @@
 
 from random import Random
 
-from dra_guarantee.draft import CLAIM, TEAM, Draft
+from dra_guarantee.draft import CLAIM, EDIT, LAST, TEAM, Draft
 from dra_guarantee.kinds import KINDS, Make, job
 from dra_histories.blocked_plans import with_obstacle
-from dra_histories.checker.events import DEFAULT_QUEUE, NodeSet
+from dra_histories.checker.events import DEFAULT_QUEUE, NodeSet, QueueSet
 from dra_histories.plans import RIVAL, TRAIN, Plan, Wish
 
 MOST_FILLERS = 5
@@ -19,17 +19,21 @@ def kinds_of(seed: int) -> list[str]:
 def world_of(seed: int) -> Plan:
     dice, kinds = Random(f"world {seed}"), [KINDS[one] for one in kinds_of(seed)]
     draft, makers = Draft(dice), [one.make for one in kinds if one.make]
+    if is_fragmented := KINDS["scattered pods"] in kinds and Random(f"fragmented {seed}").random() < 0.7:
+        kinds.remove(KINDS["scattered pods"])
+        _widen(draft)
     for kind in kinds:
         kind.before(draft)
     for make in makers:
         draft.add(make(draft, draft.lender(), draft.free))
     idle = dice.choice([0, 0, 0, 1, 2])
-    for _ in range(MOST_FILLERS):
-        if draft.free > idle:
-            draft.add(dice.choice([job, *makers])(draft, draft.lender(), draft.free - idle))
+    if is_fragmented:
+        _fragment(draft)
+    else:
+        _fill(draft, makers, idle)
     for kind in kinds:
         kind.after(draft)
-    for index in range(dice.choice([1, 1, 2, 3])):
+    for index in range(0 if is_fragmented else dice.choice([1, 1, 2, 3])):
         _claim(draft, dice.choice([job, *makers]), dice.choice(draft.teams) if index else TEAM)
     if all(one.has_dra for one in draft.nodes):
         ours = [one for one in draft.wishes if one.gpus and one.source != RIVAL]
@@ -37,6 +41,36 @@ def world_of(seed: int) -> Plan:
             draft.change(wish, has_claims=True)
     _add_split_gpus(draft, Random(f"split {seed}"))
     return with_obstacle(draft.plan(), seed)
+
+
+def _fill(draft: Draft, makers: list[Make], idle: int) -> None:
+    for _ in range(MOST_FILLERS):
+        if draft.free > idle:
+            draft.add(draft.dice.choice([job, *makers])(draft, draft.lender(), draft.free - idle))
+
+
+def _widen(draft: Draft) -> None:
+    """Have three nodes, and quotas that leave little to borrow. Only a move can empty a node then."""
+    draft.nodes, draft.free = [NodeSet(f"n{index}", 4) for index in range(3)], 1
+    draft.queues, draft.teams = {TEAM: QueueSet(TEAM, 5), "b": QueueSet("b", 7)}, [TEAM, "b"]
+
+
+def _fragment(draft: Draft) -> None:
+    """Start small work on each node in turn, and let a team claim a whole node."""
+    dice = draft.dice
+    for _ in draft.nodes:
+        kind, size = dice.choice([("Job", 1), ("Job", 1), ("Job", 1), ("Deployment", 2), ("StatefulSet", 2)])
+        draft.add(
+            Wish(
+                "small", kind, "b", "low", size=size, may_evict=False, ignores_disruptions=True, warm_up=4 * (size > 1)
+            ),
+            EDIT,
+        )
+        for _ in range(4 - size):
+            gap = draft.add(Wish("gap", "Pod", TEAM, "low", may_evict=False), EDIT)
+            draft.act(LAST, "cancel", gap.name)
+    with_head = Wish("newgroup", "Group", TEAM, gpus=4, size=2, head_gpus=1)
+    draft.add(dice.choice([Wish("newjob", "Job", TEAM, gpus=4), with_head]), CLAIM)
 
 
 def _add_split_gpus(draft: Draft, dice: Random) -> None:

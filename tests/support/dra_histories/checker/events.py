@@ -140,6 +140,10 @@ class Submitted(NamedTuple):
     """False with `preemptionPolicy: Never`."""
     keeps_place: bool = False
     """It is a Job whose pods all run at once. Until it is edited, their replacements are as old as it is."""
+    comes_back: bool = False
+    """Its controller surely replaces an evicted pod, at no cost to the workload."""
+    grace: int = 30
+    """The grace period of its pods."""
 
 
 SMALL_SECONDS = 600

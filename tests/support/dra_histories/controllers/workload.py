@@ -72,6 +72,9 @@ class Workload:
                 names_priority=bool(wish.priority),
                 is_semi=wish.is_semi and wish.source not in {KUEUE, GUEST},
                 may_evict=wish.may_evict,
+                comes_back=wish.kind in {"Deployment", "StatefulSet"}
+                or (wish.kind == "Job" and (wish.ignores_disruptions or wish.is_sweep)),
+                grace=wish.linger + 10,
                 keeps_place=wish.kind in {"Job", "Gang"} and not (wish.further_completions or is_guest),
             )
         )

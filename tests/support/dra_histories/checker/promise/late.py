@@ -143,8 +143,11 @@ class Lateness:
                 self._clocks[gang] = before.get(gang, 0) + seconds
                 self.owed |= {gang} if victims else set()
                 if self._clocks[gang] > ALLOWANCE_SECONDS:
-                    way = f"{' '.join(one.made.pod for one in victims)} could leave" if victims else "it has room"
-                    yield "late", f"{gang.name} waits within its quota, though {way}"
+                    yield self._finding(gang, victims)
+
+    def _finding(self, gang: Gang, victims: Pods) -> tuple[str, str]:
+        way = f"{' '.join(one.made.pod for one in victims)} could leave" if victims else "it has room"
+        return "late", f"{gang.name} waits within its quota, though {way}"
 
     def _awaits_grace_period(self, gang: Gang) -> bool:
         """Whether it is promised a place that a pod is still leaving, on a node or in a queue."""
@@ -159,7 +162,15 @@ class Lateness:
         )
 
     def victims_for(self, gang: Gang, quotas: Quotas) -> Pods | None:
-        """Return the borrowed pods, perhaps none, whose room the job is owed now. Moves of other pods are not owed."""
+        """Return the borrowed pods, perhaps none, whose room the job is owed now."""
+        if (room := self._room_for(gang, quotas)) is None:
+            return None
+        if not may_evict(self._books, gang.workload):
+            return () if room.fits(()) else None
+        return Borrowed(self._books, quotas, self._grants, room).victims()
+
+    def _room_for(self, gang: Gang, quotas: Quotas) -> Room | None:
+        """Return the room of a job that is within its quota, and that no earlier one holds back."""
         books = self._books
         own = [one for one in gang.members if one.is_nominated]
         if (ask := ask_of(books, gang)) is None or books.is_too_long(gang):
@@ -172,6 +183,4 @@ class Lateness:
             return None
         later = [size for one in _other_nominees(books, ask) for size in later_sizes(one)]
         room.ask = ask._replace(sizes=[*ask.sizes, *later])
-        if not may_evict(books, gang.workload):
-            return () if room.fits(()) else None
-        return Borrowed(books, quotas, self._grants, room).victims()
+        return room

@@ -53,12 +53,24 @@ class Room:
             self._answers[key] = is_allowed and fits(self._books, self.ask, [*staying, *self._cpus], self._kept)
         return self._answers[key]
 
+    def fits_with(self, moved: Collection[Member]) -> bool:
+        """Whether the job and these pods, which have its `ties`, would all fit if they were placed anew."""
+        both = self.ask._replace(sizes=[*self.ask.sizes, *(one.made.gpus for one in moved)])
+        staying = [one for one in self._bound if one not in moved]
+        is_allowed = all(self._is_below_limit(one, self._bound) for one in self._books.path(self.ask.job.queue))
+        return is_allowed and fits(self._books, both, [*staying, *self._cpus], self._kept)
+
     def _is_below_limit(self, queue: ev.QueueSet, staying: list[Member]) -> bool:
         books = self._books
         if queue.limit == inf:
             return True
         held = sum(one.gpus for one in books.held.places if queue in books.path(one.queue))
         return gpus(books.below(queue, [*staying, *self._unbound])) + held + sum(self.ask.sizes) <= queue.limit
+
+
+def ties(job: ev.Submitted) -> tuple:
+    """Return what keeps its pods from some nodes. Moved pods are placed with the job only if that is the same."""
+    return job.needs_dra, job.needs_mig, job.model, job.cpus, job.in_one_rack and job.workload
 
 
 def likeness(pods: Iterable[Member]) -> tuple:
