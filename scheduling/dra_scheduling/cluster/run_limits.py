@@ -66,6 +66,11 @@ class RunLimits:
         limit = self.limit_of(pod) if pod.key in self.pods else None
         return (limit.start or now) + limit.seconds if limit else inf
 
+    def end_of_run(self, pod: Pod) -> float:
+        """Like `end_of`, but also for a pod that terminates, and infinite before its start."""
+        limit = self.limit_of(pod)
+        return limit.start + limit.seconds if limit and limit.start else inf
+
     def annotation_for(self, pod: Pod) -> str:
         """Return the limit that a pending pod is bound with. A member takes over that of its gang or sweep."""
         if (longest := queue_run_times(self._jobs, pod).longest) == inf:
@@ -122,8 +127,7 @@ class RunLimits:
         return found
 
     def _read(self, pod: Pod, now: float) -> bool:
-        limit = self.limit_of(pod)
-        end = limit.start + limit.seconds if limit and limit.start else inf
+        end = self.end_of_run(pod)
         self._ends.discard(pod.key)
         if now < end < inf:
             self._ends.push(pod.key, end)

@@ -11,7 +11,7 @@ from functools import partial
 from math import inf
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import exchange, plus
+from dra_scheduling.basics.mappings import exchange, grouped_by, plus
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.placeholders import placeholder_charges
@@ -218,6 +218,8 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         """By the key of each job that has a reservation."""
         self.quotas: dict[_Key, Hold] = {}
         """By the key of each job that keeps room in the limits of its queues."""
+        self.overruns: dict[_Key, tuple[str, ...]] = {}
+        """By the key of a reserving job, the UIDs of the pods that have backfilled and outlived their estimates."""
         self.kept_quotas: set[str] = set()
         """The queues in which such a job keeps room in the quota from all pods."""
         self.is_protected: Callable[[Pod, float], bool] = lambda _pod, _now: True
@@ -381,7 +383,9 @@ class ReservedNodes(ClockReader, OldReservedNodes):
             return inf
         if (why := self._charges.why_protected(pod, job)).stops_preemption or (why and job.queue != terms.queue):
             return inf
-        if tree and job.queue != terms.queue:
+        if self.overruns and any(pod.metadata.uid in self.yielding_to(key) for key in self._holders(terms)):
+            has_right = True
+        elif tree and job.queue != terms.queue:
             has_right = terms.may_reclaim and self._exceeds_quota(pod, job.queue, terms)
         else:
             has_right = job.priority < terms.priority and (job.names_priority or not terms.spares_unnamed)
@@ -389,6 +393,39 @@ class ReservedNodes(ClockReader, OldReservedNodes):
             return inf
         safe_until = start_of(pod, self.now) + (tree.min_runtime(terms.queue, job.queue) if tree else 0)
         return safe_until if self.now < safe_until else -inf
+
+    def _holders(self, terms: ReservationTerms) -> list[_Key]:
+        return [key for key, one in self.terms.items() if one.number == terms.number]
+
+    def yielding_to(self, holder: _Key) -> set[str]:
+        """Return the UIDs of the job's `overruns`, without those that have a right to the room in any case."""
+        jobs, at = self.sources.jobs, self.sources.placements
+        pods = [pod for uid in self.overruns.get(holder, ()) if at.takes_room(uid) and (pod := at.pod_with(uid))]
+        if pods and self.sources.tree:
+            self.refresh()
+        freed = self._charges.freed_by(pods) if pods and self.sources.tree else {}
+        runs = grouped_by(pods, lambda pod: job.key if (job := jobs.job_of(pod)).is_one_run else pod.key).values()
+        return {pod.metadata.uid for run in runs if not self._keeps_room(run, holder, freed) for pod in run}
+
+    def _keeps_room(self, run: Sequence[Pod], holder: _Key, freed: Mapping[str, Amounts]) -> bool:
+        """Whether running pods would pass the holder or take the room back, once their queues had lost `freed`."""
+        tree, terms, job = self.sources.tree, self.terms[holder], self.sources.jobs.job_of(run[0])
+        if not tree:
+            return job.priority > terms.priority
+        table, own = self._shares.current(), self._charges.held_by(run)
+        if job.queue == terms.queue:
+            rank = job_rank(table, job.queue, own, gives_way=False, placeholders=freed.get(job.queue))
+            since = seconds_of(run[0].metadata.creation_timestamp)
+            is_owed = self.is_owed_at(self.now, job, run[0], rank, since, self._holder(holder))
+            return is_owed or job.priority > terms.priority
+        share = table.entitled if self._holder_rank(terms).share is ShareRank.ABOVE_SHARE else table.deserved
+        for one in set(tree.path(tree.leaf(job.queue))).difference(tree.path(terms.queue)):
+            held = table.charges.staying(one)
+            for amounts in (amounts for queue, amounts in freed.items() if one in tree.path(tree.leaf(queue))):
+                held = plus(held, amounts, -1)
+            if not table.above_share(one, own, share(one), held):
+                return True
+        return False
 
     def _exceeds_quota(self, pod: Pod, queue: str, terms: ReservationTerms) -> bool:
         """Whether the pod alone is above the quota of its side of the tree, in devices that the job asks for."""
@@ -421,19 +458,23 @@ class ReservedNodes(ClockReader, OldReservedNodes):
 
     def outranks(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         """Whether the pod's job passes a reservation however long it runs: by priority, quota or share."""
-        holders = [key for key, one in self.terms.items() if one.number == terms.number]
+        holders = self._holders(terms)
         wins_tie = partial(any, (self.wins_tie(job, pod, key) for key in holders))
         is_ahead = _outranks(pod, job, terms, partial(self._is_ahead, job, pod, terms), wins_tie)
         return is_ahead or any(self.is_owed(job, pod, key) for key in holders)
 
     def is_owed(self, job: Job, pod: Pod, holder: _Key) -> bool:
         """Whether the pod passes a present reservation by quota, as `is_owed_at` decides."""
-        if not self.sources.tree or (terms := self.terms.get(holder)) is None:
+        if not self.sources.tree or holder not in self.terms:
             return False
         if not (rank := self.job_rank_of(job, pod)).is_guaranteed:
             return False
         since = seconds_of(self._arrival(job.key if job.is_gang else pod))
-        other = Holder(
+        return self.is_owed_at(self.now, job, pod, rank, since, self._holder(holder))
+
+    def _holder(self, holder: _Key) -> Holder:
+        terms = self.terms[holder]
+        return Holder(
             queue=terms.queue,
             rank=self._holder_rank(terms),
             demand=whole_amounts(terms.demand),
@@ -442,7 +483,6 @@ class ReservedNodes(ClockReader, OldReservedNodes):
             priority=terms.priority,
             queued_at=seconds_of(self._arrivals_of(holder)[1]),
         )
-        return self.is_owed_at(self.now, job, pod, rank, since, other)
 
     def is_owed_at(self, now: float, job: Job, pod: Pod, rank: JobRank, since: float, holder: Holder) -> bool:
         """Whether a pod that has waited `since` then passes by quota.
@@ -582,6 +622,10 @@ class ReservedNodes(ClockReader, OldReservedNodes):
     def _changed(self, before: Hold | None, now: Hold | None) -> None:
         for hold in (one for one in (before, now) if one and (one.reservation or one.quota)):
             job, self._overruns = hold.beneficiary, (None, [])
+            if hold.overruns:
+                # While they pass from one hold of the job to another, both list them.
+                listed = (one.overruns for one in self._book.held_for(job) if one is not before)
+                exchange(self.overruns, job, hold.overruns if hold is now else next(filter(None, listed), None))
             if hold.quota:
                 exchange(self.quotas, job, hold if hold is now else None)
                 self.kept_quotas.clear()

@@ -424,7 +424,7 @@ def rights_of(
     has_queue = bool(occupants.cluster.queues) and not preemptor.job.is_guest
     if has_queue and EvictPlaceholders.may_apply(occupants, preemptor.job):
         yield EvictPlaceholders(occupants, preemptor)
-    grounds = overrun_grounds(occupants, preemptor) if has_queue else []
+    grounds = overrun_grounds(occupants, preemptor) if has_queue or preemptor.has_overruns else []
     yield from grounds
     has_others = any(one.victim_attributes for one in grounds)
     if has_queue:
@@ -436,7 +436,7 @@ def rights_of(
     if least is not None and not (grounds or preemptor.outranks_equals or Preempt.may_apply(occupants, preemptor.job)):
         return
     grounds.append(preempt := Preempt(occupants, preemptor))
-    if not (has_queue and any(one.victim_attributes for one in grounds)):
+    if not ((has_queue or has_others) and any(one.victim_attributes for one in grounds)):
         yield preempt
     elif (has_others or preemptor.displaces) and preemptor.is_within_quota(occupants.cluster):
         # Its own queue loses nothing that the others could give together.

@@ -136,7 +136,8 @@ class CombinedRights(Reclaim):
 
 def overrun_grounds(occupants: Occupants, preemptor: Preemptor) -> list[Rights]:
     """Return the right to evict overruns, if there are any."""
-    return [EvictOverruns(occupants, preemptor)] if EvictOverruns.may_apply(occupants) else []
+    has_any = preemptor.has_overruns or EvictOverruns.may_apply(occupants)
+    return [EvictOverruns(occupants, preemptor)] if has_any else []
 
 
 def other_grounds(occupants: Occupants, preemptor: Preemptor) -> list[Rights]:

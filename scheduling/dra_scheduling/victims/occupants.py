@@ -74,6 +74,8 @@ class VictimAttributes(NamedTuple):
     is_exchangeable: bool = False
     """Whether it may go as surplus despite its `protection`, since another member takes its place in the minimum."""
     is_placeholder: bool = False
+    is_late_backfill: bool = False
+    """Whether it has backfilled and outlived its estimate. It is an overrun only to the job whose room it took."""
 
     @property
     def may_move(self) -> bool:
@@ -98,6 +100,7 @@ class Occupant:
         is_running = state is OccupantState.RUNNING and hold is None
         key, protected = pod.key, cluster.charges.protection
         is_overrun, protection = cluster.run_limits.is_over(pod, job), protected.reason(pod, job)
+        late = cluster.reservations.overruns
         self.attributes = VictimAttributes(
             state,
             job.queue,
@@ -115,6 +118,7 @@ class Occupant:
             is_exchangeable=is_running and not is_overrun and key in protected.exchangeable,
             protection=protection,
             is_placeholder=job.is_placeholder,
+            is_late_backfill=bool(late) and any(pod.metadata.uid in uids for uids in late.values()),
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
@@ -301,6 +305,7 @@ class Occupants:
             (cluster.charges.protection.watchers, self._protection_changed),
             (cluster.jobs.time_watchers, self._jobs_changed),
             (cluster.jobs.group_watchers, self._group_touched),
+            (cluster.holds.watchers, self._hold_changed),
         ]
         for watchers, watcher in self._watches:
             watchers.append(watcher)
@@ -396,6 +401,10 @@ class Occupants:
         for one in self.of(pods):
             one.is_outdated = True
             self._stale.add(one.node)
+
+    def _hold_changed(self, before: Hold | None, now: Hold | None) -> None:
+        if (old := before.overruns if before else ()) != (new := now.overruns if now else ()):
+            self._jobs_changed(one.pod for one in map(self.by_uid.get, {*old} ^ {*new}) if one)
 
     def _protection_changed(self, keys: Iterable[ObjectKey]) -> None:
         for key in keys:

@@ -59,6 +59,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether only a rollout lets them exceed the quota."""
     has_yielded: bool = False
     """Whether it was evicted for an overrun. If it evicted in turn, such jobs would restart each other for ever."""
+    has_overruns: bool = False
+    """Whether pods have backfilled in its reservation, and outlived their estimates."""
     gone_by: float = inf
     """Pods that may take longer to leave are no victims."""
     displaces: Amounts = {}
@@ -95,7 +97,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     def signature(self) -> Hashable:
         """A value that is equal for jobs whose searches give the same result."""
         job, pod = self.job, self.pods[0]
-        own = job.key if job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage else None
+        is_special = job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage or self.has_overruns
+        own = job.key if is_special else None
         policy = self.outranks_equals, self.prohibition, self.is_system
         return own, self.classes, self.count, job_terms(job, is_preemptible=self.is_preemptible), policy
 
@@ -187,6 +190,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         minimum=minimum,
         is_suspect=any(map(cluster.rejections.is_suspect, pods)),
         has_yielded=has_yielded(cluster, pods[0]),
+        has_overruns=job.key in cluster.reservations.overruns,
     )
     return with_present_quota(cluster, preemptor)
 

@@ -296,10 +296,17 @@ class SystemPreempt(Preempt):
 
 
 class EvictOverruns(Rights):
-    """The right to evict jobs that have outrun their queue's `maxRunTime`. Priority and quota protect them no more."""
+    """The right to evict jobs that have outrun their queue's `maxRunTime`. Priority and quota protect them no more.
+
+    To a reserving job, so are unprotected pods that have backfilled in its room and outlived their own estimates.
+    """
 
     reason = OVERRUN
     title = "overrun"
+
+    def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
+        self._backfills = occupants.cluster.reservations.yielding_to(preemptor.job.key)
+        super().__init__(occupants, preemptor)
 
     @staticmethod
     def may_apply(occupants: Occupants) -> bool:
@@ -313,6 +320,8 @@ class EvictOverruns(Rights):
 
     def protection(self, unit: Unit) -> str:
         """Spare the job that the waiting pod works for. Of a submitter's job only the namespace is known."""
+        if not all(one.attributes.is_overrun or one.is_leaving or one.uid in self._backfills for one in unit.occupants):
+            return "over their estimates, but entitled to the room"
         jobs, pod = self._cluster.jobs, self._preemptor.pods[0]
         may_be_served = jobs.serves_running_job(pod) and unit.job.key.namespace == pod.metadata.namespace
         drivers = jobs.drivers.possible_drivers(pod)
@@ -321,9 +330,17 @@ class EvictOverruns(Rights):
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         if self._job.manager:
             return "not evicted for a job without a queue"
-        return 0 if attributes.is_overrun else "not over a maxRunTime"
+        if attributes.is_overrun or (attributes.is_late_backfill and self._backfills):
+            return 0
+        return (
+            "not over a maxRunTime, nor over an estimate by which they backfilled"
+            if self._backfills
+            else "not over a maxRunTime"
+        )
 
     def _exemption(self, attributes: VictimAttributes) -> str:
+        if attributes.is_late_backfill and not attributes.is_overrun:
+            return _EXEMPTIONS.get(attributes.protection, NOT_PREEMPTIBLE) if attributes.protection else ""
         return INFRASTRUCTURE if attributes.is_infrastructure else ""
 
 

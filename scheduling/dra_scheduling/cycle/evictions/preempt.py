@@ -112,7 +112,7 @@ class Preemption(LoopPart):
         lowest = min([cluster.placements.lowest_priority, *(one.value for one in jobs.priority_classes.values())])
         job = jobs.job_of(outcome.pod)
         return bool(
-            (cluster.queues or any(jobs) or job.priority > lowest)
+            (cluster.queues or any(jobs) or job.priority > lowest or job.key in cluster.reservations.overruns)
             and self.settings.mode is not EvictionMode.OFF
             and outcome.wake & (RELEASED | ClusterEvent.DOMAINS)
             and not is_tied_to_plan(outcome)
@@ -251,9 +251,9 @@ class Preemption(LoopPart):
         return _as_delayed(_explained(refused, why))
 
     def _has_cause(self, job: Job) -> bool:
-        """Whether a search can find anything without queues: of lower pods, terminating ones, or idle claims."""
+        """Whether a search can find anything without queues: lower pods, overruns, terminating ones or idle claims."""
         cluster = self._cluster
-        if cluster.claims.of_groups or job.key in cluster.reached_minimums:
+        if cluster.claims.of_groups or job.key in cluster.reached_minimums or job.key in cluster.reservations.overruns:
             return True
         if job.is_gang and cluster.jobs.tally(job).bound:
             return True

@@ -19,6 +19,7 @@ from dra_scheduling.jobs.priority_classes import has_default_class
 from dra_scheduling.model.crds.holds import (
     QUOTA,
     RESERVATION,
+    Backfills,
     Beneficiary,
     Hold,
     ReservationTerms,
@@ -47,7 +48,7 @@ def store_claims(
         terms = replace(terms, lent_until=min(terms.lent_until or end, end) if terms.is_end_known else end)
         terms = replace(terms, is_end_known=True, takes_back=False)
     book.end(*(hold for node, hold in before.items() if node not in claims.nodes.pods))
-    holds = list(holds_for(key, claims.nodes, terms, before, record.passers))
+    holds = list(holds_for(key, claims.nodes, terms, before, record.passers, record.backfills))
     book.put(*(hold for hold in holds if hold != before.get(hold.node)))
     _store_quota(cluster, record, claims, terms)
     if former is not None and is_more_open(terms, former):
@@ -102,6 +103,7 @@ def _store_quota(cluster: Cluster, record: ReservationRecord, claims: RoomToRese
         ceilings=claim.ceilings,
         node_pools=claims.node_pools,
         passers=() if claims.nodes.pods else record.passers,
+        backfills=None if claims.nodes.pods else record.backfills,
     )
     job = Beneficiary(*key)
     hold = Hold(kind=QUOTA, id=f"{key.kind} {key.name}", node=node, reason=f"for {key}", beneficiary=job, quota=quota)
@@ -119,7 +121,12 @@ def lent_until_end_of(terms: ReservationTerms, awaited: Iterable[PodEnd], opens_
 
 
 def holds_for(
-    key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapping[str, Hold], passers: tuple[str, ...] = ()
+    key: JobKey,
+    room: FreeRoom,
+    terms: ReservationTerms,
+    before: Mapping[str, Hold],
+    passers: tuple[str, ...] = (),
+    backfills: Backfills | None = None,
 ) -> Iterator[Hold]:
     """Yield a hold for each node. Without assignments, the job takes what it took `before`."""
     placed = grouped_by(room.assignments, lambda one: one.node)
@@ -135,7 +142,8 @@ def holds_for(
         if drained := room.draining.get(node):
             devices = taken.devices | {name: {} for name in drained.names}
             taken = replace(taken, devices=devices, amounts={**taken.amounts, **drained.amounts})
-        reserved = replace(taken, terms=terms, awaited=awaited, passers=passers if node == first else ())
+        reserved = replace(taken, terms=terms, awaited=awaited, passers=(), backfills=None)
+        reserved = replace(reserved, passers=passers, backfills=backfills) if node == first else reserved
         yield Hold(kind=RESERVATION, id=node, node=node, reason=f"for {key}", beneficiary=job, reservation=reserved)
 
 
@@ -157,6 +165,13 @@ def is_in_the_way(placed: Assignment, room: ReservedRoom, node: NodeState) -> bo
     if room.is_emptied or (room.has_ports and taken.has_ports) or not set(room.pools).isdisjoint(taken.pools):
         return True
     return any(amount_left_over(name, room, node) < 0 for name in taken.amounts)
+
+
+def takes_reserved(placed: Assignment, room: ReservedRoom, node: NodeState) -> bool:
+    """Like `is_in_the_way`, but not for a pod on devices that are left over."""
+    if not room.devices.keys().isdisjoint(devices_of(allocations_of(placed))):
+        return True
+    return is_in_the_way(placed, replace(room, pools=()) if room.devices else room, node)
 
 
 def is_more_open(terms: ReservationTerms, before: ReservationTerms) -> bool:

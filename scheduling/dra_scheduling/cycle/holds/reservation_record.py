@@ -10,7 +10,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.cycle.holds.old_record_flags import OldRecordFlags
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.holds import ReservedCeiling, ReservedPool
+from dra_scheduling.model.crds.holds import Backfills, ReservedCeiling, ReservedPool
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.victims.room_times import FreeRoom, PodEnd
 
@@ -50,6 +50,7 @@ class ReservationRecord(Value, OldRecordFlags, frozen=True, kw_only=True):
     needs_new_nodes: bool = False
     passers: tuple[str, ...] = ()
     """The UIDs of pods that have taken its room by their priority or from another queue, and do not end in time."""
+    backfills: Backfills | None = None
 
 
 class QuotaToReserve(NamedTuple):

@@ -1,4 +1,4 @@
-"""Reserves room for jobs that have waited long, as in EASY backfilling. A reservation gives no right to evict.
+"""Reserves room for jobs that have waited long, as in EASY backfilling. A pod that backfills must end in time.
 
 After each change that matters, the first overdue job of each queue and kind of hardware is reviewed. A reservation that
 no review renews ends, so none can leak. docs/develop/reservations.md states the guarantee and the purpose of each rule.
@@ -17,10 +17,11 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
+from dra_scheduling.cycle.holds.backfills import backfill_estimate, with_overruns
 from dra_scheduling.cycle.holds.draining_devices import devices_to_drain
 from dra_scheduling.cycle.holds.later_starts import starts_to_try
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
-from dra_scheduling.cycle.holds.reservation_holds import is_in_the_way, store_claims
+from dra_scheduling.cycle.holds.reservation_holds import is_in_the_way, store_claims, takes_reserved
 from dra_scheduling.cycle.holds.reservation_record import ReservationRecord, ReservationState, RoomToReserve
 from dra_scheduling.cycle.holds.room_choice import ClaimChoice, NoRoom, RoomMeans, is_tried
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
@@ -33,7 +34,14 @@ from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.run_times import end_of, start_of
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.holds import COOLDOWN, RESERVATION, ReservationTerms, ReservedCeiling, whole_amounts
+from dra_scheduling.model.crds.holds import (
+    COOLDOWN,
+    RESERVATION,
+    Backfills,
+    ReservationTerms,
+    ReservedCeiling,
+    whole_amounts,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.provisioning import nominated_nodeclaim
@@ -320,9 +328,11 @@ class Reservations(LoopPart):
                 self._overdue.refused(pod, now, is_due=True)
             if pods:
                 self._overdue.note_reservation(pods[0].metadata.uid, self._reserved.terms[key])
-            rooms = (room for one in self._book.held_for(key) if (room := one.reservation or one.quota))
+            rooms = [room for one in self._book.held_for(key) if (room := one.reservation or one.quota)]
+            backfills = next((room.backfills for room in rooms if room.backfills), None)
             passers = tuple(dict.fromkeys(uid for room in rooms for uid in room.passers))
-            self._jobs[key], self._due = ReservationRecord(job=key, pod="", progress=now, passers=passers), 0.0
+            self._jobs[key] = ReservationRecord(job=key, pod="", progress=now, passers=passers, backfills=backfills)
+            self._due = 0.0
 
     def _placed(self, placed: Assignment, now: float) -> None:
         """Follow a pod that takes reserved room, or the quota with which a job would take lent room back."""
@@ -337,14 +347,34 @@ class Reservations(LoopPart):
                 self._jobs[record.job] = replace(record, counted={})
             if is_in_the_way(placed, room, self._cluster.nodes[placed.node]):
                 self._count_pass(record.job, pod, room.terms, now)
+                if takes_reserved(placed, room, self._cluster.nodes[placed.node]):
+                    self._note_backfill(record.job, pod, room.terms, now)
+        self._placed_in_queue(pod, now)
+
+    def _placed_in_queue(self, pod: Pod, now: float) -> None:
+        """Follow a pod that takes room which is reserved in a queue or a NodePool."""
+        job = self._cluster.jobs.job_of(pod)
         for key, hold in self._reserved.quotas.items():
-            is_only_claim = key in self._jobs and not self._book.has_kind_for(key, RESERVATION)
-            if is_only_claim and hold.quota:
+            if key in self._jobs and hold.quota:
                 is_own, path = hold.quota.terms.queue == job.queue, self._cluster.queues.path(job.queue)
                 shared = [one for one in hold.quota.ceilings if is_own or (one.is_limit and one.queue in path)]
                 charged = self._cluster.charges.held_by((pod,)) if shared else NO_AMOUNTS
-                if (is_own and hold.node_pools) or any(charged.get(one.resource) for one in shared):
+                is_charged, has_nodes = (
+                    any(charged.get(one.resource) for one in shared),
+                    self._book.has_kind_for(key, RESERVATION),
+                )
+                if not has_nodes and (is_charged or (is_own and hold.node_pools)):
                     self._count_pass(JobKey(*key), pod, hold.quota.terms, now)
+                if is_charged and hold.quota.awaited:
+                    self._note_backfill(JobKey(*key), pod, hold.quota.terms, now)
+
+    def _note_backfill(self, key: JobKey, pod: Pod, terms: ReservationTerms, now: float) -> None:
+        """Record a pod that has taken reserved room by its own estimate."""
+        seconds = backfill_estimate(self._cluster, pod, terms, now)
+        if seconds is not None and self._cluster.jobs.job_of(pod).key != key:
+            known = self._jobs[key].backfills or Backfills()
+            known = replace(known, estimates={**known.estimates, pod.metadata.uid: seconds})
+            self._jobs[key], self._due = replace(self._jobs[key], backfills=known), 0.0
 
     def _count_pass(self, key: JobKey, pod: Pod, terms: ReservationTerms, now: float) -> None:
         """Record a placed pod that delays the job. A burst of higher priorities, such as a gang, counts once."""
@@ -551,6 +581,9 @@ class Reservations(LoopPart):
         stays = last is not None and nodes.keys() == {hold.node for hold in self._reserved.holds_of(key)}
         is_short = bool(nodes) and 0 < sum(claims.fit.pods.values()) < preemptor.count
         before = last.state if last else ReservationState.LENDING
+        may_evict = not (preemptor.job.manager or preemptor.job.is_placeholder)
+        backfills, overrun_at = with_overruns(self._cluster, last.backfills if last and may_evict else None, now)
+        has_new_overruns = bool(backfills and set(backfills.overruns).difference(self._reserved.overruns.get(key, ())))
         record = self._jobs[key] = ReservationRecord(
             job=key,
             pod=first.uid,
@@ -559,6 +592,7 @@ class Reservations(LoopPart):
             counted=dict(claims.fit.pods) if claims.fit.is_counted and not claims.nodes.draining else {},
             needs_new_nodes=is_short or claims.may_launch,
             passers=last.passers if last else (),
+            backfills=backfills,
         )
         terms = store_claims(self._cluster, preemptor, record, claims, now)
         self._overdue.note_reservation(first.uid, terms)
@@ -567,10 +601,10 @@ class Reservations(LoopPart):
             # A plan's refusal is kept however much room comes free.
             self._outdate_plans(ClusterEvent.SUPPLY)
         begins_to_take_back = (before, record.state) == (ReservationState.LENDING, ReservationState.TAKING_BACK)
-        if not stays or lacks_only_launch or begins_to_take_back:
+        if not stays or lacks_only_launch or begins_to_take_back or has_new_overruns:
             self._queue.retry(preemptor.pods[:1], now)
         again = max(terms.lent_until or now, now) + OVERDUE_SECONDS + 1
-        self._keep(key, current, min(again, self._lapses_at(record, first)))
+        self._keep(key, current, min(again, overrun_at, self._lapses_at(record, first)))
 
     def _end(self, keys: Iterable[JobKey]) -> None:
         for key in sorted(keys):

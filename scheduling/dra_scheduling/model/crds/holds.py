@@ -76,6 +76,15 @@ class ReservationTerms(Value, frozen=True, kw_only=True):
     """Whether the job evicts only pods that name a priority, as a default class does without Queues."""
 
 
+class Backfills(Value, frozen=True, kw_only=True):
+    """The pods that took reserved room because their own estimate let them end in time. All are named by UID."""
+
+    estimates: dict[str, float] = {}
+    """In seconds, as they were declared then."""
+    overruns: tuple[str, ...] = ()
+    """Those that have outlived it, with the rest of their gangs."""
+
+
 class ReservedRoom(Value, frozen=True, kw_only=True):
     """What a reserving job will take of one node, once the pods with the UIDs in `awaited` have ended."""
 
@@ -89,6 +98,8 @@ class ReservedRoom(Value, frozen=True, kw_only=True):
     """By `driver/pool/device`, the capacity of its shares, or nothing for the whole device. If empty, all `pools`."""
     passers: tuple[str, ...] = ()
     """The UIDs of the pods that have passed and delayed the job on any node. Only its first node lists them."""
+    backfills: Backfills | None = None
+    """Those of any node or queue. Only its first node lists them."""
     is_emptied: bool = False
     """Whether the whole node is kept, to be removed once it is empty: the job needs its part of a NodePool's limits."""
 
@@ -121,7 +132,8 @@ class ReservedQuota(Value, frozen=True, kw_only=True):
     ceilings: tuple[ReservedCeiling, ...] = ()
     node_pools: tuple[ReservedPool, ...] = ()
     passers: tuple[str, ...] = ()
-    """As in `ReservedRoom`, for a job that reserves no nodes."""
+    backfills: Backfills | None = None
+    """Both as in `ReservedRoom`, for a job that reserves no nodes."""
 
 
 class Hold(Value, frozen=True, kw_only=True):
@@ -181,6 +193,12 @@ class Hold(Value, frozen=True, kw_only=True):
     def node_pools(self) -> tuple[ReservedPool, ...]:
         """What it keeps of the limits of NodePools."""
         return self.quota.node_pools if self.quota else ()
+
+    @property
+    def overruns(self) -> tuple[str, ...]:
+        """The UIDs of the pods that have backfilled in this reservation, and outlived their estimates."""
+        room = self.reservation or self.quota
+        return room.backfills.overruns if room and room.backfills else ()
 
     @property
     def abandoned_bind(self) -> str:

@@ -25,6 +25,7 @@ from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import RESERVATION, HoldSetSpec
 from dra_scheduling.model.pods import Node, Pod, PodCondition
+from dra_scheduling.victims.eviction_backoff import has_yielded
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read, write
 
@@ -144,6 +145,31 @@ def test_a_new_leader_ends_a_stored_reservation_that_is_of_no_use(why):
     world.start_anew(replace(world.scheduler.settings, reservation_seconds=900 if why == "the job is gone" else -1))
     world.wait(0)
     assert (world.reserved, world.scheduler.cluster.stored_holds.take_outdated()) == ({}, {"b": None})
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+def test_a_raised_estimate_does_not_keep_the_room_that_the_old_one_has_won(restart):
+    case = CASES["a pod that has backfilled yields once its estimate is over"]
+    world = Waiting(case, restart)
+    for step in case["steps"][:3]:
+        world.take(step)
+    pod = world.find(Pod, "late")
+    world.put(replace(pod, metadata=replace(pod.metadata, annotations={RUN_TIME_ANNOTATION: "9h"})))
+    world.wait(1)
+    world.replace_scheduler()
+    world.wait(70)
+    assert world.victims == ["late"]
+
+
+def test_a_job_that_has_only_outlived_its_estimate_may_still_evict():
+    case = CASES["a pod yields the room in its queue's limit"]
+    spec = {"maxRunTime": "9h", "resources": {"gpu": {"quota": 0, "limit": 4}}}
+    queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "q"}, "spec": spec}
+    world = Waiting({"nodes": case["nodes"], "pods": case["pods"], "objects": {"q": queue}})
+    for step in case["steps"][:4]:
+        world.take(step)
+    assert world.victims == ["late"]
+    assert not has_yielded(world.cluster, world.find(Pod, "late"))
 
 
 def test_the_time_that_a_pod_has_waited_outlasts_a_restart():

@@ -34,6 +34,8 @@ class Member:
     is_ready: bool = False
     run: tuple[float, float] = (inf, inf)
     """When its gang started, and the maximum run time then."""
+    went_before: set["Gang"] = field(default_factory=set)
+    """The gangs that had reserved its node, or room in one of its queues, when it was bound."""
 
     @property
     def runs(self) -> bool:
@@ -207,7 +209,7 @@ class Books:
                 pod = self.pods[event.pod]
                 pod.is_nominated, pod.nomination = bool(event.node), (self.now, event.node or pod.nomination[1])
             case ev.Evicted():
-                if event.reason == ev.OVERRUN:
+                if event.reason == ev.OVERRUN and self.is_over_maximum(self.pods[event.pod]):
                     self.yielded.setdefault(self.pods[event.pod].gang, self.now)
                 self.evictions.append((self.pods[event.pod], self.known.get(event.preemptor)))
                 self._leave(self.pods[event.pod])
@@ -261,6 +263,21 @@ class Books:
         queues = () if job.is_service or job.never_ends or job.is_system else self.path(job.queue)
         return min((one.max_run_time or inf for one in queues), default=inf)
 
+    def is_over_maximum(self, pod: Member) -> bool:
+        start, limit = pod.run
+        return self.now + EDIT_SECONDS >= start + max(limit, self.max_run_time(pod.gang.workload))
+
+    def is_late_backfill(self, pod: Member, holder: Gang) -> bool:
+        """Whether the pod's job went into the holder's reserved room, and has outlived its own estimate."""
+        job = pod.gang.workload
+        run = pod.gang.running if sum(pod.gang.floor.values()) > 1 or pod.made.hosts > 1 or job.child_gpus else [pod]
+        is_late = all(self.now + EDIT_SECONDS >= one.bound_at + (job.declared or inf) for one in run)
+        return (
+            is_late
+            and not (job.is_service or job.is_guest)
+            and any(holder in one.went_before for one in pod.gang.members if one.node)
+        )
+
     def is_too_long(self, gang: Gang) -> bool:
         """Whether it may not start, by the run time that it declares."""
         return not gang.running and gang.workload.declared > self.max_run_time(gang.workload)
@@ -302,12 +319,22 @@ class Books:
     def _hold(self, event: ev.Held) -> None:
         self.held = event
         holders = self.reserving
+        # The history tells a reservation after the binds of the same moment.
+        for pod in (one for one in self.pods.values() if one.bound_at == self.now):
+            self._note_holders(pod)
         rivals = {one.workload.queue for one in holders.values()}
         rivals |= {name for name in self.queues if any(map(self._borrows, self.path(name)))}
         for node, gang in holders.items():
             gang.has_reserved = True
             if node.startswith(ev.IN_QUEUES):
                 gang.was_passed |= gang.was_overtaken and bool(rivals - {gang.workload.queue})
+
+    def _note_holders(self, pod: Member) -> None:
+        for node, gang in self.reserving.items():
+            if node == pod.node or (
+                node.startswith(ev.IN_QUEUES) and self.share_a_queue(gang.workload, pod.gang.workload)
+            ):
+                pod.went_before.add(gang)
 
     def _borrows(self, queue: ev.QueueSet) -> bool:
         return any(self.used(queue, one) > self.quota(queue, one) for one in self.accounts())
@@ -324,6 +351,7 @@ class Books:
         pod.node, pod.devices, pod.bound_at, pod.is_ready = event.node, event.devices, self.now, event.is_ready
         for gang in {one.gang for one in self.pods.values() if not one.node} - {pod.gang}:
             gang.was_overtaken |= gang.workload.queue == pod.gang.workload.queue
+        self._note_holders(pod)
         if holder := self.reserving.get(pod.node):
             holder.was_passed |= holder.workload.queue != pod.gang.workload.queue
 

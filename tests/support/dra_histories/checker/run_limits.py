@@ -1,4 +1,4 @@
-"""Judges what a queue's maximum run time refuses and evicts."""
+"""Judges what a queue's maximum run time refuses, and who is evicted for an overrun."""
 
 from collections.abc import Iterator
 from math import inf
@@ -8,10 +8,13 @@ from dra_histories.checker.books import EDIT_SECONDS, Books, Member
 
 def overrun_faults(books: Books, pod: Member, preemptor: Member) -> Iterator[tuple[str, str]]:
     """Yield what speaks against evicting the pod for an overrun."""
-    start, limit = pod.run
-    if books.now + EDIT_SECONDS < start + max(limit, books.max_run_time(pod.gang.workload)):
-        yield "right", "though it is exempt from the maximum run time, or within it"
-    if preemptor.gang.workload.queue not in books.queues:
+    victim, job = pod.gang.workload, preemptor.gang.workload
+    if not books.is_over_maximum(pod):
+        if not books.is_late_backfill(pod, preemptor.gang):
+            yield "right", "though it is over neither the maximum run time nor an estimate by which it backfilled"
+        elif not books.is_preemptible(victim) or (victim.queue == job.queue and victim.priority > job.priority):
+            yield "right", "though it needed no estimate to keep its room"
+    if job.is_guest or (books.queues and job.queue not in books.queues):
         yield "right", f"for {preemptor.made.pod}, which has no queue"
 
 

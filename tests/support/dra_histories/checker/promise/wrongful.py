@@ -67,6 +67,10 @@ class Wrongs:
         """Whether it goes for a job of its own pool."""
         return self.quotas.pools(pod.gang.workload)[:1] == self.quotas.pools(self.taken_by[pod].gang.workload)[:1]
 
+    def has_backfilled(self, pod: Member) -> bool:
+        """Whether it goes for the job that it delays beyond its estimate. That needs no rank, but all quotas hold."""
+        return self.books.is_late_backfill(pod, self.taken_by[pod].gang)
+
     def _parts(self) -> Faults:
         for gang in dict.fromkeys(one.gang for one in self.taken_by):
             left = [one for one in gang.running if one not in self._all]
@@ -96,13 +100,17 @@ class Wrongs:
             return "it is not preemptible"
         if is_last and (pod in self.moved or (self.books.has_only_cpus(job) and not self.is_own(pod))):
             return "it is the last replica of a service"
-        if pod in self.lost and self.is_own(pod) and by.priority + by.serves <= job.priority:
+        if (
+            pod in self.lost
+            and self.is_own(pod)
+            and by.priority + (by.serves or self.has_backfilled(pod)) <= job.priority
+        ):
             return f"the priority of {by.workload} is not higher"
         return ""
 
     def _below_quota(self) -> Faults:
         quotas = self.quotas
-        for pod in (one for one in self.lost if one.made.gpus and not self.is_own(one)):
+        for pod in (one for one in self.lost if one.made.gpus and not (self.is_own(one) or self.has_backfilled(one))):
             if quotas.pools(pod.gang.workload) == (REMAINDER,) and not self._may_be_within(self.taken_by[pod]):
                 yield "quota", f"{pod.made.pod} has no written quota, and goes for a job that is not within its own"
         for pool, (after, lost) in self.fallen.items():
@@ -185,7 +193,9 @@ class Decision:
             yield "needless", f"{name} would also have room if {names(needless)} stayed"
         if not (wrongs.quotas.fit and self.is_within_quota):
             return
-        own = [one for one in self._victims if one in wrongs.lost and wrongs.is_own(one)]
+        own = [
+            one for one in self._victims if one in wrongs.lost and wrongs.is_own(one) and not wrongs.has_backfilled(one)
+        ]
         if own and (instead := self._instead(lambda _: False)) is not None:
             yield "own", f"{name} preempts {names(own)} within the quota, though {names(instead) or 'nobody'} would do"
         # Another job's victims of this moment may have been chosen later.

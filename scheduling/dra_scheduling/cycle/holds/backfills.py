@@ -1,0 +1,55 @@
+"""Finds the pods that backfill by their own estimate, and later outlive it. To the reserving job they are overruns."""
+
+from math import inf
+
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.families.family import Lifetime
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.run_times import declared_run_time
+from dra_scheduling.jobs.system_pods import is_agent
+from dra_scheduling.model.crds.holds import Backfills, ReservationTerms
+from dra_scheduling.model.pods import Pod
+
+
+def backfill_estimate(cluster: Cluster, pod: Pod, terms: ReservationTerms, now: float) -> float | None:
+    """Return the estimate of a pod that has just been placed, if only that makes it end in time.
+
+    A queue's default is nobody's word. Services, pods outside the queues and pods of a running job never yield.
+    """
+    jobs, run_time = cluster.jobs, declared_run_time(cluster.jobs, pod)
+    if not now + run_time.estimate <= (terms.lent_until or -inf) < min(now + run_time.limit, run_time.deadline):
+        return None
+    job = jobs.job_of(pod)
+    is_exempt = job.manager or is_agent(pod) or jobs.serves(pod) or jobs.lifetime(pod) is Lifetime.SERVICE
+    goes_on = (job.is_one_run and jobs.tally(job).bound) or jobs.is_needed_by_running_job(pod)
+    return None if is_exempt or goes_on else run_time.estimate
+
+
+def with_overruns(cluster: Cluster, known: Backfills | None, now: float) -> tuple[Backfills | None, float]:
+    """Return the backfills that still run, and the earliest time at which they can have another overrun."""
+    at, jobs = cluster.placements, cluster.jobs
+    estimates = {uid: seconds for uid, seconds in known.estimates.items() if at.takes_room(uid)} if known else {}
+    runs: dict[JobKey | str, list[Pod]] = {}
+    for pod in filter(None, map(at.pod_with, estimates)):
+        if not (job := jobs.job_of(pod)).is_one_run:
+            runs[pod.metadata.uid] = [pod]
+        elif job.key not in runs:
+            runs[job.key] = _members(cluster, job)
+    overruns, due = list[str](), inf
+    for pods in filter(None, runs.values()):
+        if now < (end := max(_end(cluster, pod, estimates, now) for pod in pods)):
+            due = min(due, end)
+        else:
+            overruns += (pod.metadata.uid for pod in pods)
+    return Backfills(estimates=estimates, overruns=tuple(sorted(overruns))) if estimates else None, due
+
+
+def _members(cluster: Cluster, job: Job) -> list[Pod]:
+    return [pod for pod, _ in cluster.jobs.places(job) if pod.spec.scheduler_name in cluster.scheduler_names]
+
+
+def _end(cluster: Cluster, pod: Pod, estimates: dict[str, float], now: float) -> float:
+    """Return when the pod outlives its estimate. An edit does not change the one by which it has backfilled."""
+    seconds = estimates.get(pod.metadata.uid) or declared_run_time(cluster.jobs, pod).estimate
+    return (seconds_of(pod.status.start_time) or now) + seconds
