@@ -126,3 +126,16 @@ def test_more_pods_than_a_job_runs_cannot_borrow_its_age(restart):
 
 def test_without_queues_the_order_is_that_of_kube_scheduler(restart):
     assert next_to_start(full_node(restart, {}), owner("old", OLD), back=pod(0, reference("old"))) == ["young"]
+
+
+@pytest.mark.parametrize(("kind", "first"), [("Training", ["back-00", "back-01"]), ("StatefulSet", ["young"])])
+def test_the_gang_of_a_batch_workload_is_the_earlier_job_for_another_queue_too(restart, kind, first):
+    world = full_node(restart, {"a": 8, "b": 8})
+    world.step(2 * HOUR)
+    is_service = kind == "StatefulSet"
+    of = reference("old", kind, "apps/v1" if is_service else "example.com/v1")
+    group = {"pg-old-old": {"min": 2, "queue": "b", "metadata": created(OLD)}}
+    world.put(*objects({"groups": group}), *[owner("old", OLD, kind, "apps/v1")] if is_service else ())
+    member = of | {"annotations": {"kai.scheduler/batch-min-member": "2"}}
+
+    assert next_to_start(world, back=pod(-2 * HOUR, member, queue="b", gpus=1, count=2)) == first
