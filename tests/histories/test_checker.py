@@ -694,7 +694,7 @@ CASES = SERVICE_CASES | {
     "a leader waits alone beside an autoscaler": ("", [ev.Autoscaled(), *LEADER, 2000, ev.Stopped()]),
     "two leaders fill the last node": ("launch", [ev.Autoscaled(), *LEADER, *SECOND_LEADER, 2000, ev.Stopped()]),
     "a pod follows three rejected ones": ("reject", [*REJECTED, 200, *bound("v", 3)]),
-    "it does so after five minutes": ("", [*REJECTED, 301, *bound("v", 3)]),
+    "it does so after twelve minutes": ("", [*REJECTED, 721, *bound("v", 3)]),
     "a pod gives way in a collision": ("", [*COLLIDED, YIELDED]),
     "so does its replacement of the same name": ("", [*COLLIDED, YIELDED, ev.Gone("v0"), *COLLIDED[2:-1], 4, YIELDED]),
     "the collision is over": ("right", [*COLLIDED, ev.Acted(ev.PART, "v0"), YIELDED]),
