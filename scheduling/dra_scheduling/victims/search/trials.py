@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import cached_property
 
 from msgspec.structs import replace
 
@@ -127,13 +128,14 @@ class Trials:
         Each of these tries one node after the other, so the order of the job's members does not count.
         """
         pods, tries = [one.pod for one in sorted(moved, key=lambda one: -one.size)], iter(range(ARRANGEMENTS))
+        closed = self._closed
 
         def search(jobs: Sequence[list[Pod]]) -> tuple[tuple[Assignment, ...], dict[str, Assignment]] | None:
             if not jobs:
                 return (placed, {}) if (placed := self.place(nodes)) else None
             own = {pod.spec.node_name for pod in jobs[0]}
             # Back on its only node, it would not have moved.
-            others = self._cluster.nodes.keys() - (own if len(own) == 1 else ())
+            others = usable - own if len(own) == 1 else usable
             while others and not self.is_spent and next(tries, None) is not None:
                 with self.undone():
                     with self._cluster.clock.starting_at(is_move=True):
@@ -148,6 +150,8 @@ class Trials:
 
         with self.undone():
             self.evict_only(one for one in victims if one not in moved)
+            open_nodes = self._open_to_moves(closed)
+            usable = frozenset(self._cluster.nodes) if open_nodes is None else open_nodes
             return search(self._evict_by_job(pods))
 
     def _evict_by_job(self, victims: Sequence[Pod]) -> list[list[Pod]]:
@@ -173,9 +177,25 @@ class Trials:
         """Return what `move` does for some of the victims, once the others are gone. Nobody may be evicted yet."""
         # Sizes cannot be read while the pods are evicted by trial.
         pods = [one.pod for one in sorted(moved, key=lambda one: -one.size)]
+        closed = self._closed
         with self.undone():
             self.evict_only(one for one in victims if one not in moved)
-            return self.move(placed, pods)
+            return self.move(placed, pods, self._open_to_moves(closed))
+
+    @cached_property
+    def _closed(self) -> frozenset[str]:
+        """The nodes that are reserved against the job. That depends on shares, which evictions by trial change."""
+        reserved = self._cluster.reservations
+        numbers = reserved.closed_to(self._pods[0]) if reserved.terms else ()
+        keys = (key for key, terms in reserved.terms.items() if terms.number in numbers)
+        return frozenset(one.node for key in keys for one in reserved.holds_of(key))
+
+    def _open_to_moves(self, closed: frozenset[str]) -> frozenset[str] | None:
+        """Return the nodes for moved pods, None for all: not the reserved ones, if the job itself would fit there."""
+        if not closed:
+            return None
+        with self._cluster.reservations.waived():
+            return frozenset(self._cluster.nodes) - closed if self.place(self._cluster.nodes) else None
 
     def refusal(self, nodes: Collection[str]) -> Refusal:
         """Return why the job has no placement on these nodes."""

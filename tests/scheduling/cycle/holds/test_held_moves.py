@@ -5,7 +5,9 @@ import pytest
 from dra_builders.manifests import HOSTNAME
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
+from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.pods import Pod
 
 
@@ -115,3 +117,20 @@ def test_a_higher_priority_does_not_take_the_place_of_a_replica_within_quota(gro
     world.put(*objects_of({"pods": {"z": {**replica, **group}}}))
     world.run(5)
     assert world.placed == {"h": "b", "z": "a"}
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+@pytest.mark.parametrize("is_reserved", [True, False])
+def test_a_move_does_not_take_a_job_round_a_reservation_that_keeps_it_out(restart: str, *, is_reserved: bool) -> None:
+    """Pod l is within its quota and would pass the reservation of a, where h has room and may not go."""
+    pods = {"bare": {"runs": "a", "gpus": 2, "queue": "p"}, "l": {"runs": "b", "gpus": 1, "queue": "q", "moves": True}}
+    pods["l"] |= {"started": 5}
+    pods |= {"other": {"runs": "b", "gpus": 2, "queue": "q", "is": "non-preemptible"}}
+    pods |= {"large": {"gpus": 4, "queue": "p", "selector": {HOSTNAME: "a"}}} if is_reserved else {}
+    said = {"nodes": {name: {"gpus": 4} for name in "ab"}, "quotas": {"p": 2, "q": 3}, "pods": pods}
+    world = RestartedWorld(said, DEFAULT_SETTINGS, restart)
+    world.step(1_000)
+    assert bool(world.scheduler.cluster.reservations.on("a")) == is_reserved
+    world.put(*objects_of({"pods": {"h": {"gpus": 2, "queue": "p"}}}))
+    world.step(5)
+    assert (world.victims, world.placed) == ([], {} if is_reserved else {"h": "a"})

@@ -1,6 +1,6 @@
 """Finds the evictions of one moment that break the promise, in the cluster as it was before them."""
 
-from collections.abc import Callable, Container, Iterable, Iterator
+from collections.abc import Callable, Collection, Container, Iterator
 from functools import cached_property
 
 from dra_histories.checker import events as ev
@@ -11,7 +11,7 @@ from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods
 from dra_histories.checker.promise.grants import Grants, asks_to_be_safe, core_of, pieces_of
 from dra_histories.checker.promise.late import is_within_quota, later_sizes, room_behind_earlier_jobs
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas, is_placeholder
-from dra_histories.checker.promise.room import Room
+from dra_histories.checker.promise.room import Room, ties
 
 Faults = Iterator[tuple[str, str]]
 
@@ -28,12 +28,14 @@ class Wrongs:
         books: Books,
         grants: Grants,
         evicted: list[ev.Evicted],
-        held: Iterable[ev.Held] = (),
+        held: Collection[ev.Held] = (),
         deleted: Container[str] = (),
     ) -> None:
         self._deleted = deleted
         self.reserved = [one for event in held for one in event.reserved]
         """The reservations of this moment, which the history tells after the evictions."""
+        self.destinations = {one.node for event in held for one in event.places if one not in books.held.places}
+        """The nodes on which places are held from this moment on."""
         self.books, self.grants, self.quotas = books, grants, Quotas(books)
         self._all = {books.pods[one.pod]: one for one in evicted}
         self.taken_by = {pod: books.known[one.preemptor] for pod, one in self._all.items() if one.preemptor}
@@ -247,7 +249,7 @@ class Decision:
         if any(one in self._others for one in moved):
             # Another job may have chosen their places before this decision.
             return False
-        if self._frees_quota(unit, gone) or any(_ties(one.gang.workload) != _ties(self._ask.job) for one in moved):
+        if self._frees_quota(unit, gone) or any(ties(one.gang.workload) != ties(self._ask.job) for one in moved):
             return False
         sizes = [
             *self._ask.sizes,
@@ -260,6 +262,9 @@ class Decision:
         members = {one.made.pod for one in self.gang.members}
         new = (node for node, pods in wrongs.reserved if members.isdisjoint(pods))
         closed = {*reserved, *new, *troubled_nodes(books)} - promised
+        if unit[0] in wrongs.moved and not moved:
+            # A move is no way round a reservation.
+            closed -= wrongs.destinations - {*troubled_nodes(books)}
         room = Room(books, self._ask._replace(sizes=sizes), self._own, closed, self._others)
         for pod in (one for one in books.pods.values() if one.assumed_on and not one.node):
             # The scheduler may know of the other scheduler's decision, from a claim or a nomination.
@@ -288,8 +293,3 @@ class Decision:
         later = sum(self._ask.sizes) - gpus(self._own)
         shared = {*quotas.pools(unit[0].gang.workload)} & {*quotas.pools(self._ask.job)}
         return any(quotas.used(one, placed) + quotas.held(one) + later > quotas.least[one] for one in shared)
-
-
-def _ties(job: ev.Submitted) -> tuple:
-    """Return what keeps its pods from some nodes. Moved pods are placed with the job only if that is the same."""
-    return job.needs_dra, job.needs_mig, job.model, job.cpus, job.in_one_rack and job.workload
