@@ -298,3 +298,15 @@ def test_a_new_replica_reclaims_as_soon_as_its_rollout_is_within_the_quota(resta
 
     assert faults == []
     assert [(one.pod, time // 10) for time, one in history if isinstance(one, ev.Evicted)] == [("borrower", 21)]
+
+
+@pytest.mark.parametrize("restarts", [(), (Step(305, "restart"),)], ids=["one leader", "restart"])
+@pytest.mark.parametrize("is_staged", [False, True])
+@pytest.mark.parametrize("rival", [Wish("rival", "Pod", "a", "high", 4), Wish("rival", "LWS", "a", "", 2, size=2)])
+def test_a_safe_replica_that_is_made_anew_keeps_its_places(rival, is_staged, restarts):
+    safe = Wish("safe", "LWS", "a", "", 2, size=2, head_gpus=2, is_staged=is_staged, linger=20)
+    steps = (Step(300, "delete", "safe"), *restarts)
+    history, faults = judged(plan(safe, rival, steps=steps, nodes=NODES[:1], queues=(ev.QueueSet("a", 8),)))
+
+    assert faults == []
+    assert [one.pod[:4] for _, one in history if isinstance(one, ev.Bound)] == ["safe"] * 4

@@ -30,8 +30,8 @@ from dra_scheduling.jobs.members.readiness import is_up
 from dra_scheduling.jobs.members.rollouts import RolloutRole
 from dra_scheduling.jobs.members.tenures import NOT_YET, bound_time
 from dra_scheduling.jobs.services import WHOLE, ServiceKey
-from dra_scheduling.model.crds.holds import REPLACEMENT
-from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, SEMI_PREEMPTIBLE
+from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, NON_PREEMPTIBLE, PREEMPTIBLE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import Grant
 from dra_scheduling.model.pods import Pod
@@ -557,7 +557,7 @@ class ProtectedPods:
     ) -> Iterator[PlacedReplica]:
         """Yield the job's minimum with its held places, and then its surplus; or only what follows `known`."""
         holds = self._sources.holds.held_for(subject) if self._sources.holds and isinstance(subject, JobKey) else ()
-        held = [one.key for one in holds if one.key in book.pods]
+        held = [one.key for one in holds if one.key in book.pods and not _is_kept_safe(one)]
         # A head without devices serves nobody by itself.
         charged = (_charges(book, job, [pod.key for pod in pods]).values() for pods in parts)
         if parts[1:] and (at := next((at for at, some in enumerate(charged) if any(map(has_devices, some))), 1)):
@@ -652,6 +652,11 @@ class ProtectedPods:
         if pool := self._tree.remainder.unnamed.get((queue, name)):
             return self._tree.remainder.free(pool, book.sums.kept)
         return self._tree.terms(queue).allowance(name).quota - book.sums.get(queue, Figure.NON_PREEMPTIBLE).get(name, 0)
+
+
+def _is_kept_safe(hold: Hold) -> bool:
+    """Whether the place has quota by itself, because it is of a safe replica that had no pod left."""
+    return hold.kind == REPLACEMENT and hold.charge is not None and hold.charge.preemptibility == NON_PREEMPTIBLE
 
 
 def _is_alike(own: Job, group: Job | None) -> bool:

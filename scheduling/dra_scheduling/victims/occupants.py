@@ -26,7 +26,7 @@ from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.priority_classes import names_priority
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
 from dra_scheduling.model.claims import EXACT_COUNT, AllocationResult, ResourceClaim
-from dra_scheduling.model.crds.holds import CONTROLLER, MOVE, Hold, HoldCharge
+from dra_scheduling.model.crds.holds import CONTROLLER, Hold, HoldCharge
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -526,7 +526,8 @@ def _as_running(cluster: Cluster, job: Job) -> Job:
 def _job_of(cluster: Cluster, hold: Hold) -> Job:
     key, charge = job_key_of(hold), hold.charge or HoldCharge(queue="")
     job = cluster.jobs.get(key) or Job(key=key, preemptibility=charge.preemptibility, priority=charge.priority)
-    if charge.preemptibility == PREEMPTIBLE or (charge.preemptibility, hold.kind) == (NON_PREEMPTIBLE, MOVE):
+    job = cluster.jobs.whole(job)
+    if charge.preemptibility in {PREEMPTIBLE, NON_PREEMPTIBLE}:
         job = replace(job, preemptibility=charge.preemptibility)
     # A group without pods has forgotten the queue, the priority and the manager that it had from them.
     priority = max(job.priority, charge.priority)
@@ -534,9 +535,7 @@ def _job_of(cluster: Cluster, hold: Hold) -> Job:
     is_named = job.names_priority or bool(
         hold.pod and names_priority(hold.pod, OwnerTerms.of(hold.pod.metadata), cluster.jobs.priority_classes)
     )
-    return replace(
-        cluster.jobs.whole(job), queue=charge.queue, priority=priority, names_priority=is_named, manager=manager
-    )
+    return replace(job, queue=charge.queue, priority=priority, names_priority=is_named, manager=manager)
 
 
 def _state_of(cluster: Cluster, pod: Pod) -> OccupantState:

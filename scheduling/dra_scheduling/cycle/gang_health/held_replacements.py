@@ -37,6 +37,7 @@ from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, hold_key
 from dra_scheduling.model.crds.kueue import KueueWorkload
+from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod
@@ -265,11 +266,25 @@ class HeldReplacements(LoopPart):
             if hold.charge is None and not still_runs:
                 self._hold(replace(hold, charge=charge_for(self._cluster, pod)))
         elif not is_victim and self._is_held_for(job, pod):
-            hold = left_place(self._cluster, job, pod)
+            hold, ends_replica = left_place(self._cluster, job, pod), not still_runs and self._is_last_safe(job, pod)
             if hold.id in self._colliding:
                 self._lose_place(hold)
             # Until it terminates, the member pays itself.
             self._hold(replace(hold, charge=None) if still_runs else hold)
+            if ends_replica:
+                self._keep_safe(job.key)
+
+    def _is_last_safe(self, job: Job, pod: Pod) -> bool:
+        """Whether the pod is the last one of a replica that only its quota protects."""
+        charges, jobs = self._cluster.charges, self._cluster.jobs
+        is_safe = charges.protection.may_borrow(pod, job) and not charges.is_preemptible(pod, job)
+        return is_safe and not any(is_alive(one) and one.key != pod.key for one in jobs.placed(job))
+
+    def _keep_safe(self, key: JobKey) -> None:
+        """Let the places keep the replica's quota, which is otherwise given only to replicas with a placed pod."""
+        for hold in self._holds_of(key):
+            if hold.charge is not None:
+                self._put(replace(hold, charge=replace(hold.charge, preemptibility=NON_PREEMPTIBLE)))
 
     def _evicting(self, job: Job) -> None:
         """End the holds of a gang whose eviction has begun, unless it loses only surplus."""
