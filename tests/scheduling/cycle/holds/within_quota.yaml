@@ -137,3 +137,17 @@ a negative priority that is protected is no placeholder:
   quotas: {q: 4, r: 2}
   pods: {x: {gpus: 1, runs: a, queue: r, is: non-preemptible}, big: {gpus: 4, queue: q, priority: -10, is: non-preemptible}}
   steps: [*reserves, {add: {pods: {late: {gpus: 1, queue: r}}}, says: {late: reserved for Pod default/big}}]
+
+with only its own Queue left, a job awaits later jobs beside a lasting borrower of a deleted queue:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4}
+  pods:
+    old: {gpus: 1, runs: a, queue: deleted, started: 4000000}
+    x: {gpus: 1, runs: a, queue: q, started: 0, limit: 10}
+    big: {gpus: 4, queue: q}
+  steps:
+    - {wait: 5}
+    - {add: {pods: {y: {gpus: 1, queue: q, limit: 60}}}, started: {y: a}}
+    - {end: [x], wait: 11, reserved: {a: big}}
+    - {end: [y], evicts: [old]}
+    - {end: [old], started: {big: a}}
