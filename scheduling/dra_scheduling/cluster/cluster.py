@@ -546,9 +546,11 @@ class Cluster:
     def _set_eviction_record(self, key: ObjectKey, value: EvictionRecord | None) -> ClusterEvent:
         # The loop changes a record before it is written, so the API may show an older one.
         known = self.eviction_records.get(key)
-        if known and value and known.spec.revision == value.spec.revision and not value.spec.lone_start.failures:
-            # An older CRD drops the pause, without which the leader would be evicted again and again.
-            value = replace(value, spec=replace(value.spec, lone_start=known.spec.lone_start))
+        if known and value and known.spec.revision == value.spec.revision:
+            # An older CRD drops the leaders, or also the pause, without which they would be evicted again and again.
+            start = value.spec.lone_start if value.spec.lone_start.failures else known.spec.lone_start
+            start = replace(start, leaders=known.spec.lone_start.leaders)
+            value = replace(value, spec=replace(value.spec, lone_start=start))
         if known is None or value is None or known.spec.revision <= value.spec.revision:
             exchange(self.eviction_records, key, value)
         change = self.failed_starts.set_record(key, self.eviction_records.get(key))

@@ -216,6 +216,16 @@ def disrupt(loop: Wiring, cycle: Cycle) -> None:
     cycle.decisions = Decisions(disruption=writes)
 
 
+@_step(
+    lambda loop, cycle: cycle.decisions.bind_groups and (loop.leaders.has_stand_ins or loop.cluster.lone_leader),
+    adds=True,
+)
+def note_early_leaders(loop: Wiring, cycle: Cycle) -> None:
+    """Store which pods start before the rest of their subgroup exists."""
+    if loop.idle is not None:
+        loop.idle.note_starts(cycle.decisions.assignments)
+
+
 @_step(lambda loop, cycle: cycle.faulty or cycle.decisions.stale or loop.evictions.has_records(cycle.now), adds=True)
 def record_evictions(loop: Wiring, cycle: Cycle) -> None:
     """Add the evictions for faults and the changed EvictionRecords, and end the holds of gangs that are evicted."""

@@ -219,11 +219,13 @@ def next_lone_start(record: EvictionRecord | None, now: float) -> LoneStart:
         return last
     failures = max(last.failures, 0) + 1
     pause = doubling_pause(failures, FIRST_LONE_PAUSE, LONGEST_LONE_PAUSE)
-    return LoneStart(failures=failures, retry_at=time_of(now + pause))
+    return replace(last, failures=failures, retry_at=time_of(now + pause))
 
 
 def is_forgotten(spec: EvictionRecordSpec, now: float) -> bool:
     """Whether the record has no effect any more."""
+    if spec.lone_start.leaders:
+        return False
     if spec.lone_start.failures and now < seconds_of(spec.lone_start.retry_at) + LONGEST_LONE_PAUSE:
         return False
     if spec.setback and now < seconds_of(spec.setback.until):

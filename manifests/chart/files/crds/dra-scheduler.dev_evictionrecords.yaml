@@ -86,12 +86,17 @@ spec:
                       type: string
                       format: date-time
                 loneStart:
-                  description: The gang's leader was evicted because its later pods got no nodes.
+                  description: The gang's leader has started ahead of its later pods, or was evicted because they got no nodes.
                   type: object
                   properties:
                     failures:
-                      description: How often that happened in a row.
+                      description: How often in a row it was evicted.
                       type: integer
+                    leaders:
+                      description: The UIDs of pods that started ahead of the rest of their own subgroup. Other pods there may be working alone.
+                      type: array
+                      items:
+                        type: string
                     retryAt:
                       description: Until then the leader starts only with room for its whole gang.
                       type: string

@@ -211,6 +211,11 @@ class DecidedEvictions(LoopPart):
             spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(cluster, pod))
             self._set(key, eviction_backoff.with_setback(spec, now), now)
 
+    def forget_lone_leaders(self, key: ObjectKey, now: float) -> None:
+        """Take the leaders that started ahead out of a record."""
+        spec = self._records[key].spec
+        self._set(key, replace(spec, lone_start=replace(spec.lone_start, leaders=())), now)
+
     def note_overrun(self, pod: Pod, now: float, *, message: str = "") -> None:
         """Store that the pod's job has outrun its maximum: it is reported with a `message`, or else evicted for it."""
         if not (message or self._cluster.run_limits.end_of_run(pod) <= now):
@@ -331,4 +336,4 @@ class DecidedEvictions(LoopPart):
 def _is_stored(spec: EvictionRecordSpec) -> bool:
     units = () if spec.under_way is None else spec.under_way.units
     lasting = spec.evictions or spec.evicted_for or spec.readiness or spec.lone_start.failures or spec.overrun
-    return bool(lasting or spec.setback) or any(unit[1:] for unit in units)
+    return bool(lasting or spec.setback or spec.lone_start.leaders) or any(unit[1:] for unit in units)

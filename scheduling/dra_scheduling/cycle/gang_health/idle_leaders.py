@@ -5,12 +5,17 @@ EvictionRecord, so a restart changes neither.
 
 The pause also holds for gangs of its namespace that are no smaller and want the same nodes. A leader keeps its devices
 if it would not be replaced, if that would take its Job's last retry, or if its gang is protected from eviction as
-stale. So does the first pod of an exclusive Job that ran alone for five minutes before the Job grew.
+stale. So does the only pod of an exclusive Job that grows. No object tells that from a leader, so the start of a leader
+ahead of its own subgroup is in the record too.
 """
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
+from msgspec.structs import replace
+
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
@@ -26,15 +31,15 @@ from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.opt_in import asks_for_devices
 from dra_scheduling.jobs.run_times import start_of
 from dra_scheduling.jobs.staleness import grace_of, stale_parts
+from dra_scheduling.model.crds.eviction_records import LoneStart
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
 from dra_scheduling.settings.table import AutoscalerMode
+from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_backoff import group_record_key, is_being_evicted, next_lone_start
 
 CHECK_SECONDS = 30.0
-FOLLOW_SECONDS = 300.0
-"""The Job controller tries every minute to create the pods that follow an exclusive Job's first one."""
 
 
 class IdleLeaders(GangTimers):
@@ -65,15 +70,38 @@ class IdleLeaders(GangTimers):
         for job in self._cluster.jobs:
             self._touch(job.key)
 
+    def note_starts(self, assignments: Iterable[Assignment]) -> None:
+        """Store the pods that start while others of their leaf are yet to be created."""
+        jobs = self._cluster.jobs
+        real = (one.pod for one in assignments if not is_stand_in(one.pod))
+        for pods in grouped_by(real, lambda pod: jobs.job_of(pod).key).values():
+            job = jobs.job_of(pods[0])
+            awaited = {one.leaf for one in jobs.later_members(job)}
+            ahead = [pod.metadata.uid for pod in pods if jobs.leaf_of(job, pod) in awaited]
+            if ahead and may_have_autoscaler(self._cluster, self._mode):
+                start = self._lone_start(job.key)
+                known = (uid for uid in start.leaders if self._cluster.placements.pod_with(uid))
+                leaders = tuple(sorted({*known, *ahead}))
+                self._evictions.note_lone_start(pods[0], replace(start, leaders=leaders), self.now)
+
+    def _lone_start(self, key: JobKey) -> LoneStart:
+        records = self._cluster.eviction_records
+        record = records.get(group_record_key(key)) if records else None
+        return LoneStart() if record is None else record.spec.lone_start
+
     def _touch(self, key: JobKey) -> None:
         if not self._cluster.jobs.starting_leaves(key):
             self._due.pop(key, None)
+            if self._lone_start(key).leaders:
+                self._check_by(key, self.now)
         elif key not in self._due and may_have_autoscaler(self._cluster, self._mode):
             self._check_by(key, self.now + CHECK_SECONDS)
 
     def _check(self, key: JobKey) -> Iterator[EvictionRequest]:
         cluster, jobs, now = self._cluster, self._cluster.jobs, self.now
         job, leaves = jobs.get(key), jobs.starting_leaves(key)
+        if not leaves and self._lone_start(key).leaders:
+            self._evictions.forget_lone_leaders(group_record_key(key), now)
         if job is None or not leaves or not (leaders := running_members(jobs, job)):
             return
         # A pod in another leaf follows no leader: it may be the growth of a gang that works.
@@ -111,13 +139,10 @@ class IdleLeaders(GangTimers):
         )
 
     def _has_worked_alone(self, job: Job, leaders: Sequence[Pod], later: Sequence[Pod]) -> bool:
-        """Whether the pods came so long after the first of their own leaf that they are its growth."""
-        leaf_of, now = self._cluster.jobs.leaf_of, self.now
-        starts = {leaf_of(job, pod): start_of(pod, now) for pod in leaders}
-        return all(
-            seconds_of(pod.metadata.creation_timestamp) > starts.get(leaf_of(job, pod), math.inf) + FOLLOW_SECONDS
-            for pod in later
-        )
+        """Whether the pods are the growth of leaves whose first pod did not start ahead of any other."""
+        leaf_of, ahead = self._cluster.jobs.leaf_of, self._lone_start(job.key).leaders
+        working = {leaf_of(job, pod) for pod in leaders if pod.metadata.uid not in ahead}
+        return all(leaf_of(job, pod) in working for pod in later)
 
     def _may_go(self, leaders: Sequence[Pod]) -> bool:
         """Whether that frees devices, and all come back without the last retry of a Job."""
@@ -125,3 +150,6 @@ class IdleLeaders(GangTimers):
         return any(asks_for_devices(pod, opt_in.terms) for pod in leaders) and all(
             jobs.comes_back(pod) and len(leaders) < jobs.retries_left(pod) for pod in leaders
         )
+
+
+keep_old_names(__name__)

@@ -56,6 +56,8 @@ class LoneStart(Value, frozen=True, kw_only=True):
 
     failures: int = 0
     retry_at: str = ""
+    leaders: tuple[str, ...] = ()
+    """The UIDs of pods that started ahead of the rest of their own subgroup, until that has started too."""
 
 
 class Overrun(Value, frozen=True, kw_only=True):

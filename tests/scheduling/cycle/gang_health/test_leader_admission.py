@@ -282,8 +282,8 @@ def test_a_working_gang_that_grows_beyond_its_room_is_no_lone_leader():
     assert run.running_after(60, "w-rest-0-2") == 3
 
 
-@pytest.mark.parametrize(("minutes_alone", "running"), [(1, 0), (6, 1)])
-def test_an_exclusive_job_that_has_worked_with_one_pod_keeps_it_when_it_grows(minutes_alone, running):
+@pytest.mark.parametrize("minutes_alone", [1, 6])
+def test_an_exclusive_job_that_has_worked_with_one_pod_keeps_it_when_it_grows(minutes_alone):
     exclusive = {"annotations": {"alpha.jobset.sigs.k8s.io/exclusive-topology": "kubernetes.io/hostname"}}
     run, grown = (OnMachine(kind="jobset", jobs={"all": {"pods": pods, **exclusive}}) for pods in (1, 2))
     assert run.running_after(minutes_alone, "w-*") == 1
@@ -291,7 +291,31 @@ def test_an_exclusive_job_that_has_worked_with_one_pod_keeps_it_when_it_grows(mi
     run.to_come = grown.to_come
     run.played.api.put(*grown.played.api.of(PodGroup))
 
-    assert run.running_after(60, "w-all-0-1") == running
+    assert run.running_after(60, "w-all-0-1") == 1
+
+
+def exclusive_pair(gpus):
+    exclusive = {"annotations": {"alpha.jobset.sigs.k8s.io/exclusive-topology": "kubernetes.io/hostname"}}
+    return OnMachine(gpus, kind="jobset", jobs={"all": {"pods": 2, **exclusive}})
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_the_lone_first_pod_of_an_exclusive_job_is_evicted_however_late_the_second_came(restarts):
+    run = exclusive_pair(1)
+    assert run.running_after(10, "w-all-0-0") == 1
+    if restarts:
+        run.restart()
+
+    assert [run.running_after(15, "w-all-0-1"), run.running_after(10)] == [1, 0]
+
+
+def test_the_start_of_a_first_pod_is_forgotten_once_the_second_runs():
+    run = exclusive_pair(2)
+    run.running_after(1, "w-all-0-0")
+    assert [len(one.spec.lone_start.leaders) for one in run.played.api.of(EvictionRecord)] == [1]
+
+    assert run.running_after(25, "w-all-0-1") == 2
+    assert not list(run.played.api.of(EvictionRecord))
 
 
 def test_launches_give_a_lone_leader_twenty_more_minutes_at_most():
