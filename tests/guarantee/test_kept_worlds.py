@@ -242,6 +242,23 @@ WORLDS = {
         ),
         rest_seconds=300,
     ),
+    "the place of the only granted member shields none of the others under a raised minimum": Plan(
+        (*TWO_NODES, NodeSet("n2", 4)),
+        (QueueSet("a", 4), QueueSet("b", 3)),
+        (
+            Wish("semi", "Gang", "b", gpus=2, size=4, surplus=3, linger=60, is_semi=True),
+            Wish("fixed", "Pod", "b", priority="build"),
+            Wish("new", "Pod", "a", gpus=4),
+        ),
+        (
+            Step(15, "submit", "semi"),
+            Step(30, "submit", "fixed"),
+            Step(35, "raise", "semi"),
+            Step(75, "delete", "semi"),
+            Step(75, "submit", "new"),
+        ),
+        rest_seconds=300,
+    ),
 }
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))

@@ -523,23 +523,23 @@ class ProtectedPods:
         placed = [pod for pod in jobs.rollouts.pods(reading.pods) if at.commitment_of(pod.key)]
         borrowing = reading.surplus - self.in_quota
         kept = [pod for pod in placed if pod.key not in borrowing and self._stays(pod)]
+        leaf_of, holds = partial(jobs.leaf_of, job), self._sources.holds
+        # A protected member that is being replaced keeps its place in the minimum.
+        places = (one for one in holds.held_for(job.key) if one.kind == REPLACEMENT) if holds else ()
+        awaited = [one.subgroup for one in places if one.charge and one.charge.preemptibility != PREEMPTIBLE]
         # Victims count: until they are gone, the gang seems to have met a raised minimum.
-        if not 0 < len(kept) < len(placed):
+        if not (kept or awaited) or len(kept) == len(placed):
             return None
 
         def size(pod: Pod) -> Amounts:
             return sum_of(_charges(book, job, [pod.key]).values()) if book else {}
 
-        leaf_of, holds = partial(jobs.leaf_of, job), self._sources.holds
         spare = [pod for pod in placed if pod.key in borrowing and self._stays(pod)]
         # A held place must not be all that stays, and a member that moves up needs quota.
         is_safe = not (holds and holds.has_for(job.key)) and (
             book is None or self.fits_quota(job, sum_of(map(size, kept)))
         )
         found = exchangeable(job, kept, spare, leaf_of, size) if is_safe else ()
-        # A protected member that is being replaced keeps its place in the minimum.
-        places = (one for one in holds.held_for(job.key) if one.kind == REPLACEMENT) if holds else ()
-        awaited = [one.subgroup for one in places if one.charge and one.charge.preemptibility != PREEMPTIBLE]
         return _Minimum(
             Counter([*map(leaf_of, kept), *awaited]), {pod.key: self._needs(job, size(pod)) for pod in found}
         )
