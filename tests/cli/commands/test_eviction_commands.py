@@ -56,14 +56,14 @@ def test_flags_say_how_far_evictions_go(flags: str, expected: list[str]) -> None
 
 @pytest.mark.parametrize("words", ["simulate -", "explain pod/h -f -"])
 def test_a_job_is_told_why_replicas_are_not_moved(words: str) -> None:
-    pods = {"web": {"runs": {"a": 2}, "gpus": 1, "queue": "q", "replicaOf": "web", "is": "preemptible"}}
+    pods = {"web": {"runs": {"a": 1}, "gpus": 1, "queue": "q", "replicaOf": "web", "is": "preemptible"}}
     pods |= {"fixed": {"runs": "b", "gpus": 1, "queue": "q"}, "h": {"gpus": 4, "queue": "p"}}
     world = {"nodes": {"a": {"gpus": 4}, "b": {"gpus": 4}}, "quotas": {"p": 4, "q": 4}, "pods": pods}
     text = as_list([*gpu_classes(), *gpu_manifests(world)])
 
     ended = dra(*words.split(), "--now", time_of(NOW), "-o", "table", text=text)
 
-    assert "a pod in its way is one of several replicas of ReplicationController default/web" in ended.out
+    assert "a pod in its way is needed to keep ReplicationController default/web up" in ended.out
 
 
 def test_every_other_pod_has_a_reason_to_stay() -> None:
