@@ -25,6 +25,7 @@ from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.wire import key_of, read, write
 
 CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "RayService", "MPIJob"}
+OWNER_KINDS = ("Job", "StatefulSet", "Deployment", *sorted(CUSTOM_KINDS))
 
 
 @dataclass(eq=False)
@@ -128,8 +129,7 @@ class World:
 
     def delete_owner(self, name: str) -> None:
         """Delete the object that a workload's user has written, and all below it but the pods."""
-        kinds = ("Job", "StatefulSet", "Deployment", *CUSTOM_KINDS)
-        owners = [raw for kind in kinds if (raw := self._stored.get((kind, name)))]
+        owners = [raw for kind in OWNER_KINDS if (raw := self._stored.get((kind, name)))]
         while owners:
             self.drop(raw := owners.pop(0))
             below = (one for (kind, _), one in self._stored.items() if kind != "Pod" and one not in owners)

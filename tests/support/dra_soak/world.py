@@ -12,7 +12,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
 from dra_histories.manifests import DRIVER, RACK, classes, node_objects
 from dra_histories.plans import TRAIN
-from dra_histories.world import LivePod
+from dra_histories.world import OWNER_KINDS, LivePod
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
 from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_UNTIL
 from dra_soak.claim_controller import ClaimController
@@ -96,6 +96,11 @@ class SoakWorld:
     def drop(self, raw: dict) -> None:
         self._saved.pop((raw["kind"], *key_of(raw)), None)
         self.stored.delete(raw)
+
+    def delete_owner(self, name: str) -> None:
+        """Delete the object that a workload's user has written. `drop_workload` collects the rest."""
+        for raw in [one for key, one in self._saved.items() if key[0] in OWNER_KINDS and key[2] == name]:
+            self.drop(raw)
 
     def drop_workload(self, name: str) -> None:
         """Delete all that a workload has saved, and its pods that have finished."""
