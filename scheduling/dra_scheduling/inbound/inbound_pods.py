@@ -15,6 +15,7 @@ from msgspec import field
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import discard_member
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Ledger, held_by, special_owner
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -62,6 +63,7 @@ class InboundState(Value, frozen=True, kw_only=True):
     """Everything that is remembered, for a snapshot."""
 
     now: float = 0.0
+    started: float = 0.0
     pods: tuple[FollowedPod, ...] = ()
     equal: dict[str, EqualPods] = field(default_factory=dict)
     served: dict[str, tuple[tuple[float, float], ...]] = field(default_factory=dict)
@@ -79,7 +81,7 @@ class InboundPods:
     def __init__(self, scheduler_names: frozenset[str], seconds: float, pools: PoolIndex, classes: ClassIndex) -> None:
         self._names, self.pools, self._classes = scheduler_names, pools, classes
         self.room, self.waiting = StoredRoom(pools), WaitingPods(seconds)
-        self.now = 0.0
+        self.now = self._started = 0.0
         self.revision = self.departures = 0
         """How often anything has changed, and how often a pod may have ended its way."""
         self.renewed: dict[str, float] = {}
@@ -104,6 +106,7 @@ class InboundPods:
         waiting = self.waiting
         return InboundState(
             now=self.now,
+            started=self._started,
             pods=tuple(self._pods.values()),
             equal={
                 key: replace(one, ways=dict(one.ways), opened=dict(one.opened), reopened=dict(one.reopened))
@@ -132,6 +135,7 @@ class InboundPods:
         for one in state.pods:
             self._set_followed(one.pod.metadata.uid, one)
         self.now, self.renewed, self.departures = state.now, dict(state.renewed), state.departures
+        self._started = state.started
         self._siblings = {key: (first, last, size) for key, first, last, size in state.siblings}
         self._vacated = OrderedDict(state.vacated)
         self.wins = deque(state.wins, maxlen=KEPT_WINS)
@@ -140,6 +144,7 @@ class InboundPods:
         """Let time pass. The pods that were seen before the first call set out now."""
         is_first, self.now = not self.now, max(now, self.now)
         if is_first:
+            self._started = now
             for key, equal in self.waiting.by_key.items():
                 for name, way in equal.ways.items():
                     self.waiting.put(name, key, equal.demand, replace(way, arrived=now, since=now))
@@ -370,7 +375,8 @@ class InboundPods:
         self._note_progress(pod)
         self.departures += 1
         # A refusal is written as late as anything else, but is decided after the last one was written.
-        is_older_than_our_start = not way.refused_at and _refusal(before.pod) and now < way.arrived + waiting.seconds
+        was_tried = _refusal(before.pod) or 0 < seconds_of(pod.metadata.creation_timestamp) < self._started
+        is_older_than_our_start = not way.refused_at and was_tried and now < way.arrived + waiting.seconds
         return Way(
             arrived=way.arrived,
             since=now if is_older_than_our_start else 0.0,

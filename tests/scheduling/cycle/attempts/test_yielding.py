@@ -7,6 +7,7 @@ from dra_builders.gpu_worlds import GPU_NAME
 from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.allocate import allocate_job
 from dra_scheduling.cycle.attempts.lost_room import written_loss
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
@@ -32,7 +33,8 @@ def world_of(nodes, pods, **more):
 
 
 def add(world, **pods):
-    world.put(*objects({"pods": pods}))
+    new = {"metadata": {"creationTimestamp": time_of(world.now)}}
+    world.put(*objects({"pods": {name: new | pod for name, pod in pods.items()}}))
 
 
 def passes(world, seconds):
@@ -77,7 +79,8 @@ def test_the_pod_of_a_dead_scheduler_keeps_the_last_room_for_the_stated_time(by)
 @WAYS
 @pytest.mark.parametrize("end", [refuse, VictimWorld.ends])
 def test_the_wait_ends_once_the_other_pod_is_refused_or_gone(by, end):
-    world = world_of({"a": node(by)}, {"theirs": asks(by) | THEIRS, "ours": asks(by)})
+    world = world_of({"a": node(by)}, {})
+    add(world, theirs=asks(by) | THEIRS, ours=asks(by))
     passes(world, 5)
     assert world.placed == {}
     end(world, "theirs")
@@ -108,6 +111,14 @@ def test_the_first_refusal_after_our_restart_may_be_older_than_the_free_room():
     world.restart()
     passes(world, 3)
     refuse(world, "theirs", "still no room")
+    assert_waits_for(world, SECONDS)
+
+
+@WAYS
+def test_so_may_that_of_a_pod_which_had_none_when_we_started(by):
+    world = world_of({"a": node(by)}, {"theirs": asks(by) | THEIRS, "ours": asks(by)})
+    passes(world, 2)
+    refuse(world, "theirs")
     assert_waits_for(world, SECONDS)
 
 
