@@ -135,9 +135,11 @@ class Stage(SimulatedCluster):
         jobs = {pod.metadata.name: cluster.jobs.job_of(pod).key for pod in cluster.placements.pods.values()}
         holds = (one for one in getattr(cluster, "holds", ()) if one.kind in RESERVATIONS)
         found = ((one, tuple(name for name in sorted(jobs) if jobs[name] == one.beneficiary)) for one in holds)
-        return tuple(
+        named = (
             (one.node if one.kind == "reservation" else IN_QUEUES + min(pods, default=""), pods) for one, pods in found
         )
+        # A renewal changes their order, and nothing else.
+        return tuple(sorted(named))
 
     def places(self) -> tuple[Place, ...]:
         """Return the holds that keep room, and are no reservations."""

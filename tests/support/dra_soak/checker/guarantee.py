@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from dra_histories.checker import events as ev
+from dra_histories.checker.books import has
 from dra_histories.checker.promise.reader import Promise, as_invariant
 
 DECISION_SECONDS = 3.0
@@ -41,7 +42,18 @@ class Guarantee:
             if isinstance(event, ev.Evicted) and position not in self._taken and self._is_decided(event, position):
                 self._taken.add(position)
                 found.append(event)
+            elif isinstance(event, ev.Deleted) and (leader := self._evicted_leader(event.pod, found)):
+                found.append(leader._replace(pod=event.pod))
         return found
+
+    def _evicted_leader(self, name: str, evicted: list[ev.Evicted]) -> ev.Evicted | None:
+        """Return the eviction that a running pod cannot outlive. Its controller may be quicker than its own."""
+        pods = self.promise.books.pods
+        if (pod := pods.get(name)) is None or not pod.runs:
+            return None
+        gone = {name, *(one.pod for one in evicted)}
+        is_broken = not has([one for one in pod.gang.running if one.made.pod not in gone], pod.gang.floor)
+        return next((one for one in evicted if is_broken and pods[one.pod].gang is pod.gang), None)
 
     def _is_decided(self, event: ev.Evicted, position: int) -> bool:
         pods = self.promise.books.pods

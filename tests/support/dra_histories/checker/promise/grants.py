@@ -93,10 +93,7 @@ class Grants:
                 without_gpus.setdefault(gang.workload, []).append(frozenset(_replicas(gang)[:1]))
         # A service without GPUs keeps one replica, which may be any.
         per_pool += without_gpus.values()
-        gangs = (one for one in running_gangs(self._books) if one.workload.is_semi and not one.workload.serves)
-        raised = (_minimum_of(one, dict(one.needs.minimum)) for one in gangs if one.floor != one.needs.minimum)
-        # A raised minimum that the quota has covered may have been granted anew.
-        also = [one for one in raised if self._covers(quotas, one)]
+        also = self._raised(quotas)
         return (frozenset(also).union(*parts) for parts in product(*per_pool))
 
     def grudging(self, quotas: Quotas, pool: str) -> list[Choice]:
@@ -108,12 +105,29 @@ class Grants:
         # A replica that is coming may get quota, or borrow.
         fixed = [one for one in coming if self.is_fixed(one.gang.workload)]
         rooms = dict.fromkeys(room - quotas.used(pool, one) for one in (coming, fixed))
+        # Members that were bound under a raised minimum may have been granted it.
+        rooms |= dict.fromkeys(one - self._raised_by(quotas, pool) for one in rooms)
         claims = self._claims(quotas).get(pool, [])
         found = [choice for one in rooms for choice in self._choices(claims, one)]
         # A minimum that was granted may keep its quota although that has been lowered.
         if kept := frozenset(one for one in claims if not one.pods and one in self._granted):
             rest, used = [one for one in claims if one not in kept], sum(one.gpus for one in kept)
             found += [kept | choice for one in rooms if used > one for choice in self._choices(rest, 0)]
+        return found
+
+    def _raised(self, quotas: Quotas) -> list[Claim]:
+        """Return the raised minimums that the quota has covered, and that may have been granted anew."""
+        gangs = (one for one in running_gangs(self._books) if one.workload.is_semi and not one.workload.serves)
+        raised = (_minimum_of(one, dict(one.needs.minimum)) for one in gangs if one.floor != one.needs.minimum)
+        return [one for one in raised if self._covers(quotas, one)]
+
+    def _raised_by(self, quotas: Quotas, pool: str) -> float:
+        """Return the GPUs that such minimums have added in members that were bound later than the others."""
+        found = 0.0
+        for one in (one for one in self._raised(quotas) if quotas.pools(one.gang.workload)[0] == pool):
+            first = min(pod.bound_at for pod in one.gang.running)
+            later = gpus(pod for pod in one.gang.running if pod.bound_at > first)
+            found += min(later, one.gpus - _minimum_of(one.gang, one.gang.floor).gpus)
         return found
 
     def _covers(self, quotas: Quotas, raised: Claim) -> bool:
