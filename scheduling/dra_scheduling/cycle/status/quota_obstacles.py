@@ -184,6 +184,7 @@ class _Trial:
         self._settings = replace(finder.settings, mode=EvictionMode.ON, reclaim_delay_seconds=0.0)
         self._table, self._is_cut = cluster.shares.current(), False
         self._evicted: list[Occupant] = []
+        self._with_devices: set[Occupant] = set()
         self._statement = lifted.enter_context(cluster.statement())
         own = list(places_for(cluster, waiting.pods).values())
         lifted.enter_context(passing_reservations(cluster, waiting.pods, own))
@@ -208,7 +209,7 @@ class _Trial:
         detail = "wherever it could run, pods that are within their quotas are in the way, and cannot be moved"
         nodes = {one.node for one in emptied.assignments}
         if near := [one for one in self._evicted if one.node in nodes and not one.is_leaving]:
-            detail += f", such as {_named(one.pod for one in [one for one in near if one.size] or near)}"
+            detail += f", such as {_named(one.pod for one in self._with_devices.intersection(near) or near)}"
         if tainted:
             detail += f"; node {in_short(tainted, SHOWN)} has room, but a taint that it does not tolerate"
         return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail)
@@ -274,12 +275,11 @@ class _Trial:
         """Let such pods be gone; return a function for those of them that were in a room, or None without any."""
         self._occupants.refresh(self._now)
         gone = [one for one in self._occupants.by_uid.values() if self._may_remove(one) and is_in_the_way(one)]
-        with_devices = {one for one in gone if one.size}
         self._evict(gone)
 
         def in_room(room: _Room) -> list[Occupant]:
             here = [one for one in gone if one.node in room.nodes] or gone
-            return [one for one in here if one in with_devices] or here
+            return [one for one in here if one in self._with_devices] or here
 
         return in_room if gone else None
 
@@ -294,6 +294,8 @@ class _Trial:
     def _evict(self, pods: Sequence[Occupant]) -> None:
         self._finder.steps += EVICTION_STEPS * len(pods)
         self._evicted += pods
+        # A pod's size can be read only while it is on its node.
+        self._with_devices.update(one for one in pods if one.size)
         for one in pods:
             self._statement.evict(one.pod, EvictedAs.GONE)
 

@@ -75,6 +75,12 @@
   cause: Fragmentation
   detail: such as pod default/x-
   mended: {pods: {x: {runs: {n: 2, m: 0}}}}
+- name: the same with a device plugin, and pods that no search looks at
+  world:
+    nodes: {n: {gpus: null, has: {nvidia.com/gpu: 4}}, m: {cpu: 32, has: {nvidia.com/gpu: 4}}}
+    pods: {x: {gpus: 1, by: plugin, queue: a, priority: 100, runs: {n: 2, m: 2}}, job: {by: plugin}}
+  cause: Fragmentation
+  detail: such as pods default/x-
 - name: an idle node with a taint, beside pods within quota
   world: {nodes: {n: {gpus: 4}, m: {gpus: 4, taints: ["repair:NoSchedule"]}}, pods: {x: {gpus: 4, queue: a, runs: n}}}
   cause: Fragmentation
