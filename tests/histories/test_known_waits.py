@@ -4,7 +4,7 @@ import pytest
 
 from dra_histories.checker import events as ev
 from dra_histories.failures import judged
-from dra_histories.plans import GUEST, Plan, Step, Wish
+from dra_histories.plans import GUEST, KUEUE, Plan, Step, Wish
 
 NODES = (ev.NodeSet("n0", 4), ev.NodeSet("n1", 4, has_dra=True))
 LARGE = Wish("large", "Gang", gpus=4, size=2, run_time=300)
@@ -310,3 +310,20 @@ def test_a_safe_replica_that_is_made_anew_keeps_its_places(rival, is_staged, res
 
     assert faults == []
     assert [one.pod[:4] for _, one in history if isinstance(one, ev.Bound)] == ["safe"] * 4
+
+
+@pytest.mark.parametrize("restarts", [(), (Step(150, "restart"),)], ids=["one leader", "restart"])
+@pytest.mark.parametrize("source", ["", KUEUE])
+def test_reserved_room_is_lent_to_a_placeholder_of_another_queue(source, restarts):
+    wishes = (
+        Wish("old", "Pod", "a", "build", gpus=2, run_time=1000),
+        Wish("large", "Pod", "a", gpus=4, source=source),
+        Wish("spare", "Deployment", "b", "placeholder", gpus=2),
+    )
+    steps = (Step(0, "submit", "old"), Step(10, "submit", "large"), Step(100, "submit", "spare"), *restarts)
+    queues, classes = (ev.QueueSet("a", 2), ev.QueueSet("b", 2)), ("train", "placeholder")
+    history, faults = judged(Plan(NODES[:1], queues, wishes, steps, reservation_seconds=30, optional_classes=classes))
+
+    assert faults == []
+    bound = [(one.pod, time // 100) for time, one in history if isinstance(one, ev.Bound)]
+    assert bound == [("old", 0), ("spare-0", 1), ("large", 10)]

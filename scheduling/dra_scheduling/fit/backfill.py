@@ -383,7 +383,9 @@ class ReservedNodes(ClockReader, OldReservedNodes):
             return inf
         if (why := self._charges.why_protected(pod, job)).stops_preemption or (why and job.queue != terms.queue):
             return inf
-        if self.overruns and any(pod.metadata.uid in self.yielding_to(key) for key in self._holders(terms)):
+        if job.is_placeholder or terms.only_placeholders:
+            has_right = job.is_placeholder and job.priority < terms.priority
+        elif self.overruns and any(pod.metadata.uid in self.yielding_to(key) for key in self._holders(terms)):
             has_right = True
         elif tree and job.queue != terms.queue:
             has_right = terms.may_reclaim and self._exceeds_quota(pod, job.queue, terms)
@@ -523,7 +525,8 @@ class ReservedNodes(ClockReader, OldReservedNodes):
     def _only_waits(self, holder: _Key) -> bool:
         """Whether the job may not evict, although others may. No eviction would free the limits of a NodePool."""
         hold = self.quotas.get(holder)
-        return self.may_evict and not (self.terms[holder].takes_back or (hold and hold.quota and hold.quota.node_pools))
+        evicts = self.terms[holder].takes_back and not self.terms[holder].only_placeholders
+        return self.may_evict and not (evicts or (hold and hold.quota and hold.quota.node_pools))
 
     def _arrival(self, waiting: _Key | Pod) -> str:
         """Return when a pod was created, or the oldest pod that a job waits for."""

@@ -42,8 +42,9 @@ def store_claims(
     former, before = reserved.terms.get(key), {hold.node: hold for hold in reserved.holds_of(key)}
     # No eviction frees the limits of a NodePool.
     lends = record.state is not ReservationState.NOT_LENDING and not any(one.node_claims for one in claims.node_pools)
-    takes_back = lends and reserved.may_evict and ineligible(preemptor, now) is None and not preemptor.job.admitted_by
-    terms = replace(_terms(cluster, preemptor, claims), takes_back=takes_back)
+    takes_back = lends and reserved.may_evict and ineligible(preemptor, now) is None
+    only_placeholders = bool(preemptor.job.admitted_by)
+    terms = replace(_terms(cluster, preemptor, claims), takes_back=takes_back, only_placeholders=only_placeholders)
     if (end := claims.reclaims_at) is not None:
         terms = replace(terms, lent_until=min(terms.lent_until or end, end) if terms.is_end_known else end)
         terms = replace(terms, is_end_known=True, takes_back=False)

@@ -68,6 +68,8 @@ class ReservationTerms(Value, frozen=True, kw_only=True):
     """Whether the ends of all awaited pods are known."""
     takes_back: bool = False
     """Whether the job may evict. Then the room is also lent to its possible victims."""
+    only_placeholders: bool = False
+    """Whether it evicts no others, as a job that Kueue has admitted."""
     is_in_quota: bool = False
     """Whether the job is sure of its queue's quota when the nodes are free. Then no other queue passes."""
     may_reclaim: bool = False
