@@ -550,7 +550,8 @@ class Cluster:
             # An older CRD drops the leaders, or also the pause, without which they would be evicted again and again.
             start = value.spec.lone_start if value.spec.lone_start.failures else known.spec.lone_start
             start = replace(start, leaders=known.spec.lone_start.leaders)
-            value = replace(value, spec=replace(value.spec, lone_start=start))
+            setback = value.spec.setback or known.spec.setback
+            value = replace(value, spec=replace(value.spec, lone_start=start, setback=setback))
         if known is None or value is None or known.spec.revision <= value.spec.revision:
             exchange(self.eviction_records, key, value)
         change = self.failed_starts.set_record(key, self.eviction_records.get(key))

@@ -114,6 +114,8 @@ class JobIndex(GroupDefinitions):
         self._stand_ins, self._guests = dict[JobKey, set[ObjectKey]](), dict[JobKey, set[ObjectKey]]()
         self._lone_jobs: dict[str, tuple[Pod, Lineage, Job]] = {}
         """By pod name, with what each was derived from. One attempt asks for its job a dozen times."""
+        self._living: dict[ObjectKey, int] = {}
+        """By Job, its pods that are not ending. All are counted anew after any pod has changed."""
         placements.pod_watchers.append(self._touch_member)
 
     def link_owners(self, pod: Pod) -> Lineage:
@@ -129,6 +131,7 @@ class JobIndex(GroupDefinitions):
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over the pod's membership, before the placements see it; return what pods this could help."""
         key = pod.key
+        self._living.clear()
         self.kubernetes.set_pod(key, pod.spec.scheduling_group.pod_group_name)
         if executors := self.drivers.set_pod(key, pod):
             # From now on they pass reservations.
@@ -170,6 +173,7 @@ class JobIndex(GroupDefinitions):
 
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget the pod's membership."""
+        self._living.clear()
         self._owners.remove_pod(key)
         self._leftovers.remove_pod(key)
         self.drivers.set_pod(key, None)

@@ -148,6 +148,7 @@ class BatchJobSpec(Value, frozen=True):
     pod_failure_policy: PodFailurePolicy = PodFailurePolicy()
     active_deadline_seconds: int | None = None
     pod_replacement_policy: str = ""
+    managed_by: str = ""
 
 
 class UncountedPods(Value, frozen=True):

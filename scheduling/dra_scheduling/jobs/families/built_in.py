@@ -123,9 +123,11 @@ def is_sweep(job: BatchJob) -> bool:
 def keeps_its_place(job: BatchJob) -> bool:
     """Whether the Job's new pods are as old in line as the Job. They are if they can only replace lost ones.
 
-    The later pods of a sweep are new work. An edit could resume or enlarge a Job that was created just to grow old.
+    The later pods of a sweep are new work. A Job can be created just to grow old: an edit could resume or enlarge it,
+    and one that is left to another controller need never have had a pod.
     """
-    return job.metadata.generation <= 1 and not is_sweep(job) and _creates_pods(job)
+    is_plain = job.metadata.generation <= 1 and job.spec.managed_by in {"", "kubernetes.io/job-controller"}
+    return is_plain and not is_sweep(job) and _creates_pods(job)
 
 
 def is_uncounted_loss(pod: Pod) -> bool:

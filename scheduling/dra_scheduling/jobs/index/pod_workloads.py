@@ -42,6 +42,7 @@ class PodWorkloads(JobLookup):
     drivers: DriverIndex
     relatives: Relatives
     services: ServiceIndex
+    _living: dict[ObjectKey, int]
 
     def batch_job_of(self, pod: Pod) -> BatchJob | None:
         """Return the Job that controls the pod, if there is one."""
@@ -77,8 +78,10 @@ class PodWorkloads(JobLookup):
         most = job.spec.parallelism
         if not self._owners.has_more_pods_than(BatchJob, job.key, most):
             return False
-        pods = filter(None, map(self._placements.pods.get, self.pods_of_batch_job(job.key)))
-        return sum(not _is_ending(pod) for pod in pods) > most
+        if job.key not in self._living:
+            pods = filter(None, map(self._placements.pods.get, self.pods_of_batch_job(job.key)))
+            self._living[job.key] = sum(not _is_ending(pod) for pod in pods)
+        return self._living[job.key] > most
 
     def service_created(self, pod: Pod) -> str:
         """Return when the pod's topmost known owner was created; empty for a notebook, which may have been stopped."""

@@ -79,6 +79,12 @@ def test_within_quota_it_passes_a_later_job_that_reserves_other_hardware_too(res
     assert list(world.placed) == ["back"]
 
 
+def test_a_job_that_no_controller_runs_lends_no_age(restart):
+    parked = owner("old", 10 * HOUR, spec={"managedBy": "example.com/nobody"})
+
+    assert next_to_start(full_node(restart), parked, back=pod(0, reference("old"))) == ["young"]
+
+
 def test_a_later_job_does_not_pass_its_reservation_from_another_queue(restart):
     world = full_node(restart, {"a": 8, "b": 8}, queue="b", gpus=1)
     world.put(owner("old", 10 * HOUR), *objects({"pods": {"back": pod(0, reference("old"))}}))
