@@ -300,3 +300,30 @@ def test_a_back_off_excuses_a_gang_in_part_only_if_it_spares_the_gang_or_its_vic
     site.stored.create(manifest("dra-scheduler.dev/v1alpha1", "EvictionRecord", "record", meta, spec=spec))
 
     assert list(loose_ends(site.stored, site.world.books)) == [("part", "gang runs in part: gang-0")] * (not is_excused)
+
+
+@pytest.mark.parametrize(
+    ("of_default", "of_east", "broken"),
+    [
+        (120, 120, ""),
+        (118, 120, "hours: the days of a/default in default are off by -2 GPU seconds"),
+        (120, 122, "hours: the days of a/default in shard-east are off by 2 GPU seconds"),
+    ],
+)
+def test_a_shard_s_days_are_compared_with_its_own_total(of_default: int, of_east: int, broken: str) -> None:
+    site = Site()
+
+    def store(kind: str, name: str, until: int, seconds: int) -> None:
+        entry = {"queue": "a", "namespace": "default", "deviceSeconds": seconds, "devices": 2}
+        entry |= {"model": "h100"} if kind == "DailyUsage" else {"resource": "gpu"}
+        status = {"since": time_of(EPOCH), "until": time_of(EPOCH + until), "entries": [entry]}
+        site.stored.put(manifest("dra-scheduler.dev/v1alpha1", kind, name, {}, status=status))
+
+    store("DailyUsage", "default.2026-01-01", 0, 0)
+    store("DailyUsage", "shard-east.2026-01-01", 60, of_east)
+    store("DeviceUsage", "default", 60, 120)
+    assert not site.broken
+    store("DailyUsage", "default.2026-01-01", 60, of_default)
+    store("DeviceUsage", "shard-east", 60, 120)
+
+    assert site.broken == broken
