@@ -203,6 +203,9 @@ class _Searches(msgspec.Struct):
                 return refused
             found = NoVictims(message=rights.refusal) if rights.refusal else self.under(rights)
             if isinstance(found, Victims):
+                if rights.has_moves and all(one.is_leaving for one in found.pods):
+                    # Nobody has to move. The room goes in the usual order once it is free.
+                    continue
                 found = self.once_detached() or (self.sooner(found) if self.preemptor.gone_by == inf else found)
                 if delay := reclaim_delay(self.occupants, self.preemptor, found, self.settings, self.now):
                     # It may still preempt by priority.

@@ -286,6 +286,7 @@ otherwise:
   A14: ["- > a1", "there is room and quota in the world as this line has it"]
   A20: ["- > a1 a2 a4 b1 b2 b3 b4", "jobs within quota go first"]
   A35: ["- > a1 a2", "there is room and quota in the world as this line has it"]
+  AG6: ["- > -", "with nobody to evict there is no promise, and the gang starts when a1 is gone"]
   F2: ["a2 b1 > c9", "victims that leave their queues the quota are preferred"]
   F12: ["- > -", "a would hold 5 with a share of 4.5"]
   F13: ["b3 > a9", "of the victims that leave b its quota, the youngest goes"]
