@@ -4,7 +4,6 @@ import heapq
 from bisect import insort
 from collections.abc import Iterable, Iterator
 from hashlib import sha256
-from math import inf
 from typing import NamedTuple
 
 from msgspec import field, json
@@ -81,7 +80,7 @@ class OverduePods:
         if known is None:
             # An earlier scheduler has refused it, and the time that it has waited is not to be lost.
             since = min(seconds_of(pod.metadata.creation_timestamp) or now, now) if is_due or was_refused(pod) else now
-            due = now if is_due else min(since, self._waits_again_since(pod)) + self._seconds
+            due = now if is_due else since + self._seconds - self._seniority(pod)
             self._set(RefusedPod(pod=pod.key, uid=uid, since=since, due=due, user=user))
             return False
         if known.user != user:
@@ -95,10 +94,10 @@ class OverduePods:
         self._set(replace(known, turn=None, due=now))
         return True
 
-    def _waits_again_since(self, pod: Pod) -> float:
-        """Return the time in line of a pod that restarts a job, else infinity. No later job may be overdue first."""
-        queued_at = self._cluster.jobs.queued_at(pod)
-        return inf if queued_at == pod.metadata.creation_timestamp else seconds_of(queued_at)
+    def _seniority(self, pod: Pod) -> float:
+        """Return how long a pod's job was in line before the pod was created. No later job may be overdue first."""
+        created, queued_at = pod.metadata.creation_timestamp, self._cluster.jobs.queued_at(pod)
+        return 0.0 if queued_at == created else seconds_of(created) - seconds_of(queued_at)
 
     def note_delay(self, uid: str, delay: PreemptionDelay | None, now: float) -> bool:
         """Let a refused pod be overdue while it spares costly victims; return whether that begins or ends."""

@@ -79,6 +79,16 @@ def test_within_quota_it_passes_a_later_job_that_reserves_other_hardware_too(res
     assert list(world.placed) == ["back"]
 
 
+def test_a_first_pod_that_was_never_refused_does_not_reserve_at_once(restart):
+    world = full_node(restart)
+    world.ends("young")
+
+    world.put(owner("old", 10 * HOUR + 1), *objects({"pods": {"first": pod(10 * HOUR, reference("old"))}}))
+    world.step(1)
+
+    assert not world.cluster.reservations.terms
+
+
 def test_a_job_that_no_controller_runs_lends_no_age(restart):
     parked = owner("old", 10 * HOUR, spec={"managedBy": "example.com/nobody"})
 
