@@ -102,15 +102,13 @@ class JobIndex(GroupDefinitions):
         """Each is called with the pods of which a group, an owner or a queue gives other run times."""
         self.group_watchers: list[Callable[[JobKey], object]] = []
         """Each is called with a group when it, or one of its members, changes."""
-        self._described: dict[JobKey, Job] = {}
-        self._jobs: dict[JobKey, Job] = {}
+        self._described, self._jobs = dict[JobKey, Job](), dict[JobKey, Job]()
         self._by_namespace: dict[str, set[JobKey]] = {}
-        self._memberships: dict[ObjectKey, Membership] = {}
+        self._memberships, self._tallies = dict[ObjectKey, Membership](), dict[JobKey, MemberTally]()
         self._members: dict[JobKey, dict[ObjectKey, Job]] = {}
         """For each member, the group as that pod alone would define it."""
         self._implied: dict[JobKey, Counter[Job]] = {}
         """The same definitions, counted: most members agree."""
-        self._tallies: dict[JobKey, MemberTally] = {}
         self._stand_ins, self._guests = dict[JobKey, set[ObjectKey]](), dict[JobKey, set[ObjectKey]]()
         self._lone_jobs: dict[str, tuple[Pod, Lineage, Job]] = {}
         """By pod name, with what each was derived from. One attempt asks for its job a dozen times."""
