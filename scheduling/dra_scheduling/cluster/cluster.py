@@ -95,6 +95,7 @@ from dra_scheduling.state.cluster_clock import ClusterClock
 from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.held_room import HeldRoom
 from dra_scheduling.state.hold_book import HoldBook
+from dra_scheduling.state.idle_waits import IdleWaits
 from dra_scheduling.state.kubelet_rejections import KubeletRejections
 from dra_scheduling.state.node_images import NodeImages
 from dra_scheduling.state.node_state import NodeState
@@ -240,7 +241,7 @@ class Cluster:
         self.runs = Runs(self.node_signatures)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
         self.eviction_records: dict[ObjectKey, EvictionRecord] = {}
-        self.refused_evictions = RefusedEvictions()
+        self.refused_evictions, self.idle_waits = RefusedEvictions(), IdleWaits()
         self.reached_minimums: dict[JobKey, ReachedMinimums] = {}
         """Of running gangs; the loop keeps them up to date."""
         self.jobs.raised.reached = self.reached_minimums

@@ -42,6 +42,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.provisioning.pending_changes import VanishedPool
 from dra_scheduling.state.assignments import Assignment, Promise
+from dra_scheduling.state.idle_waits import IdleWait
 from dra_scheduling.state.kubelet_rejections import KubeletRejection
 
 
@@ -103,6 +104,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     paused_pods: tuple[ObjectKey, ...] = ()
     drains: DrainState = DrainState()
     overruns: OverrunState = OverrunState()
+    idle_waits: dict[str, IdleWait] = field(default_factory=dict)
 
 
 keep_old_names(__name__)

@@ -101,6 +101,7 @@ class Wiring:
         cluster.ledger.restore_charges(known.charges)
         cluster.charges.restore(known.last_charges)
         cluster.blocked.restore(known.blocked_since)
+        cluster.idle_waits.state.update(known.idle_waits)
         cluster.run_limits.update(known.overruns.checked_at)
 
         self.vanished = VanishedSlices(cluster, settings.republish_seconds, known.vanished_pools)
@@ -286,6 +287,7 @@ class Wiring:
 
     def _forget_pod(self, uid: str) -> None:
         self.preemption.backoffs.forget(uid)
+        self.cluster.idle_waits.forget(uid)
         if self.provisioner is not None:
             self.provisioner.forget(uid)
 

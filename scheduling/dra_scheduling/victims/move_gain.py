@@ -1,8 +1,7 @@
 """Weighs what a job gains by a move against the work that the moved pods lose.
 
-The job is taken to start an hour earlier, plus the time for which it has waited beside those pods: GPUs that have idled
-for so long will probably idle as long again. It gains no more than it runs, or than the pods have left. All times are
-read from objects, so a restart changes nothing.
+The job is taken to start an hour earlier, plus the time of its `IdleWaits` since those pods started: GPUs that have
+idled for so long will probably idle as long again. It gains no more than it runs, or than the pods have left.
 
 Waiting would make any job movable again and again, and a long one might never end. So it does not count against a job
 that a move has set back lately.
@@ -11,7 +10,6 @@ that a move has set back lately.
 from collections.abc import Sequence
 from math import floor, inf
 
-from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.devices.pool_shares import ONE
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.run_times import last_end
@@ -32,9 +30,9 @@ class MoveGain:
         self._cluster, self._now, self._weight = occupants.cluster, occupants.now, weight
         end = last_end(self._cluster.jobs, pods, self._now)
         self._longest = inf if end is None else end.time - self._now
-        created = max([pod.metadata.creation_timestamp for pod in pods if not is_stand_in(pod)], default="")
-        self._grows = bool(has_devices and created)
-        self._waited = max(self._now - seconds_of(created), 0.0) if self._grows else 0.0
+        uids = [pod.metadata.uid for pod in pods if not is_stand_in(pod)]
+        self._grows = bool(has_devices and uids)
+        self._waited = self._cluster.idle_waits.shortest(uids, self._now) if self._grows else 0.0
         self._least = weight * min(GAINED_SECONDS, self._longest)
         self._most = weight * min(GAINED_SECONDS + self._waited, self._longest)
         self.retry_at = inf

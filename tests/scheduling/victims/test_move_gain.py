@@ -1,12 +1,14 @@
 """A move becomes worth it while a job waits beside idle GPUs, and a job that it has set back is spared the next."""
 
 import pytest
+from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.actions import find_victims
@@ -39,7 +41,25 @@ def search(world: RestartedWorld, seconds: float):
     return find_victims(Occupants(cluster), preemptor, DEFAULT_EVICTION, NOW + seconds)
 
 
-@restarted
+def waits(world: RestartedWorld, seconds: float) -> RestartedWorld:
+    world.run()
+    world.run(seconds)
+    return world
+
+
+def assert_moves_after(world: RestartedWorld, minutes: int) -> None:
+    """Fail unless the pod is moved in the last of so many minutes."""
+    waits(world, 5)
+    assert not waits(world, 60 * (minutes - 1) - 5).victims
+    assert waits(world, 60).victims == ["l"]
+
+
+remembered = pytest.mark.parametrize("restart", ["never", "replayed"])
+AFTER_A_DAY = 514
+"""The minutes that it takes once the pod has a day more to lose."""
+
+
+@remembered
 def test_the_pod_moves_in_the_second_in_which_the_gain_suffices(restart: str) -> None:
     world = fragmented(restart)
     world.step(HOUR / 4)
@@ -47,6 +67,61 @@ def test_the_pod_moves_in_the_second_in_which_the_gain_suffices(restart: str) ->
     assert not world.victims
     world.step(1)
     assert world.victims == ["l"]
+
+
+def test_a_restart_counts_the_wait_anew() -> None:
+    world = fragmented("stored")
+    waits(world, HOUR / 2).step()
+    assert_moves_after(world, 44)
+
+
+def test_a_pod_that_is_seen_late_has_not_waited() -> None:
+    assert_moves_after(fragmented(h=created(NOW - DAY)), 34)
+
+
+@restarted
+def test_the_time_behind_a_gate_does_not_count(restart: str) -> None:
+    world = waits(fragmented(restart, h=created(NOW, spec={"schedulingGates": [{"name": "a/b"}]})), DAY)
+    pod = world.pod("h")
+    world.put(replace(pod, spec=replace(pod.spec, scheduling_gates=())))
+    world.step()
+    assert_moves_after(world, AFTER_A_DAY)
+
+
+@remembered
+@pytest.mark.parametrize("before", [0, 10], ids=["from the start", "after ten minutes"])
+@pytest.mark.parametrize("obstacle", ["pause", "full cluster", "other leader"])
+def test_a_day_in_which_no_move_could_help_does_not_count(restart: str, before: int, obstacle: str) -> None:
+    world = fragmented(restart)
+    if before:
+        waits(world, 60 * before)
+    others = {name: {"gpus": 4, "queue": "q", "priority": 1000} for name in "xy"}
+
+    def set_obstacle(*, is_there: bool) -> None:
+        if obstacle == "pause":
+            world.put(*objects({"quotas": {"p": {"quota": 8, "spec": {"stopPolicy": "Hold" if is_there else "None"}}}}))
+        elif obstacle == "other leader":
+            world.scheduler.observe(LeadershipChanged(is_leading=not is_there), world.now)
+        elif is_there:
+            world.put(*objects({"quotas": {"q": 12}, "pods": others}))
+            waits(world, 2)
+            for name in others:
+                world.carry_out(world.requests[name])
+        else:
+            world.ends(*others)
+
+    set_obstacle(is_there=True)
+    world.step(DAY)
+    set_obstacle(is_there=False)
+    # Each minute of the earlier wait is one less to wait.
+    assert_moves_after(world, AFTER_A_DAY - before)
+
+
+def test_the_wait_of_a_pod_that_is_gone_is_forgotten() -> None:
+    world = waits(fragmented(), 60)
+    assert world.scheduler.state.idle_waits
+    world.drop(Pod, "h")
+    assert not world.scheduler.state.idle_waits
 
 
 def test_the_search_says_when_that_is() -> None:
@@ -57,11 +132,13 @@ def test_a_gang_has_waited_only_since_it_is_complete() -> None:
     pods = {"h0": created(NOW - DAY, gpus=1, group="g"), "h1": created(NOW, gpus=7, group="g")}
     world = fragmented(**pods)
     world.put(*objects({"groups": {"g": {"min": 2, "queue": "p"}}}))
+    world.scheduler.cluster.idle_waits.start([world.pod("h0").metadata.uid], NOW - DAY)
     assert search(world, 0).retry_at == NOW + WORTH_IT
 
 
 def test_the_wait_before_the_pod_started_is_not_its_fault() -> None:
     world = fragmented(small={"gpus": 6, "started": 60, "grace": HOUR}, h=created(NOW - DAY, gpus=7))
+    world.scheduler.cluster.idle_waits.start([world.pod("h").metadata.uid], NOW - DAY)
     assert not search(world, 0).victims
     assert search(world, 6 * HOUR).victims
 
@@ -73,6 +150,7 @@ def test_the_wait_before_the_pod_started_is_not_its_fault() -> None:
 )
 def test_no_wait_gains_more_than_run_times_allow(small: Json, job: Json) -> None:
     world = fragmented(small=small, h=created(NOW, **job))
+    world.run()
     result = search(world, WORTH_IT)
     assert (result.victims, result.retry_at) == (None, float("inf"))
 
@@ -80,15 +158,18 @@ def test_no_wait_gains_more_than_run_times_allow(small: Json, job: Json) -> None
 @restarted
 @pytest.mark.parametrize(("days", "moves"), [(1, 1), (7, 2)])
 def test_a_job_that_a_move_has_set_back_is_not_moved_for_another_wait_within_a_week(restart, days, moves) -> None:
-    world = fragmented(restart, h=created(NOW - HOUR))
+    world = fragmented(restart, h=created(NOW))
     world.step()
+    waits(world, WORTH_IT)
     assert world.victims == ["l"]
     world.finish_evictions()
     world.step()
     world.drop(Pod, "h")
-    again = SMALL | {"runs": "b", "replaces": "l", "started": 0, "metadata": {"creationTimestamp": time_of(NOW)}}
+    again = SMALL | {"runs": "b", "replaces": "l", "started": -WORTH_IT}
+    again["metadata"] = {"creationTimestamp": time_of(world.now)}
     world.put(*objects({"pods": {"z": again}}))
     world.run(days * DAY)
     world.put(*objects({"pods": {"next": created(NOW)}}))
-    world.step(5)
+    world.step()
+    waits(world, 3 * DAY)
     assert world.victims == ["l", "z"][:moves]

@@ -28,6 +28,7 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.search_policy import SearchBackoff, SearchBackoffs
 from dra_scheduling.jobs.job import Job
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import (
@@ -91,6 +92,7 @@ class Preemption(LoopPart):
         self._waiting, self._outranked = waiting, OutrankedReclaims(cluster, waiting)
         self.backoffs = SearchBackoffs(paused)
         self._results: dict[Hashable, SearchResult] = {}
+        cluster.blocked.watchers.append(self._stop_blocked)
 
     @cached_property
     def occupants(self) -> Occupants:
@@ -98,8 +100,13 @@ class Preemption(LoopPart):
         return Occupants(self._cluster)
 
     def saved(self) -> Mapping[str, object]:
-        """Return the back-offs of searches."""
-        return {"paused_searches": self.backoffs.state}
+        """Return the back-offs of searches, and the waits beside idle devices."""
+        return {"paused_searches": self.backoffs.state, "idle_waits": dict(self._cluster.idle_waits.state)}
+
+    def set_leading(self, now: float, *, is_leading: bool) -> None:
+        """Stop counting waits with the lead: only searches show whether devices still idle."""
+        if not is_leading:
+            self._cluster.idle_waits.stop(tuple(self._cluster.idle_waits.state), now)
 
     def begin(self) -> None:
         """Forget the results of the last call of `decide`; within one call, equal pods share a search."""
@@ -142,6 +149,7 @@ class Preemption(LoopPart):
         # The victim of a promise that has just ended may be chosen again, and must not have two places then.
         self._end_holds(now)
         result = self._result(preemptor, now, is_late, find)
+        self._count_wait(preemptor, result, now)
         if result.victims is not None:
             return self._promised(preemptor, result.victims, refused, now), result.steps + PROMISE_STEPS
         if result.retry_at < inf:
@@ -249,6 +257,22 @@ class Preemption(LoopPart):
         """Return the outcomes of a job that only waits for devices in cool-down."""
         why = "preemption: not needed, it fits once the devices in cool-down are free"
         return _as_delayed(_explained(refused, why))
+
+    def _count_wait(self, preemptor: Preemptor, result: SearchResult, now: float) -> None:
+        """Count the job's wait while moves are searched in vain. They are searched only if enough is free in all."""
+        waits, topics = self._cluster.idle_waits, [part.topic for part in result.parts]
+        uids = (pod.metadata.uid for pod in preemptor.pods)
+        if Topic.MOVES in topics:
+            waits.start(uids, now)
+        elif Topic.REPORTED_VICTIMS not in topics:
+            waits.stop(uids, now)
+
+    def _stop_blocked(self, keys: set[ObjectKey]) -> None:
+        """Stop counting the waits of pods that are blocked, and therefore search no more."""
+        cluster = self._cluster
+        if cluster.idle_waits.state:
+            pods = filter(None, map(cluster.pod, keys & cluster.blocked.without_share))
+            cluster.idle_waits.stop((pod.metadata.uid for pod in pods), cluster.blocked.now)
 
     def _has_cause(self, job: Job) -> bool:
         """Whether a search can find anything without queues: lower pods, overruns, terminating ones or idle claims."""

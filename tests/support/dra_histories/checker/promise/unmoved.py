@@ -1,11 +1,13 @@
 """Finds the jobs within their quota that wait although a move is allowed, and worth it by any reasonable weighing."""
 
+from collections.abc import Iterator
 from itertools import combinations
 from math import inf
 
 from dra_histories.checker.asks import min_runtime
 from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus
 from dra_histories.checker.promise.borrowed import Pods
+from dra_histories.checker.promise.grants import Grants
 from dra_histories.checker.promise.late import Lateness, may_evict
 from dra_histories.checker.promise.quotas import Quotas, is_placeholder
 from dra_histories.checker.promise.reader import Promise
@@ -17,6 +19,16 @@ MOST_PODS = 3
 
 class Unmoved(Lateness):
     """Also runs the clock of a job that no borrowed work makes room for, while it is owed a move."""
+
+    def __init__(self, books: Books, grants: Grants) -> None:
+        super().__init__(books, grants)
+        self._idle_since: dict[Gang, float] = {}
+        """Since when moves could have made room for each job, without a break."""
+        self._idle_before: dict[Gang, float] = {}
+
+    def _wait(self, seconds: float) -> Iterator[tuple[str, str]]:
+        self._idle_before, self._idle_since = self._idle_since, {}
+        return super()._wait(seconds)
 
     def victims_for(self, gang: Gang, quotas: Quotas) -> Pods | None:
         borrowed = super().victims_for(gang, quotas)
@@ -39,6 +51,8 @@ class Unmoved(Lateness):
         if (room := self._room_for(gang, quotas)) is None:
             return None
         movable = [one for one in books.pods.values() if one.runs and self._may_move(one, gang, quotas)]
+        if movable and room.fits_with(movable):
+            self._idle_since[gang] = self._idle_before.get(gang, books.now)
         sets = (one for size in range(MOST_PODS) for one in combinations(movable, size + 1))
         return next((one for one in sets if self._is_worth(one, room) and room.fits_with(one)), None)
 
@@ -64,9 +78,11 @@ class Unmoved(Lateness):
         return is_plain and is_alone and is_steady and not is_protected and not _has_run_time(books, gang)
 
     def _is_worth(self, pods: Pods, room: Room) -> bool:
-        """Whether they lose less, at an hour for each restart, than the job does in an hour and half of its wait."""
+        """Whether they lose less, at an hour for each restart, than the job does in an hour and half its idle wait."""
         now, came = self._books.now, max(one.created_at for one in room.ask.gang.members)
-        waited = now - max(came, *(one.bound_at for one in pods))
+        # A new scheduler counts from 0.
+        since = max(self._idle_since.get(room.ask.gang, now), self._books.down_until)
+        waited = now - max(came, since, *(one.bound_at for one in pods))
         lost = sum(one.made.gpus * (HOUR + now - one.bound_at + one.gang.workload.grace) for one in pods)
         return gpus(pods) < sum(room.ask.sizes) and lost <= sum(room.ask.sizes) * (HOUR + waited / 2)
 

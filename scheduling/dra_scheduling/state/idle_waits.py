@@ -1,0 +1,50 @@
+"""How long each pod has waited while enough was free for its job, but on the wrong nodes.
+
+No object shows that, and a pod's age would include the time in which it was blocked or the cluster was full. A new
+leader therefore counts from 0, which can only delay a move.
+"""
+
+from collections.abc import Iterable
+
+from dra_scheduling.model.base import Value
+
+
+class IdleWait(Value, frozen=True):
+    """The `seconds` that are counted, and `since` when the count goes on; None while it is stopped."""
+
+    seconds: float = 0.0
+    since: float | None = None
+
+    def at(self, now: float) -> float:
+        """Return the whole wait."""
+        return self.seconds + (0.0 if self.since is None else max(now - self.since, 0.0))
+
+
+NO_IDLE_WAIT = IdleWait()
+
+
+class IdleWaits:
+    """The waits by pod UID, in `state`. Only pods for which a move was searched have one."""
+
+    def __init__(self) -> None:
+        self.state: dict[str, IdleWait] = {}
+
+    def shortest(self, uids: Iterable[str], now: float) -> float:
+        """Return the seconds that all these pods have waited."""
+        return min((self.state.get(uid, NO_IDLE_WAIT).at(now) for uid in uids), default=0.0)
+
+    def start(self, uids: Iterable[str], now: float) -> None:
+        """Count the time from now on, unless it is counted already."""
+        for uid in uids:
+            if (wait := self.state.get(uid, NO_IDLE_WAIT)).since is None:
+                self.state[uid] = IdleWait(wait.seconds, now)
+
+    def stop(self, uids: Iterable[str], now: float) -> None:
+        """Keep the time until now, and count no more."""
+        for uid in uids if self.state else ():
+            if uid in self.state:
+                self.state[uid] = IdleWait(self.state[uid].at(now))
+
+    def forget(self, uid: str) -> None:
+        """Forget a pod that is bound or gone."""
+        self.state.pop(uid, None)
