@@ -195,7 +195,9 @@ class SearchBackoffs:
         others = {self._by_job[uid].searcher for uid in self._recent} - {preemptor.uid, ""}
         return SearchAttempt(searched={} if own is None else own.searched, jobs=1 + len(others))
 
-    def back_off(self, preemptor: Preemptor, turn: SearchAttempt, result: SearchResult, now: float) -> SearchResult:
+    def back_off(
+        self, preemptor: Preemptor, turn: SearchAttempt, result: SearchResult, now: float, *, is_shared: bool = True
+    ) -> SearchResult:
         """Start the back-off after a search without victims. Return the result, with the time of the next attempt."""
         seconds = turn.jobs * result.steps / STEPS_PER_SECOND
         earlier = self._by_job[preemptor.uid].restart_at if turn.searched else None
@@ -210,7 +212,7 @@ class SearchBackoffs:
             is_enforced=bool(result.searched) or seconds >= SHORTEST_PAUSE_SECONDS,
         )
         self._recent.add(preemptor.uid)
-        if backoff.is_enforced:
+        if backoff.is_enforced and is_shared:
             for signature in [key for key, one in self._by_signature.items() if one.until <= now]:
                 del self._by_signature[signature]
             self._by_signature[preemptor.signature] = backoff

@@ -6,7 +6,9 @@ from msgspec.structs import replace
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
+from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.cycle.search_policy import STEPS_PER_SECOND
 from dra_scheduling.model.pods import Pod, PodCondition
 
 REPLICA = {"gpus": 1, "queue": "q", "replicaOf": "web", "is": "preemptible", "started": 60, "budget": "web"}
@@ -104,3 +106,24 @@ def test_nor_does_it_begin_with_turns_then(restart: str) -> None:
     pods = {f"r{number}": REPLICA | {"runs": "a"} for number in range(2)} | borrowed_node()["pods"]
     pods |= {"fixed": {"runs": "b", "gpus": 2, "queue": "q"}, "h": {"gpus": 4, "queue": "p"}}
     assert world_of(restart, nodes={name: {"gpus": 4} for name in "abc"}, pods=pods).victims == ["x"]
+
+
+def test_the_search_for_such_work_backs_off_and_goes_on_by_itself(restart: str, monkeypatch) -> None:
+    world, searched_at = world_of(restart), []
+    replace_victim(world, "new")
+    world.step(10)
+    checked = Preemption.checked
+
+    def costly(self, preemptor, now, *more):
+        searched_at.append(now)
+        return replace(checked(self, preemptor, now, *more), steps=100 * STEPS_PER_SECOND)
+
+    monkeypatch.setattr(Preemption, "checked", costly)
+    for number in range(10):
+        world.put(*objects({"nodes": {f"cpu{number}": {}}}))
+        world.run(3)
+    world.put(*objects(borrowed_node()))
+    world.run(3)
+    assert (len(searched_at), world.victims) == (1, ["r0"])
+    world.step(100)
+    assert set(world.victims) == {"r0", "x"}

@@ -191,8 +191,15 @@ class Preemption(LoopPart):
             preemptor = waiting_preemptor(cluster, pods)
             if preemptor is None or not preemptor.is_within_quota(cluster):
                 return SearchResult()
-            result = self.checked(preemptor, now, is_late)
-        return replace(result, victims=None) if result.victims and result.victims.later else result
+            if self.backoffs.is_backed_off(preemptor, now) and (last := self.backoffs.last_result(preemptor, now)):
+                return last
+            attempt = self.backoffs.next_attempt(preemptor, now)
+            result = self.checked(preemptor, now, is_late, attempt)
+            if result.victims and not result.victims.later:
+                self.backoffs.forget(preemptor.uid)
+                return result
+            # Equal jobs do not have its promised room.
+            return self.backoffs.back_off(preemptor, attempt, replace(result, victims=None), now, is_shared=False)
 
     def _promised(self, job: Preemptor, found: Victims, refused: Sequence[Refused], now: float) -> list[Outcome]:
         if not found.pods:
