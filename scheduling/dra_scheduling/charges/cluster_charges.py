@@ -23,7 +23,7 @@ from dra_scheduling.charges.restricted_nodes import DOWN, NodeBarrier, barrier_o
 from dra_scheduling.charges.usable_requests import UsableRequests
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
-from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, SEMI_PREEMPTIBLE
@@ -412,7 +412,7 @@ class ClusterCharges:
         if book is None:
             return ClusterEvent.NOTHING
         self._is_demand_stale |= kind is ResourceClaimTemplate
-        if self.pauses.policies and kind in {ResourceClaim, ResourceClaimTemplate, DeviceClass, ResourceSlice}:
+        if self.pauses.policies and kind in {ResourceClaimTemplate, DeviceClass, ResourceSlice}:
             self.pauses.touch_demands()
         if kind is InstanceType:
             book.reader.estimator.shares.follow_instance_types()

@@ -59,6 +59,8 @@ class _RoomLeft:
 
     def __init__(self, hold: Hold | None, placed: Sequence[Pod], asked: DevicesAsked) -> None:
         self._asked, self._counted = asked, set[ObjectKey]()
+        self.claims: set[ObjectKey] = set()
+        """Those that were read, also of pods that had no room."""
         self.pods, self._devices = 0, None
         if hold is not None and hold.size > len(placed):
             self.pods, self._devices = hold.size, None if hold.devices is None else whole_amounts(hold.devices)
@@ -71,6 +73,7 @@ class _RoomLeft:
         if self._devices is not None:
             counted = set(self._counted)
             asked = sum_of(self._asked(pod, counted) for pod in pods)
+            self.claims |= counted
             if not is_forced and any(amount > self._devices.get(name, 0) for name, amount in asked.items()):
                 return False
             self._devices, self._counted = plus(self._devices, asked, -1), counted
@@ -91,9 +94,11 @@ class PausedQueues:
         self.watchers: list[Callable[[set[ObjectKey], set[str]], object]] = []
         """Each is called with the pods and workloads that were judged again."""
         self._touched, self._resized, self._revision = set[ObjectKey](), set[str](), 0
-        self._with_room: set[str] = set()
-        """The workloads whose verdicts depend on what their pods ask for."""
+        self._with_room: dict[str, set[ObjectKey]] = {}
+        """The workloads whose verdicts depend on what their pods ask for, with the claims that were read."""
+        self._by_claim: dict[ObjectKey, set[str]] = {}
         self._by_driver: dict[ObjectKey, set[ObjectKey]] = {}
+        sources.claims.watchers.append(self._touch_claim)
         if sources.holds is not None:
             sources.holds.watchers.append(self._touch_hold)
 
@@ -131,7 +136,7 @@ class PausedQueues:
 
     def touch_demands(self) -> None:
         """Note that pods may count as other devices than before."""
-        self._resized |= self._with_room
+        self._resized.update(self._with_room)
 
     def devices_of(self, keys: Iterable[ObjectKey]) -> dict[str, int]:
         """Return the devices that these pods ask for together."""
@@ -156,15 +161,32 @@ class PausedQueues:
         touched.update([key for driver in touched for key in self._by_driver.get(driver, ())])
         pods = set(filter(self._read, touched))
         names, self._resized = self._resized - {""}, set()
-        self._with_room -= names
         for name in self.workloads.keys() & names:
             workload = self.workloads[name]
-            passed, workload.passing = workload.passing, set(self._passing(name) if workload.pending else ())
+            passed, workload.passing = workload.passing, self._judge(name)
             pods |= passed ^ workload.passing
             if not (workload.placed or workload.pending):
                 del self.workloads[name]
         for watcher in self.watchers:
             watcher(pods, names)
+
+    def _judge(self, name: str) -> set[ObjectKey]:
+        """Return the pending pods of a workload that may start, and index the claims on which that depends."""
+        for claim in self._with_room.pop(name, ()):
+            move_member(self._by_claim, name, claim, None)
+        if not (workload := self.workloads[name]).pending:
+            return set()
+        room = _RoomLeft(self.size_hold(name), [self._placements.pods[key] for key in workload.placed], self._asked)
+        if room.pods > 0:
+            self._with_room[name] = room.claims
+        passing = set(self._passing(workload, room))
+        for claim in self._with_room.get(name, ()):
+            move_member(self._by_claim, name, None, claim)
+        return passing
+
+    def _touch_claim(self, key: ObjectKey) -> None:
+        if key in self._by_claim:
+            self._resized |= self._by_claim[key]
 
     def _touch_hold(self, before: Hold | None, now: Hold | None) -> None:
         if (hold := now or before) is not None and hold.kind == PAUSED_SIZE:
@@ -217,12 +239,9 @@ class PausedQueues:
         self._resized.update(one.workload for one in (before, now) if one)
         return bool(before or now)
 
-    def _passing(self, name: str) -> Iterator[ObjectKey]:
+    def _passing(self, workload: PausedWorkload, room: _RoomLeft) -> Iterator[ObjectKey]:
         """Yield the members of gangs below their minimum, then single pods, as far as the workload has lost any."""
-        workload, hold, jobs = self.workloads[name], self.size_hold(name), self._jobs
-        room = _RoomLeft(hold, [self._placements.pods[key] for key in workload.placed], self._asked)
-        if room.pods > 0:
-            self._with_room.add(name)
+        jobs = self._jobs
         gangs = [(workload.placed.isdisjoint(pods), key) for key, pods in workload.gangs.items()]
         taken, refused = set[ObjectKey](), set[ObjectKey]()
         for is_new, key in sorted(gangs):

@@ -170,6 +170,22 @@ def test_a_claim_that_is_seen_after_its_pod_counts_too() -> None:
     assert (site.add().placed, site.says["new"]) == ({}, PAUSED)
 
 
+def test_only_its_own_claims_have_a_paused_workload_judged_again() -> None:
+    site = Site.of({"old": WEB | {"runs": {"n": 2}}}).stop(HOLD)
+    site.ends("old-n-0")
+    *own, pod = objects({"pods": {"new": WEB | {"gpus": 4}}})
+    site.put(*own, pod)
+    pauses, judged = site.add().cluster.charges.pauses, []
+    pauses.watchers.append(lambda _pods, workloads: judged.extend(workloads))
+
+    site.add(pods={"other": RIVAL | {"count": 3}})
+    assert (len(site.placed), judged) == (3, [])
+
+    site.remove(own[0])
+    site.add()
+    assert judged
+
+
 def test_the_devices_of_a_pod_that_has_succeeded_are_not_left_for_a_larger_replacement() -> None:
     task = POD | {"moves": True, "replaces": "job"}
     site = Site.of({name: task | {"runs": "n"} for name in ("done", "lost")}).stop(HOLD)
