@@ -10,6 +10,7 @@ from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.actions import find_victims
 from dra_scheduling.victims.occupants import Occupants
@@ -155,9 +156,8 @@ def test_no_wait_gains_more_than_run_times_allow(small: Json, job: Json) -> None
     assert (result.victims, result.retry_at) == (None, float("inf"))
 
 
-@restarted
-@pytest.mark.parametrize(("days", "moves"), [(1, 1), (7, 2)])
-def test_a_job_that_a_move_has_set_back_is_not_moved_for_another_wait_within_a_week(restart, days, moves) -> None:
+def moved_once(restart: str = "never") -> RestartedWorld:
+    """Return the world after the move of l. Its replacement z runs in its place, and the job is gone."""
     world = fragmented(restart, h=created(NOW))
     world.step()
     waits(world, WORTH_IT)
@@ -168,8 +168,27 @@ def test_a_job_that_a_move_has_set_back_is_not_moved_for_another_wait_within_a_w
     again = SMALL | {"runs": "b", "replaces": "l", "started": -WORTH_IT}
     again["metadata"] = {"creationTimestamp": time_of(world.now)}
     world.put(*objects({"pods": {"z": again}}))
-    world.run(days * DAY)
+    return world
+
+
+def victims_of_next_job(world: RestartedWorld) -> list[str]:
     world.put(*objects({"pods": {"next": created(NOW)}}))
     world.step()
     waits(world, 3 * DAY)
-    assert world.victims == ["l", "z"][:moves]
+    return world.victims[1:]
+
+
+@restarted
+@pytest.mark.parametrize(("days", "victims"), [(1, []), (7, ["z"])])
+def test_a_job_that_a_move_has_set_back_is_not_moved_for_another_wait_within_a_week(restart, days, victims) -> None:
+    assert victims_of_next_job(waits(moved_once(restart), days * DAY)) == victims
+
+
+def test_the_setback_holds_although_an_older_crd_drops_it() -> None:
+    world = waits(moved_once(), DAY)
+    (record,) = (one for one in world.objects if isinstance(one, EvictionRecord))
+    assert record.spec.setback
+
+    world.put(replace(record, spec=replace(record.spec, setback=None)))
+
+    assert victims_of_next_job(world) == []
