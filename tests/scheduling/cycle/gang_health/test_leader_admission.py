@@ -309,6 +309,21 @@ def test_the_lone_first_pod_of_an_exclusive_job_is_evicted_however_late_the_seco
     assert [run.running_after(15, "w-all-0-1"), run.running_after(10)] == [1, 0]
 
 
+def test_a_first_pod_whose_start_is_not_stored_is_not_evicted_as_idle_but_is_reclaimed():
+    run = exclusive_pair(1)
+    assert run.running_after(10, "w-all-0-0") == 1
+    run.played.api.remove(*run.played.api.of(EvictionRecord))
+    run.restart()
+    assert run.running_after(60, "w-all-0-1") == 1
+
+    owner = {"quotas": {"default-queue": 0, "owner": 1}, "pods": {"claimant": {"gpus": 1, "queue": "owner"}}}
+    for body in Scenario(name="", world=owner, steps={}).manifests(run.played.api.time):
+        run.played.api.put(read(body))
+    run.running_after(2)
+
+    assert [pod.key.name for pod in run.played.api.of(Pod) if pod.spec.node_name] == ["claimant"]
+
+
 def test_the_start_of_a_first_pod_is_forgotten_once_the_second_runs():
     run = exclusive_pair(2)
     run.running_after(1, "w-all-0-0")
