@@ -107,3 +107,29 @@ def test_a_new_leader_spares_only_the_pods_that_ran_before_the_first_one() -> No
     site.server.put(queue("team", {"quota": 2}))
     site.server.put(queue("default-queue", {"quota": -1}))
     site.run(story)
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_an_outage_is_not_billed_for_a_pod_that_ended_in_it_and_one_that_starts_after_it(*, restarts: bool) -> None:
+    async def story(site: SmallSite) -> None:
+        first, second = site.replicas
+        second.kill()
+        await running_pod(site)
+        await asyncio.sleep(20)
+        if restarts:
+            first.kill()
+        else:
+            first.pause(600)
+        await asyncio.sleep(5)
+        delete_by_force(site)
+        site.add_pod("q")
+        await asyncio.sleep(595)
+        first.start()
+        await asyncio.sleep(35)
+        assert site.bound() == {"q"}
+        for kind in ("deviceusages", "dailyusages"):
+            (record,) = site.server.objects(kind).values()
+            (entry,) = record["status"]["entries"]
+            assert 20 < entry["deviceSeconds"] < 60
+
+    SmallSite(gpus=1, DRA_ROLES="scheduler,binder", DRA_USAGE_DAYS="400", DRA_COOLDOWN_SECONDS="0").run(story)

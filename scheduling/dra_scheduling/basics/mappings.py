@@ -99,6 +99,11 @@ def plus(left: Mapping[Key, int], right: "SupportsItems[Key, int]", times: int =
     return total
 
 
+def in_both(left: Mapping[Key, int], right: Mapping[Key, int]) -> dict[Key, int]:
+    """Return the smaller amount of each key that both have."""
+    return {key: min(amount, right[key]) for key, amount in left.items() if key in right}
+
+
 def summed(parts: Iterable[Mapping[Key, int]]) -> dict[Key, int]:
     """Return the sum of each key's amounts."""
     total: dict[Key, int] = {}

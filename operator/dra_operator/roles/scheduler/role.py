@@ -360,6 +360,8 @@ class SchedulerRole:
                 for writer in self._writers:
                     writer.on_leadership(has_taken_over=True)
                 self._reporter.plan_began = None
+                # Before the first decision, or a pod that starts now would stand for one that ended in the outage.
+                self._usage_sampler.make_due()
                 self._thread.inbox.put(LeadershipChanged(is_leading=True))
 
     def _ask_caught_up(self) -> None:

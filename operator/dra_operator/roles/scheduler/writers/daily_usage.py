@@ -23,6 +23,7 @@ from dra_operator.roles.scheduler.writers.holds import LAST_SECONDS
 from dra_operator.watch.freshness import list_metadata
 from dra_operator.watch.workqueue import WorkQueue
 from dra_operator.watch.writer import Writer
+from dra_scheduling.basics.mappings import in_both
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.device_usage import DailyUsage, DailyUsageStatus
@@ -45,6 +46,8 @@ class DailyUsageWriter(Writer):
         self._outdated = WorkQueue[str]("usage")
         self._writing = asyncio.Lock()
         self._sample: tuple[ModelSample, float] | None = None
+        self._throughout = ModelSample({}, {})
+        """What was in use in all samples that no meter has counted. Only that can have run through the gap."""
         self._meter: DailyMeter | None = None
         self._written = DailyUsageStatus()
         self._due = self._last_use = 0.0
@@ -59,6 +62,11 @@ class DailyUsageWriter(Writer):
         """Take a sample."""
         if not self._may_write():
             return
+        if self._meter is None:
+            before = sample if self._sample is None else self._throughout
+            self._throughout = ModelSample(
+                in_both(before.in_use, sample.in_use), in_both(before.by_creation, sample.by_creation)
+            )
         self._sample, until = (sample, now), seconds_of(self._written.until)
         if self._meter is not None:
             self._meter.sample(sample, now)
@@ -120,7 +128,8 @@ class DailyUsageWriter(Writer):
                     latest = await self._without_taken_over(latest, last)
                 if not self._is_in(term):
                     return
-                self._meter = DailyMeter(latest, *self._sample)
+                self._meter = DailyMeter(latest, self._throughout, self._sample[1])
+                self._meter.sample(*self._sample)
             await self._store(self._meter, term)
             if self._is_in(term) and first != self._pruned_before:
                 for date in [one for one in await self._dates() if one < first]:

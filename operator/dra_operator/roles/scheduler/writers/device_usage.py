@@ -19,6 +19,7 @@ from dra_operator.roles.scheduler.samplers.queues import SAMPLE_SECONDS
 from dra_operator.roles.scheduler.writers.holds import LAST_SECONDS
 from dra_operator.watch.workqueue import WorkQueue
 from dra_operator.watch.writer import Writer
+from dra_scheduling.basics.mappings import in_both
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.base import ObjectMeta
@@ -45,6 +46,10 @@ class DeviceUsageSampler:
         self._cluster, self._deliver = cluster, deliver
         self._due = 0.0
 
+    def make_due(self) -> None:
+        """Let the next run take a sample. Any thread may call this."""
+        self._due = 0.0
+
     def run(self, now: float) -> float:
         """Deliver a sample if one is due, and return when to be called again. No statement may be open."""
         if now >= self._due:
@@ -67,6 +72,8 @@ class DeviceUsageWriter(Writer):
         self._outdated = WorkQueue[str]("usage")
         self._writing = asyncio.Lock()
         self._sample: tuple[DevicesInUse, float] | None = None
+        self._throughout: DevicesInUse = {}
+        """What was in use in all samples that no meter has counted. Only that can have run through the gap."""
         self._meter: DeviceTimeMeter | None = None
         self._written = self._empty
         self._exported: dict[Account, float] = {}
@@ -128,6 +135,8 @@ class DeviceUsageWriter(Writer):
         """Take a sample."""
         if not self._may_write():
             return
+        is_in_gap = self._meter is None and self._sample is not None
+        self._throughout = in_both(self._throughout, in_use) if is_in_gap else in_use
         self._sample = in_use, now
         if self._meter is not None:
             self._meter.sample(in_use, now)
@@ -182,7 +191,8 @@ class DeviceUsageWriter(Writer):
         known = self._written.metadata.uid
         if self._meter is None or stored.metadata.uid not in {known, ""}:
             # Also a record that was restored from a backup, or created by a write whose answer was lost.
-            self._meter, self._written = DeviceTimeMeter(stored.status, *sample), stored
+            self._meter, self._written = DeviceTimeMeter(stored.status, self._throughout, sample[1]), stored
+            self._meter.sample(*sample)
         elif known and not stored.metadata.uid:
             self._meter.start_after(self._written.status)
             self._written = stored

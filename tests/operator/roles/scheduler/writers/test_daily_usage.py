@@ -26,9 +26,12 @@ class Replica:
         self.is_leading = is_leading
         self.writer.on_leadership(has_taken_over=False)
 
-    async def sample(self, now, gpus):
+    def submit(self, now, gpus):
         used = {("q", "n", "H100"): int(gpus * 10**9)} if gpus else {}
         self.writer.submit(ModelSample(used, {(one, ""): amount for one, amount in used.items()}), MARCH + now)
+
+    async def sample(self, now, gpus):
+        self.submit(now, gpus)
         await run_briefly(self.writer.run())
 
 
@@ -79,6 +82,17 @@ async def test_a_late_write_that_counts_further_is_continued():
         await replica.sample(now, gpus)
 
     assert stored(api) == {"default.2026-03-01": 210}
+
+
+async def test_what_starts_before_the_last_day_is_read_does_not_count_for_the_gap():
+    old, new = Replica(api := MemoryApi()), Replica(api)
+    await old.sample(0, 4)
+
+    new.submit(98, 1)
+    await new.sample(100, 4)
+    await new.sample(110, 4)
+
+    assert stored(api) == {"default.2026-03-01": 1 * 100 + 4 * 10}
 
 
 async def test_each_shard_continues_and_prunes_only_its_own_days():

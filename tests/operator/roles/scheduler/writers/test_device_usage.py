@@ -83,6 +83,18 @@ async def test_a_gap_counts_what_is_in_use_at_both_ends(replicas, gpus, now, sec
     assert stored(api) == metric() == seconds
 
 
+async def test_what_starts_before_the_record_is_read_does_not_count_for_the_gap(replicas):
+    api, first, second = replicas
+    await first.sample(1000, 4)
+    first.lead(is_leading=False)
+
+    second.writer.submit({("q", "n", "gpu"): 10**9}, 1098)
+    await second.sample(1100, 4)
+    await second.sample(1110, 4)
+
+    assert stored(api) == 1 * 100 + 4 * 10
+
+
 async def take_over(replica, monkeypatch, now):
     """Return the times that the loop hears of."""
     heard = []
