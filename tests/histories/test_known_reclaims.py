@@ -73,6 +73,15 @@ CASES = {
         ),
         [],
     ),
+    "a gang whose head is being replaced loses only the worker that is needed": (
+        plan(
+            [2, 4],
+            [ev.QueueSet("a", 2), ev.QueueSet("b", 2)],
+            [Wish("small", "Deployment", "b", gpus=2), Wish("serve", "RayService", "a", "high", gpus=2, size=2)],
+            Step(400, "drain", "n0"),
+        ),
+        ["serve-gpu-1-0"],
+    ),
     "a job preempts on a node that is too small for it, to reclaim within its quota": (
         plan(
             [4, 2],

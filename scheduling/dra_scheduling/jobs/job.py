@@ -1,5 +1,6 @@
 """The one inner form of a job. A lone pod is a job with a minimum of 1."""
 
+from collections import Counter
 from collections.abc import Container, Iterator, Mapping
 from enum import Enum
 from typing import NamedTuple
@@ -114,6 +115,10 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
         """Return the groups that lack more of their minimum after a loss of pods. Both count by name of leaf."""
         left = {**counts, **{leaf: max(counts.get(leaf, 0) - count, 0) for leaf, count in lost.items()}}
         return [group for group in self.above(lost) if group.lacking(left) > group.lacking(counts)]
+
+    def can_spare(self, counts: Counter[str], lost: Counter[str]) -> bool:
+        """Whether it lacks no more of its minimum after a loss of pods. Both count by name of leaf."""
+        return self.lacking(counts - lost) <= self.lacking(counts)
 
     def is_satisfied_above(self, leaves: Container[str], counts: Mapping[str, int]) -> bool:
         """Whether these leaves and all groups above them have their minimum, be they optional or not."""

@@ -280,7 +280,7 @@ def _relies_on_binds(root: MemberGroup, counts: Counter[str], pods: set[Occupant
 
 def _relies_on_holds(root: MemberGroup, counts: Counter[str], pods: set[Occupant], held: set[Occupant]) -> bool:
     """Whether a gang that loses the pods keeps its minimum only by places whose pods may never come."""
-    return not (pods <= held or root.is_satisfied(counts - Counter(one.leaf for one in pods | held)))
+    return not root.can_spare(counts - Counter(one.leaf for one in held), Counter(one.leaf for one in pods - held))
 
 
 def _broken_by(root: MemberGroup, counts: dict[str, int], leaf: str) -> MemberGroup | None:

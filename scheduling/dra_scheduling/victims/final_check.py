@@ -170,7 +170,7 @@ def left_behind(cluster: Cluster, job: Job, victims: Sequence[Pod]) -> list[Pod]
 
 def _keeps_minimum(cluster: Cluster, job: Job, victims: Sequence[Pod]) -> bool:
     tally, lost = cluster.jobs.tally(job), Counter(cluster.jobs.leaf_of(job, pod) for pod in victims)
-    return job.root.is_satisfied(tally.counts - tally.victims - lost)
+    return job.root.can_spare(tally.counts - tally.victims, lost)
 
 
 def below_minimum(cluster: Cluster, job: Job, pods: Sequence[Pod], counts: Mapping[str, int]) -> list[Pod]:
