@@ -4,7 +4,8 @@ An attempt that exceeds the foreground time limit is given up, and repeated in f
 rank behind it are kept from the nodes that it may need. Its next attempt checks the result instead of searching.
 
 A pod waits for a job's search only if it ranks behind the job, would get a node that the job may use, and asks for
-devices unless the job asks for none. A job whose last long search found nothing keeps no pod waiting.
+devices unless the job asks for none. A job whose last long search found nothing keeps only equal pods of its queue
+waiting, since their room would surely do for it.
 
 If a place was taken meanwhile or the job has changed, the search is repeated. If the second result fails too, or the
 copy dies, the loop searches by itself. If room was freed during a search that found nothing, the job is tried again
@@ -283,7 +284,14 @@ def would_overtake(
     if is_system_pod(pod) or isinstance(own := present_class(cluster, pod), Refusal):
         return False
     node = ""
-    guards = (one for key, one in searches.by_key.items() if key != PLAN and (one.stale or not one.is_repeated))
+
+    def is_guard(one: LongSearch) -> bool:
+        if one.stale or not one.is_repeated:
+            return True
+        lone = queue.pods_of(one.uids) if one.queue == job.queue and not one.uids[1:] else ()
+        return any(present_class(cluster, each) is own for each in lone)
+
+    guards = (one for key, one in searches.by_key.items() if key != PLAN and is_guard(one))
     for other in islice(guards, MOST_GUARDS):
         if other.stale:
             # It has lost one result to other pods already.

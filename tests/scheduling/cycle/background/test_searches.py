@@ -130,6 +130,25 @@ def test_a_user_who_has_more_does_not_pass_a_search(user: dict, *, passes: bool)
     assert ("late" in world.placed) == passes
 
 
+@pytest.mark.parametrize(
+    ("late", "passes"), [(ANN, False), (ANN | {"selector": {"kubernetes.io/hostname": "n"}}, True)]
+)
+def test_a_search_that_was_in_vain_before_keeps_only_an_equal_pod_waiting(late: dict, *, passes: bool) -> None:
+    low = {"gpus": 1, "runs": "n", "labels": {"user": "eve"}, "spec": {"schedulerName": "other"}}
+    pods = {"old": ANN | {"runs": "n"}, "other": low, "b": BOB}
+    world = BackgroundWorld({"nodes": {"n": {"gpus": 2}}, "pods": pods} | BY_USER, readings=0)
+    world.run()
+    world.finish()
+    world.run(600)
+    assert world.searches.started
+    world.ports["deadlines"].readings = 1_000
+
+    world.ends("other")
+    world.add(late=late)
+
+    assert ("late" in world.placed) == passes
+
+
 def test_a_queue_above_its_share_does_not_pass_one_within_its_quota() -> None:
     said = tight_gang() | {"quotas": {"own": 32, "other": 0}}
     said["groups"]["g"]["queue"] = "own"
