@@ -173,6 +173,7 @@ class Books:
         self.rejected: list[tuple[float, Member]] = []
         self.lost_at: dict[str, float] = {}
         """When each node was last lost."""
+        self.tainted_at: dict[str, float] = {}
         self.oldest_view = lambda _: -inf
         """Since when a scheduler that acts at this time may have missed an edit, while it is down or disturbed."""
 
@@ -182,6 +183,7 @@ class Books:
                 self._set_queue(event)
             case ev.NodeSet():
                 self.nodes[event.name] = event
+                self.tainted_at |= {event.name: self.now} if event.tainted else {}
                 self.lost_at |= {} if event.gpus else {event.name: self.now}
                 if event.is_cordoned or event.tainted or not event.gpus:
                     self._shrink(event.name)

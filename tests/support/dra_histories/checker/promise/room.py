@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Collection, Iterable
-from math import inf
+from math import ceil, inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, fits
@@ -31,7 +31,8 @@ class Room:
         for node, amount in ((one.nomination[1], one.made.gpus) for one in promised):
             coming[node] += amount
         for place in books.held.places:
-            coming[place.node] += place.gpus or inf
+            # Room for a fraction is counted in GPUs that have any, and each held fraction may fill another one.
+            coming[place.node] += (ceil(place.gpus) if ask.is_fraction else place.gpus) or inf
         for pod in (one for one in self._bound if one.is_leaving or one in leaving):
             coming[pod.node] -= pod.made.gpus
         # No event shows for whom a machine is being launched.
