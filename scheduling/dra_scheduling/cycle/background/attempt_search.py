@@ -276,6 +276,15 @@ def _refusal_harms(cluster: Cluster, missed: ClusterEvent, found: BackgroundResu
     return bool(places_in(found)) and any(missed & (one.wake | MAY_FIT_NOW) for one in found.refusals)
 
 
+def _guards(cluster: Cluster, queue: SchedulingQueue, search: LongSearch, pod: Pod) -> bool:
+    """Whether the search may keep the pod waiting. After one in vain, only if the pod's room would do for its job."""
+    if search.stale or not search.is_repeated:
+        return True
+    is_peer = not search.uids[1:] and search.queue == cluster.jobs.job_of(pod).queue
+    peers = queue.pods_of(search.uids) if is_peer else ()
+    return any(present_class(cluster, one) is present_class(cluster, pod) for one in peers)
+
+
 def would_overtake(
     cluster: Cluster, queue: SchedulingQueue, searches: BackgroundSearches, pod: Pod, budget: SearchBudget
 ) -> bool:
@@ -284,14 +293,7 @@ def would_overtake(
     if is_system_pod(pod) or isinstance(own := present_class(cluster, pod), Refusal):
         return False
     node = ""
-
-    def is_guard(one: LongSearch) -> bool:
-        if one.stale or not one.is_repeated:
-            return True
-        lone = queue.pods_of(one.uids) if one.queue == job.queue and not one.uids[1:] else ()
-        return any(present_class(cluster, each) is own for each in lone)
-
-    guards = (one for key, one in searches.by_key.items() if key != PLAN and is_guard(one))
+    guards = (one for key, one in searches.by_key.items() if key != PLAN and _guards(cluster, queue, one, pod))
     for other in islice(guards, MOST_GUARDS):
         if other.stale:
             # It has lost one result to other pods already.
