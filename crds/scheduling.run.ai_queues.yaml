@@ -119,7 +119,7 @@ spec:
                               message: must be -1 (unlimited) or at least 0
                         limit:
                           description: The most that the queue may hold. -1 is unlimited. If omitted, unlimited beside a
-                            quota, and otherwise 0.
+                            quota other than 0, else 0.
                           type: number
                           x-kubernetes-validations: *amount
                         overQuotaWeight:
