@@ -161,6 +161,8 @@ class _Forecaster:
         """The kinds and classes that do not fit outside of some nodes, since the last pod ended."""
         self._hopeful: set[tuple[int | PodClass, _Nodes]] = set()
         """Those for which there is a node, since the last pod ended or started."""
+        self._kept_others_out: set[ForecastAttempt] = set()
+        """Those whose reserved nodes were closed to another job in this round of attempts."""
         self._ranks: dict[int, JobRank] = {}
         self._starts: dict[ObjectKey, float] = {}
         self._ends_overruns = False
@@ -179,6 +181,9 @@ class _Forecaster:
             del self._ends[: self._release(0, self._time)]
             with self._cluster.clock.starting_at(self._time):
                 self._attempt_all()
+            if self._queues and any(one.is_over for one in self._kept_others_out):
+                # What a reserving job has left over is free now, not after the next end.
+                continue
             if not self._ends or not self._queues:
                 break
             self._time = self._ends[0][0]
@@ -214,6 +219,7 @@ class _Forecaster:
 
     def _attempt_all(self) -> None:
         self._refused.clear()
+        self._kept_others_out.clear()
         self._hopeful.clear()
         self._ranks.clear()
         candidates = {queue: self._candidates(attempts) for queue, attempts in self._queues.items()}
@@ -298,6 +304,7 @@ class _Forecaster:
                 )
             )
             if not passes:
+                self._kept_others_out.add(other)
                 closed = closed | nodes if closed else nodes
         return closed
 

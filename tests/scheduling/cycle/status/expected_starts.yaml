@@ -213,3 +213,12 @@ a share of a device is free before the whole:
     other: {hours: 5, waited: 2, wants: [{name: r, takes: {memory: 40}}]}
     third: {hours: 1, waited: 1, wants: [{name: r, takes: {memory: 40}}]}
   starts: {half: 1, other: 1, third: 3}
+
+what a reserving job leaves over goes at once to a queue that was served before it:
+  nodes: {n: {gpus: 8}}
+  quotas: {a: 4, b: 4, c: 8}
+  pods:
+    run: {gpus: 8, runs: n, hours: 10, queue: c}
+    first: {gpus: 2, hours: 8, queue: a, waited: 3600}
+    second: {gpus: 1, hours: 8, queue: b, waited: 60}
+  starts: {first: 10, second: 10}
