@@ -19,6 +19,9 @@ PATIENCE_SECONDS = 300.0
 """The scheduler reports a job that has waited within quota for so long."""
 LONGEST_DETAIL = 400
 EXPECTED_START = "expected to start by"
+IN_MAINTENANCE = "is in its maintenance"
+NOT_WORTH_A_MOVE, SO_FAR = "would lose more work than it gains", " so far"
+_END = re.compile(r" until (\S+Z)$")
 _WAITS, _ON_POD = " waits within quota: ", "; waits within quota: "
 _CAUSE_ON_POD = re.compile(rf"{_ON_POD}(\w+)$")
 
@@ -79,6 +82,12 @@ _REMEDIES = {
     QuotaWaitCause.NEW_NODE: "wait, or see how far the NodeClaim is",
     QuotaWaitCause.UNKNOWN: "read the pod's message, and report a bug if it names no cause",
 }
+_NARROWER_REMEDIES = {
+    IN_MAINTENANCE: "wait for its end",
+    NOT_WORTH_A_MOVE + SO_FAR: "wait, since a move gains more the longer the job waits beside idle devices",
+    NOT_WORTH_A_MOVE: "wait for those pods to end, or set quotas by model or in whole nodes",
+}
+"""By a phrase of the detail, which is all that a Queue stores besides the cause. The first that is found counts."""
 _BY_REASON = {one.value: one for one in QuotaWaitCause}
 
 
@@ -88,6 +97,17 @@ class QuotaWait(Value, frozen=True, kw_only=True, omit_defaults=False):
     job: str
     cause: QuotaWaitCause
     detail: str
+
+    @property
+    def remedy(self) -> str:
+        """What removes the cause, as far as the detail allows it."""
+        return next((one for phrase, one in _NARROWER_REMEDIES.items() if phrase in self.detail), self.cause.remedy)
+
+    @property
+    def protected_until(self) -> str:
+        """When the job's victims lose their minimum runtime or back-off (RFC 3339); empty for any other cause."""
+        is_timed = self.cause in {QuotaWaitCause.MIN_RUNTIME, QuotaWaitCause.EVICTION_BACKOFF}
+        return found[1] if is_timed and (found := _END.search(self.detail)) else ""
 
     def __str__(self) -> str:
         return f"{self.job}{_WAITS}{self.detail}"

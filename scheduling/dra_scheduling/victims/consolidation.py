@@ -238,6 +238,7 @@ class Consolidate(Rights):
     def _gain(self) -> MoveGain:
         if not self._gains:
             weight = _weight(self._occupants, self._spare, self._job, self._classes, self._sizes)
+            weight *= self._preemptor.gain_factor
             self._gains.append(MoveGain(self._occupants, self._pods, weight, has_devices=any(self._sizes)))
         return self._gains[0]
 

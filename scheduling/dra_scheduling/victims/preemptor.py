@@ -65,6 +65,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Pods that may take longer to leave are no victims."""
     displaces: Amounts = {}
     """What its queue is charged for the nominees whose promises it ends in any case."""
+    gain_factor: float = 1.0
+    """Multiplies what it gains by a move. Only a search that explains a wait raises it."""
 
     @property
     def is_preemptible(self) -> bool:

@@ -4,13 +4,15 @@ import json
 
 import pytest
 
-from dra_builders.gpu_worlds import GPU_NAME, gpu_manifests
+from dra_builders.gpu_worlds import GPU_NAME, NOW, gpu_manifests
 from dra_builders.shorthand import merged
+from dra_builders.timed_worlds import HOUR, maintenance, timed
 from dra_cases.command import as_list, dra
 from dra_cases.web_sites import site_of_objects
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.job_checks import quota_findings
 from dra_cli.reports.explain import quota_waits
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.wire import read
 
 WORLD = {
@@ -123,3 +125,69 @@ def test_the_doctor_warns_of_what_is_stored_and_only_notes_a_pause():
     message = f"queue b: Pod default/job waits within quota: {OFF['detail']} (EvictionOff)"
     assert (silent, off) == ([], [Diagnosis(Health.WARNING, message, "set DRA_EVICTION to on")])
     assert [one.status for one in noted] == [Health.NOTE]
+
+
+def explanation(nodes, pods, a=None, job=None, **more):
+    """Return what `explain` says about 4 GPUs for queue b, beside pods of queue a."""
+    pods = {name: {"gpus": 1, "by": "plugin", "queue": "a"} | one for name, one in pods.items()}
+    world = {
+        "nodes": {name: {"has": {GPU_NAME: 4}} | one for name, one in nodes.items()},
+        "quotas": {"a": {"quota": 4, "spec": a or {}}, "b": 4},
+        "pods": pods | {"job": WORLD["pods"]["job"] | (job or {})},
+    }
+    found = list(gpu_manifests(timed(world | more)))
+    return " ".join(output(found, "explain", "pod", "job", "-o", "table", "--now", time_of(NOW)).split())
+
+
+OWNER = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "r", "uid": "r", "controller": True}
+OWNED = {"is": "preemptible", "metadata": {"ownerReferences": [OWNER]}}
+TWO_NODES = {"n": {}, "m": {}}
+
+
+@pytest.mark.parametrize(
+    ("pod", "job", "text"),
+    [
+        (OWNED, {}, "moving pod default/x would lose more work than it gains so far (Fragmentation: wait, since"),
+        (OWNED, {"hours": 1}, "would lose more work than it gains (Fragmentation: wait for those pods to end"),
+        ({}, {}, "and cannot be moved, such as pod default/"),
+    ],
+    ids=["not yet", "never for a short job", "without a controller"],
+)
+def test_a_move_that_is_not_worth_it_is_not_called_impossible(pod, job, text):
+    pods = {"x": pod | {"runs": "n", "started": 20 * HOUR}, "y": pod | {"runs": "m", "started": 21 * HOUR}}
+
+    assert text in explanation(TWO_NODES, pods, job=job)
+
+
+@pytest.mark.parametrize(
+    ("allowed", "text"),
+    [
+        (0, "of a drained queue is protected by PodDisruptionBudget default/chat (DisruptionBudget"),
+        (2, "of a drained queue must terminate first (GracePeriod"),
+    ],
+)
+def test_of_a_drained_queue_only_the_pods_stay_that_a_budget_keeps(allowed, text):
+    pods = {"r": {"runs": "n"}, "chat": {"runs": {"n": 1, "m": 1}, "budget": "chat"}}
+
+    found = explanation(TWO_NODES, pods, {"stopPolicy": "HoldAndDrain"}, budgets={"chat": allowed})
+
+    assert text in found
+    assert "cannot be moved" not in found
+
+
+@pytest.mark.parametrize(("start", "remedy"), [(-1, "wait for its end)"), (1, "declare a run time")])
+def test_a_run_time_is_advised_only_before_a_maintenance(start, remedy):
+    assert f"(Maintenance: {remedy}" in explanation({"n": maintenance(start, 6)}, {})
+
+
+@pytest.mark.parametrize(
+    ("pod", "advice"),
+    [({}, f"wait: from {time_of(NOW + 2 * HOUR)} on"), ({"hours": 9}, "wait: from"), ({"hours": 4}, "wait for the")],
+)
+def test_the_advice_is_to_wait_for_a_minimum_runtime_unless_the_pod_ends_first(pod, advice):
+    pods = {"x": pod | {"gpus": 4, "runs": {"n": 1, "m": 1}, "started": 3 * HOUR}}
+
+    found = explanation(TWO_NODES, pods, {"reclaimMinRuntime": "5h"})
+
+    assert f"Would help: {advice}" in found
+    assert found.count("wait for the end of") == (advice == "wait for the")

@@ -109,7 +109,7 @@ def quota_findings(objects: Iterable[KubernetesObject]) -> list[Diagnosis]:
         Diagnosis(
             Health.NOTE if one.cause is QuotaWaitCause.QUEUE_PAUSED else Health.WARNING,
             f"queue {name}: {one} ({one.cause.value})",
-            one.cause.remedy,
+            one.remedy,
         )
         for name, one in sorted(waits.items())
     ]

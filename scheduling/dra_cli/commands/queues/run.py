@@ -101,7 +101,7 @@ def _without_queues(snapshot: Snapshot) -> Listing:
 
 
 def _waits_table(waits: Mapping[str, QuotaWait]) -> Table:
-    rows = ((name, one.job, one.cause.value, f"{one.detail}; {one.cause.remedy}") for name, one in waits.items())
+    rows = ((name, one.job, one.cause.value, f"{one.detail}; {one.remedy}") for name, one in waits.items())
     return Table(headers=("QUEUE", "WAITS WITHIN QUOTA", "CAUSE", "DETAILS"), rows=tuple(rows))
 
 

@@ -99,7 +99,8 @@ MISTAKES = frozenset(
 NO_REMEDY = "no single change that was tried lets it start"
 RIVALS = "other waiting jobs may come first"
 NEXT_ATTEMPT = "at the scheduler's next attempt"
-JUST_WAIT = "wait: it is expected to start without any change"
+WAIT = "wait: "
+JUST_WAIT = f"{WAIT}it is expected to start without any change"
 NOT_ALL_TRIED = "none was found, but the job is too large to try every change"
 
 
@@ -125,14 +126,14 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
     @property
     def may_wait(self) -> bool:
         """Whether the job needs no change, and its remedies only let it start sooner."""
-        return self.first_step == JUST_WAIT
+        return self.first_step.startswith(WAIT)
 
     @property
     def rows(self) -> Iterator[tuple[str, str]]:
         """The labels and their texts, in the order in which they are shown."""
         yield "Why", self.cause
         if wait := self.within_quota:
-            yield "Quota", f"within it, but {wait.detail} ({wait.cause.value}: {wait.cause.remedy})"
+            yield "Quota", f"within it, but {wait.detail} ({wait.cause.value}: {wait.remedy})"
         yield "Start", self.start
         step, label = ("Would help", "To start sooner") if self.may_wait else ("First step", "Would help")
         if self.first_step:
@@ -163,6 +164,7 @@ def summary_in(
     # A node that a NodePool offers is not planned yet in files.
     may_search = effort > 0 and not (found.supply and not found.supply.refusals)
     summary = replace(summary, within_quota=quota_wait_of(snapshot, pod, may_search=may_search))
+    summary = _until_unprotected(summary, found.line)
     if snapshot.shard and (mistake := in_other_shard(cluster, pod, snapshot.shard.scope.other_shard_of)):
         return replace(summary, cause=mistake.cause, start=UNTIL_MENDED, first_step=mistake.remedy)
     ignored = ignored_keys(snapshot, pod)
@@ -170,6 +172,16 @@ def summary_in(
         key = ignored.pop(QUEUE_LABEL)
         summary = replace(summary, cause=f"{summary.cause}. The {key}", first_step=key.remedy, remedies=(), note="")
     return replace(summary, warnings=(*summary.warnings, *(f"the {one}: {one.remedy}" for one in ignored.values())))
+
+
+def _until_unprotected(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:
+    """Return the summary with the advice to wait until the job may evict, unless it is expected to start sooner."""
+    end = summary.within_quota.protected_until if summary.within_quota else ""
+    if not end or (line and line.expected_start and line.expected_start <= end):
+        return summary
+    remedies = tuple(one for one in summary.remedies if one.kind is not RemedyKind.JOBS_END)
+    step = f"{WAIT}from {end} on, the pods in its way may be evicted for it"
+    return replace(summary, first_step=step, remedies=remedies, no_remedy="")
 
 
 def without_scheduler(summary: WaitSummary, absence: str) -> WaitSummary:

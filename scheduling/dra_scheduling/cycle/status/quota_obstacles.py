@@ -11,11 +11,13 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from copy import copy
 from functools import cache
+from math import inf
 from typing import NamedTuple
 
 from msgspec.structs import asdict, replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.short_texts import shortened
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -34,11 +36,19 @@ from dra_scheduling.jobs.job import GUEST_QUEUE, JobKey
 from dra_scheduling.jobs.system_pods import is_agent
 from dra_scheduling.model.crds.holds import QUOTA, RESERVATION, Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import CORDON_TAINT, Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.queues.amounts import INFINITE, NODE_RESOURCES, OWN_PODS, Amounts, figure
-from dra_scheduling.queues.quota_waits import LONGEST_DETAIL, QuotaWait, QuotaWaitCause
+from dra_scheduling.queues.quota_waits import (
+    IN_MAINTENANCE,
+    LONGEST_DETAIL,
+    NOT_WORTH_A_MOVE,
+    SO_FAR,
+    QuotaWait,
+    QuotaWaitCause,
+)
 from dra_scheduling.queues.remainder import is_unwritten
 from dra_scheduling.queues.tree_repair import ROOT
 from dra_scheduling.state.assignments import OutOfBudget, Refused
@@ -52,6 +62,8 @@ from dra_scheduling.victims.search.trials import EVICTION_STEPS
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 SHOWN, SEARCH_ATTEMPTS, FIRST_EMPTIED = 2, 3, 8
+ANY_LOSS = 1e9
+"""A gain that is so many times as large covers the loss of any move."""
 UNAVAILABLE = (CORDON_TAINT, "node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 
 
@@ -183,6 +195,10 @@ class _Trial:
         self._ceilings = cluster.limits.ceilings(waiting.pods[0], waiting.demand), waiting.demand
         self._settings = replace(finder.settings, mode=EvictionMode.ON, reclaim_delay_seconds=0.0)
         self._table, self._is_cut = cluster.shares.current(), False
+        self._retry_at = inf
+        """When time alone may change the result of the last search."""
+        self._undrained: dict[Occupant, _Obstacle] = {}
+        """The pods that a drain would evict, each with the budget that keeps it."""
         self._evicted: list[Occupant] = []
         self._with_devices: set[Occupant] = set()
         self._statement = lifted.enter_context(cluster.statement())
@@ -200,24 +216,38 @@ class _Trial:
         if not excess and (found := self._first_of(*held_by)):
             return found
         tainted = () if excess else self._free_behind_taints()
+        too_dear = "" if excess else self._too_dear_move()
         if (refusal := (emptied := self._when_empty()).refusal) is not None and not self._exceeds_cluster():
             if not isinstance(refusal, OutOfBudget):
                 return _Obstacle(QuotaWaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
             self._is_cut = True
         if excess or self._is_cut:
             return excess or _Obstacle(QuotaWaitCause.UNKNOWN, "the search for room reached its limit")
-        detail = "wherever it could run, pods that are within their quotas are in the way, and cannot be moved"
-        nodes = {one.node for one in emptied.assignments}
-        if near := [one for one in self._evicted if one.node in nodes and not one.is_leaving]:
+        detail = "wherever it could run, pods that are within their quotas are in the way"
+        detail += f", and moving {too_dear}" if too_dear else ", and cannot be moved"
+        nodes = set() if too_dear else {one.node for one in emptied.assignments}
+        if near := [one for one in self._evicted if one.node in nodes and not self._leaves(one)]:
             detail += f", such as {_named(one.pod for one in self._with_devices.intersection(near) or near)}"
         if tainted:
             detail += f"; node {in_short(tainted, SHOWN)} has room, but a taint that it does not tolerate"
         return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail)
 
+    def _too_dear_move(self) -> str:
+        """Return the pods whose move would make room and why they stay, if that is only for the work they lose."""
+        if self._is_cut or not self._settings.consolidation or self._prohibition():
+            return ""
+        will_gain, room = self._retry_at < inf, self._room(gain_factor=ANY_LOSS)
+        # The cause is known, whether or not this search reached its limit.
+        self._is_cut = False
+        if room is None or not room.running:
+            return ""
+        return f"{_named(one.pod for one in room.running)} {NOT_WORTH_A_MOVE}{SO_FAR * will_gain}"
+
     @property
     def _passing(self) -> tuple[Callable[[], _Blame | None], ...]:
         return (
             self._without_terminating,
+            self._without_drained,
             self._without_reservations,
             self._without_holds,
             self._without_backoff,
@@ -238,16 +268,18 @@ class _Trial:
         self._finder.steps += found.steps + EVICTION_STEPS * len(self._pods)
         return found
 
-    def _room(self) -> _Room | None:
+    def _room(self, gain_factor: float = 1.0) -> _Room | None:
         if (placement := self._placement()).assignments:
             return _Room(frozenset(one.node for one in placement.assignments))
         refused = [one for one in placement.refusals if isinstance(one, Refused)]
         if not refused or (job := preemptor_of(self._cluster, refused)) is None:
             return None
-        job, attempt = _Permitted(**asdict(job) | {"job": replace(job.job, preemption_delay=0.0)}), SearchAttempt()
+        changes = {"job": replace(job.job, preemption_delay=0.0), "gain_factor": gain_factor}
+        job, attempt = _Permitted(**asdict(job) | changes), SearchAttempt()
         for _ in range(SEARCH_ATTEMPTS):
             result = find_victims(self._occupants, job, self._settings, self._now, attempt)
             self._finder.steps += result.steps + len(self._cluster.nodes)
+            self._retry_at = result.retry_at
             if found := result.victims:
                 return _Room(frozenset(one.node for one in found.assignments), found.pods)
             if not (attempt := SearchAttempt(searched=result.searched)).searched:
@@ -303,6 +335,33 @@ class _Trial:
         """Take away the terminating pods, for the sake of those that the search counts on no more."""
         gone = self._remove(lambda one: one.pod.metadata.is_deleting)
         return gone and (lambda room: _terminating([one.pod for one in gone(room)]))
+
+    def _is_drained(self, one: Occupant) -> bool:
+        terms = self._cluster.pauses.paused_by(one.pod) if self._finder.settings.mode is EvictionMode.ON else None
+        return terms is not None and terms.stop_policy == HOLD_AND_DRAIN
+
+    def _leaves(self, one: Occupant) -> bool:
+        return one.is_leaving or (self._is_drained(one) and one not in self._undrained)
+
+    def _without_drained(self) -> _Blame | None:
+        """Take away the pods that the drain of their queue evicts, and note those that a budget keeps from that."""
+        if not self._cluster.queues.paused:
+            return None
+        self._occupants.refresh(self._now)
+        drained = [one for one in self._occupants.by_uid.values() if self._is_drained(one) and not one.is_leaving]
+        drained.sort(key=lambda one: one.pod.key)
+        refusals = budgets_left(self._cluster).refusals(one.pod for one in drained)
+        for unit in grouped_by(drained, lambda one: one.uid if one.job.is_evicted_singly else one.job.key).values():
+            if key := next((one.pod.key for one in unit if one.pod.key in refusals), None):
+                kept = _Obstacle(QuotaWaitCause.DISRUPTION_BUDGET, f"pod {key} of a drained queue is {refusals[key]}")
+                self._undrained |= dict.fromkeys(unit, kept)
+
+        def blame(pods: Sequence[Occupant]) -> _Obstacle:
+            detail = f"{_named(one.pod for one in pods)} of a drained queue must terminate first"
+            return _Obstacle(QuotaWaitCause.GRACE_PERIOD, detail)
+
+        gone = self._remove(lambda one: self._leaves(one) and not one.is_leaving)
+        return gone and (lambda room: blame(gone(room)))
 
     def _without_reservations(self) -> _Blame | None:
         holds = (one for kind in (RESERVATION, QUOTA) for one in self._cluster.holds.of_kind(kind))
@@ -366,7 +425,13 @@ class _Trial:
             return None
         budgets = budgets_left(self._cluster)
         self._lifted.enter_context(_set_to(self._cluster, "budgets", {}))
-        return lambda room: _budget(budgets, [one.pod for one in room.running]) or self._as_it_is(room)
+        gone = self._remove(self._undrained.__contains__) if self._undrained else None
+
+        def blame(room: _Room) -> _Obstacle:
+            found = _budget(budgets, [one.pod for one in room.running])
+            return found or (self._undrained[gone(room)[0]] if gone else self._as_it_is(room))
+
+        return blame
 
     def _of_victims(self, blame: _Blame) -> _Blame:
         return lambda room: blame(room) if room.running else self._as_it_is(room)
@@ -389,7 +454,8 @@ class _Trial:
 
         def blame(room: _Room) -> _Obstacle:
             node = min(room.nodes.intersection(planned.by_node) or planned.by_node)
-            return _Obstacle(QuotaWaitCause.MAINTENANCE, f"node {node} has a maintenance {planned.by_node[node]}")
+            state = IN_MAINTENANCE if planned.is_under_way(node) else "has a maintenance"
+            return _Obstacle(QuotaWaitCause.MAINTENANCE, f"node {node} {state} {planned.by_node[node]}")
 
         return blame
 
