@@ -24,7 +24,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import allocate_job, by_steps, other_members
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
-from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, WriteResult
+from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.gang_health.unready_gangs import LONGEST_BACKOFF
 from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
 from dra_scheduling.cycle.reporter import CycleReporter
@@ -178,6 +178,11 @@ class SimulatedCluster:
     def pass_over(self) -> Callable[[Iterable[Pod]], None]:
         """The deprecated method of the scheduler, which warns its caller."""
         return self._scheduler.pass_over
+
+    def judge_maintenance_at(self, now: float) -> None:
+        """Set the clock of the windows. The loop starts a little before `now`, and could else just meet a deadline."""
+        if self.cluster.maintenance.windows:
+            self.cluster.set_time(now, lambda node: self._scheduler.observe(ObjectChanged(node), self.api.time))
 
     def freeze(self, pods: Iterable[Pod]) -> None:
         """Skip these pending pods even if they have a reservation, and spend no time on reviews of reservations."""

@@ -82,6 +82,7 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
         warm.replace_all(objects)
     scheduler_of = partial(_scheduler, warm=warm)
     played = SimulatedCluster(objects, settings, watchers, manifests.now, scheduler_of, is_warm=warm is not None)
+    played.judge_maintenance_at(seconds_of(manifests.now))
     if passed_over:
         played.pass_over(passed_over)
     played.freeze(frozen(played.cluster))

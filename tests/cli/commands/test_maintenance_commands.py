@@ -193,3 +193,16 @@ def test_expected_starts_count_on_the_maximum_for_jobs_that_may_evict(spec, hour
     jobs = json.loads(told(limited(1, p={"count": 2, "spec": spec}), "jobs", "-o", "json"))
 
     assert [one["expectedStart"] for one in jobs if one["expectedStart"]] == [time_of(NOW + n * HOUR) for n in hours]
+
+
+@pytest.mark.parametrize(("minutes", "starts"), [(119, True), (120, False)])
+def test_simulate_and_the_forecast_agree_on_the_longest_run_time(minutes, starts):
+    minute = NOW // 60 * 60
+    node = {"metadata": {"annotations": {MAINTENANCE_AT: time_of(minute + 2 * HOUR)}}}
+    pod = {"metadata": {"annotations": {"dra-scheduler.dev/expected-run-time": f"{minutes}m"}}}
+    text = as_list([*gpu_classes(), *gpu_manifests(timed({"nodes": {"n": node}, "pods": {"new": pod}}))])
+
+    (job,) = json.loads(dra("jobs", "-f", "-", "-o", "json", "--now", time_of(minute), text=text).out)
+    simulated = dra("simulate", "-", "--fail-on-pending", "--now", time_of(minute), text=text)
+
+    assert (job["expectedStart"] == time_of(minute), simulated.code) == (starts, 0 if starts else 1)
