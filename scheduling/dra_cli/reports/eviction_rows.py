@@ -63,8 +63,9 @@ def choice_text(choice: VictimChoice) -> str:
 
 
 def spared_table(choices: Sequence[VictimChoice]) -> Table:
-    """Return why the other pods are not evicted."""
-    rows = ((one.job, str(count), why) for one in choices if one.victims for why, count in one.spared.items())
+    """Return why the other pods are not evicted. Of several searches for one job, the last counts."""
+    last = {one.job: one.spared for one in choices if one.victims}
+    rows = ((job, str(count), why) for job, spared in last.items() for why, count in spared.items())
     return Table(headers=("FOR", "PODS THAT STAY", "WHY"), rows=tuple(rows))
 
 

@@ -26,7 +26,7 @@ def add_duration(command: argparse.ArgumentParser) -> None:
         dest="seconds",
         metavar="DURATION",
         type=partial(duration_up_to, LONGEST_SECONDS),
-        help="as --evict, but stop after this much simulated time, such as 90s or 10m",
+        help="as --evict, but stop after this much simulated time, such as 90s or 10m (at most 24h)",
     )
 
 

@@ -376,10 +376,12 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
     if scheduler := contesting_scheduler(trial.cluster, placement.assignments):
         start = "once those pods are bound elsewhere or refused, or have made no progress for DRA_YIELD_SECONDS"
         return WaitSummary(subject="", cause=f"it fits on {nodes} now, but {yield_text(scheduler)}", start=start)
-    if not trial.starts() and not trial.is_spent:
+    written = written_reason([found.pod])
+    # Among refused pods, reservations may be due that no HoldSet shows yet. The forecast makes them.
+    is_later = written and found.line and seconds_of(found.line.expected_start or "") > trial.cluster.clock.now + 1
+    if is_later or (not trial.starts() and not trial.is_spent):
         cause = f"there is room on {nodes}, but {RIVALS}"
         return WaitSummary(subject="", cause=cause, start=_start(found.line))
-    written = written_reason([found.pod])
     last = f"the scheduler last wrote: {written.message}" if written and written.message else UNDECIDED
     return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start=NEXT_ATTEMPT)
 
