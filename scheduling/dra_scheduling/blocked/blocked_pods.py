@@ -19,9 +19,11 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, move_member
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.blocked.absences import Absences, Surroundings
 from dra_scheduling.blocked.checks import BlockChecks, BlockSources
 from dra_scheduling.blocked.gang_shapes import short_leaves
 from dra_scheduling.blocked.reasons import (
+    ABSENCES,
     PASSING_SECONDS,
     BlockedNodes,
     BlockedShare,
@@ -29,6 +31,7 @@ from dra_scheduling.blocked.reasons import (
     Stale,
     consequences_of,
 )
+from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
@@ -64,9 +67,10 @@ class _Entry(Struct):
 class BlockedPods:
     """Why pods are blocked, and what they keep meanwhile by the table of `REASONS`."""
 
-    def __init__(self, sources: BlockSources, journal: Journal) -> None:
+    def __init__(self, sources: BlockSources, around: Surroundings, journal: Journal) -> None:
         self.checks, self._sources, self._journal = BlockChecks(sources), sources, journal
         self._jobs, self._placements = sources.jobs, sources.placements
+        self._around, self._absences = around, Absences(sources, around)
         self.now = -inf
         """The time of the verdicts. Unlike the cluster's clock it never goes back."""
         self.reasons: dict[ObjectKey, tuple[str, ...]] = {}
@@ -74,7 +78,7 @@ class BlockedPods:
         self.without_share, self.without_request = set[ObjectKey](), set[ObjectKey]()
         self.watchers: list[Callable[[set[ObjectKey]], object]] = []
         """Each is called with the pods that have entered or left one of these two sets."""
-        self.touched, self.touched_gangs = set[ObjectKey](), set[JobKey]()
+        self.touched, self.touched_gangs, self.touched_nodes = set[ObjectKey](), set[JobKey](), set[str]()
         """`settle` has nothing to do while these are empty."""
         self._outdated: set[ObjectKey] = set()
         """Those of the `touched` pods that are to be checked again even if they are the same."""
@@ -88,10 +92,14 @@ class BlockedPods:
         self._is_following = False
 
     def refusals(self, pod: Pod) -> list[Refusal]:
-        """Return all that blocks a pending pod. For a ready member of a gang this reads the other members."""
-        job = self._jobs.group_of(pod)
-        found = self.checks.of_pod(pod, job)
-        lack = self.checks.of_gang(pod, job) if not found and job is not None and job.is_gang else None
+        """Return all that blocks a pending pod. This may read the other members of its gang, and all nodes."""
+        job, absences = self._jobs.group_of(pod), Absences(self._sources, self._around)
+
+        def own(one: Pod, of: Job | None) -> list[Refusal]:
+            return self.checks.of_pod(one, of) or [*filter(None, [absences.refusal(one, of)])]
+
+        found = own(pod, job)
+        lack = self.checks.of_gang(pod, job, own) if not found and job is not None and job.is_gang else None
         return found if lack is None else [lack]
 
     def reason(self, pod: Pod) -> Refusal | None:
@@ -118,6 +126,11 @@ class BlockedPods:
         """Whether the pod claimed no share at the last `settle`."""
         return pod.key in self.without_share if self.without_share else False
 
+    def absence(self, pod: Pod) -> Refusal | None:
+        """Return what the pod needed and no node or other pod had, at the last `settle`."""
+        entry = self._entries.get(pod.key) if pod.key in self.reasons else None
+        return next((one for one in entry.refusals if one.reason in ABSENCES), None) if entry else None
+
     def follow(self) -> None:
         """Begin to keep a verdict on every pending pod."""
         if not self._is_following:
@@ -142,17 +155,36 @@ class BlockedPods:
             self.touched_gangs.add(key)
 
     def touch_volumes(self, claim: ObjectKey | None) -> None:
-        """Note that a PersistentVolumeClaim has changed, or with None a StorageClass."""
+        """Note that a PersistentVolumeClaim or PersistentVolume has changed, or with None a StorageClass."""
         if claim is None:
             self.outdate([key for key, entry in self._entries.items() if entry.pod.spec.volumes and entry.claims])
         elif claim in self._by_claim:
             self.outdate(self._by_claim[claim])
 
+    def touch_node(self, name: str) -> None:
+        """Note that a node comes, changes or goes."""
+        if self._absences.nodes.known:
+            self.touched_nodes.add(name)
+
+    def touch_devices(self, reach: Reach) -> None:
+        """Note that the devices of these nodes have changed."""
+        if self._absences.nodes.known:
+            self.touched_nodes.update(self._around.nodes if reach.is_everywhere else reach.nodes)
+
+    def touch_new_nodes(self) -> None:
+        """Note that a NodePool or InstanceType has changed."""
+        self.outdate(self._absences.nodes.askers_of_unmet())
+
+    def touch_namespaces(self) -> None:
+        """Note that the labels of a namespace have changed."""
+        if self._absences.peers.known:
+            self.outdate(self._absences.follow(set(), self.touched) | self._absences.follow_namespaces())
+
     def advance(self, now: float) -> None:
         """Let time pass. What has changed until now has done so at the earlier time."""
         if now <= self.now:
             return
-        if self.touched or self.touched_gangs:
+        if self.touched or self.touched_gangs or self.touched_nodes:
             self.settle()
         self.now = now
         while self._minutes and self._minutes[0][0] <= now:
@@ -185,7 +217,11 @@ class BlockedPods:
             return
         if self.touched_gangs:
             self._follow_gangs()
+        absences = self._absences
+        self.outdate(absences.follow(self.touched_nodes, self.touched))
+        self.touched_nodes.clear()
         read = self._read_touched()
+        absences.sweep()
         while self._uncounted:
             for key in self._recount(self._uncounted.pop()):
                 read.setdefault(key, self._entries[key])
@@ -193,7 +229,10 @@ class BlockedPods:
             self._judge(read)
 
     def _has(self, pod: Pod, column: Column) -> bool:
-        """Whether a reason of the pod itself has such a row. Those who ask count its gang anyway, and only once."""
+        """Whether a reason of the pod itself has such a row.
+
+        Those who ask count its gang anyway, and only once. `ABSENCES` cost nothing but the share.
+        """
         # A promise has the pod as it was then.
         known = self._placements.unbound.get(pod.key)
         pod = known if known is not None and known.metadata.uid == pod.metadata.uid else pod
@@ -268,6 +307,8 @@ class BlockedPods:
         entry = self._entries[key] = _Entry(pod, is_committed=False)
         entry.claims = claims = set[ObjectKey]()
         entry.refusals = self.checks.of_pod(pod, job, claims)
+        if not entry.refusals and (absent := self._absences.refusal(pod, job, claims)):
+            entry.refusals = (absent,)
         if pod.spec.volumes:
             claims.update(one.key for one in volume_claims(pod))
         if entry.refusals:
@@ -290,6 +331,7 @@ class BlockedPods:
 
     def _remove(self, key: ObjectKey, entry: _Entry) -> None:
         del self._entries[key]
+        self._absences.release(key)
         for claim in entry.claims:
             move_member(self._by_claim, key, claim, None)
         if (gang := entry.gang) is not None:

@@ -21,6 +21,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
+from dra_scheduling.topology.pod_terms import terms_of
 from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.pod_volumes import claims_refusal
 
@@ -78,21 +79,23 @@ class BlockChecks:
         return [*filter(None, found)]
 
     def of_pod(self, pod: Pod, job: Job | None, read: set[ObjectKey] | None = None) -> list[Refusal]:
-        """Return all that blocks the pod, but for its gang's lack of members. It adds the ResourceClaims to `read`."""
+        """Return all that blocks the pod, but for `Absences` and a lack of members. It adds its claims to `read`."""
         found = self.before_claims(pod, job)
         if (pod.spec.resource_claims or pod.metadata.annotations) and (refusal := self._of_claims(pod, read)):
             found.append(refusal)
         if pod.spec.volumes and (refusal := claims_refusal(self.sources.volumes, pod)):
             found.append(refusal)
+        if refusal := terms_of(pod).fault:
+            found.append(refusal)
         if job is not None and job.root is not ONE_POD and job.fault is None and (refusal := self._of_shape(pod, job)):
             found.append(refusal)
         return found
 
-    def of_gang(self, pod: Pod, job: Job) -> Refusal | None:
+    def of_gang(self, pod: Pod, job: Job, is_blocked: Callable[[Pod, Job], object] | None = None) -> Refusal | None:
         """Return that too few members of the pod's gang are placed or could be. This reads all of them."""
         jobs, placements = self._jobs, self.sources.placements
         pending = (one for one in jobs.members(job) if self.waits(one) and not placements.is_committed(one.key))
-        ready = Counter(jobs.leaf_of(job, one) for one in pending if not self.of_pod(one, job))
+        ready = Counter(jobs.leaf_of(job, one) for one in pending if not (is_blocked or self.of_pod)(one, job))
         return short_leaves(job, ready + jobs.tally(job).counts).get(jobs.leaf_of(job, pod))
 
     def waits(self, pod: Pod) -> bool:

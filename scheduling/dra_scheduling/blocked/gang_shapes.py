@@ -30,6 +30,15 @@ class ShapeNeeds(NamedTuple):
         return cls(frozenset(one.name for one in root.leaves()), tuple(dict.fromkeys(named)))
 
 
+def required_by_leaf(root: MemberGroup) -> dict[str, list[TopologyConstraint]]:
+    """Return the constraints with a required level that apply to the pods of each leaf."""
+    found: dict[str, list[TopologyConstraint]] = {one.name: [] for one in root.leaves()}
+    for group in root.walk():
+        for leaf in group.leaves() if group.constraint.required_topology_level else ():
+            found[leaf.name].append(group.constraint)
+    return found
+
+
 def levels_in(topologies: Mapping[str, Topology], constraint: TopologyConstraint) -> Levels | str:
     """Return the levels that a constraint names, or in words what does not exist."""
     names = constraint.required_topology_level, constraint.preferred_topology_level

@@ -1,6 +1,6 @@
 """The one table of the reasons for which a pod is blocked, with what the pod keeps meanwhile.
 
-Refusals that need charges have no row: limits, models and the admission of drivers. Nor do those of a node or device.
+Refusals that need charges have no row: limits, models and the admission of drivers. Nor do those of one node or device.
 """
 
 from enum import Enum, IntEnum, auto
@@ -17,6 +17,10 @@ from dra_scheduling.volumes.pod_volumes import CLAIM_NOT_FOUND
 
 GATED, QUEUE_PAUSED = "SchedulingGated", "QueuePaused"
 GANG_INCOMPLETE, SUBGROUP_UNKNOWN, TOPOLOGY_UNKNOWN = "GangIncomplete", "SubGroupUnknown", "TopologyUnknown"
+NO_PEER, LABEL_MISSING = "PodAffinityMismatch", "TopologyLabelMissing"
+VOLUME_ELSEWHERE, PORT_TAKEN = "VolumeNodeAffinityConflict", "HostPortTaken"
+ABSENCES = NO_PEER, LABEL_MISSING, VOLUME_ELSEWHERE, PORT_TAKEN
+"""Of `blocked/absences.py`: refusals of a node that hold for all that are there or could be launched."""
 PASSING_SECONDS = 60.0
 
 
@@ -69,6 +73,7 @@ REASONS: dict[str, Consequences] = {
     GATED: _LASTS._replace(share=BlockedShare.NO_REQUEST, stale=Stale.LATER),
     UNKNOWN_FIELD: _LASTS._replace(stale=Stale.NEVER),
     "FractionNotSupported": _LASTS,
+    "InvalidPodRule": _LASTS,
     # Its queue.
     QUEUE_PAUSED: _LASTS._replace(share=BlockedShare.NO_REQUEST, nodes=BlockedNodes.FORBIDDEN),
     TOO_LONG: _LASTS._replace(nodes=BlockedNodes.FORBIDDEN),
@@ -92,6 +97,8 @@ REASONS: dict[str, Consequences] = {
     CLAIM_NOT_FOUND: _IS_MISSING,
     "VolumeClaimUnusable": _IS_MISSING,
     "VolumeClaimUnbound": _PASSES,
+    # Other pods and nodes. The pod is tried like any other, and an autoscaler may bring its node: only the share goes.
+    **dict.fromkeys(ABSENCES, _PASSES),
 }
 
 

@@ -432,7 +432,9 @@ class ClusterCharges:
             self._touch_pods(planned.take_changed_members())
         if self.pauses.policies or self.sources.tree.paused:
             self.pauses.settle()
-        if (blocked := self._blocked) is not None and (blocked.touched or blocked.touched_gangs):
+        if (blocked := self._blocked) is not None and (
+            blocked.touched or blocked.touched_gangs or blocked.touched_nodes
+        ):
             blocked.settle()
         book = self._book
         if book is None or self._capacity is None:

@@ -20,6 +20,7 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.blocked.absences import Surroundings
 from dra_scheduling.blocked.blocked_pods import BlockedPods
 from dra_scheduling.blocked.checks import BlockSources
 from dra_scheduling.charges.cluster_charges import ClusterCharges
@@ -78,7 +79,7 @@ from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.namespaces import Namespace
-from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
+from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES, Node, Pod
@@ -213,8 +214,11 @@ class Cluster:
         self.pauses, self.failed_starts = self.charges.pauses, FailedStarts(self.jobs)
         parts = self.placements, self.jobs, self.claims, self.volumes, self.queues, self.failed_starts
         self.blocked = BlockedPods(
-            BlockSources(*parts, self.pauses.refusal, features, self.scheduler_names), self.journal
+            BlockSources(*parts, self.pauses.refusal, features, self.scheduler_names),
+            Surroundings(self.nodes, self.topology, self.pools, self.inventory.possible_labels),
+            self.journal,
         )
+        self.node_watchers.append(self.blocked.touch_node)
         self.charges.use_blocked(self.blocked)
         self.shares = FairShares(
             self.queues, self.charges, self.charges.usable, self.charges.smallest_parts, self.charges
@@ -343,9 +347,8 @@ class Cluster:
             SelectingObject: _set_by(partial(self._set_selecting, kind)),
             JobObject: _Handlers(self.jobs.apply, partial(self.jobs.remove, kind)),
             NodeClaim: _set_by(self._set_nodeclaim),
-            NodePool | InstanceType | DaemonSet | ResourceClaimTemplate: _Handlers(
-                self.inventory.apply, partial(self.inventory.remove, kind)
-            ),
+            NodePool | InstanceType: _set_by(partial(self._set_supply, kind)),
+            DaemonSet | ResourceClaimTemplate: _Handlers(self.inventory.apply, partial(self.inventory.remove, kind)),
         }
         return next(handlers for kinds, handlers in table.items() if issubclass(kind, kinds))
 
@@ -509,6 +512,12 @@ class Cluster:
         state = None if known is None else self.node_of(known)
         return change if state is None else change | self._update_served(Reach(frozenset((state.node.name,))))
 
+    def _set_supply(self, kind: type, key: ObjectKey, value: NodePool | InstanceType | None) -> ClusterEvent:
+        change = self.inventory.remove(kind, key) if value is None else self.inventory.apply(value)
+        if change:
+            self.blocked.touch_new_nodes()
+        return change
+
     def _update_served(self, reach: Reach) -> ClusterEvent:
         """Take over which of these nodes count as initialized although Karpenter does not say so."""
         change = ClusterEvent.NOTHING
@@ -533,6 +542,8 @@ class Cluster:
             self.jobs.touch_namespace(key.name)
         had = before is not None and before.allows_admin_access
         change = self.topology.observe_namespace(key.name, {} if value is None else value.metadata.labels)
+        if change:
+            self.blocked.touch_namespaces()
         return change if value is None or had == value.allows_admin_access else change | ClusterEvent.CLAIMS
 
     def _set_selecting(self, kind: type[Any], key: ObjectKey, value: SelectingObject | None) -> ClusterEvent:
@@ -608,7 +619,7 @@ class Cluster:
         return change
 
     def _set_storage(self, kind: type[StorageObject], key: ObjectKey, value: StorageObject | None) -> ClusterEvent:
-        if kind in {PersistentVolumeClaim, StorageClass}:
+        if kind in {PersistentVolumeClaim, PersistentVolume, StorageClass}:
             self.blocked.touch_volumes(None if kind is StorageClass else key)
         return self.volumes.set_object(kind, key, value)
 
@@ -637,6 +648,7 @@ class Cluster:
     def _reach_changed(self, reach: Reach) -> ClusterEvent:
         self.changes.reach_changed(reach)
         self.charges.touch_nodes(reach)
+        self.blocked.touch_devices(reach)
         self.gpu_sharing.forget()
         reaches_any = reach.is_everywhere or reach.nodes
         return ClusterEvent.SLICES | self._update_served(reach) if reaches_any else ClusterEvent.NOTHING

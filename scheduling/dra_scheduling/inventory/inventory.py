@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.mappings import exchange, remove_member
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.basics.requirements import WELL_KNOWN_LABELS, Requirement
+from dra_scheduling.basics.requirements import WELL_KNOWN_LABELS, Requirement, Requirements
 from dra_scheduling.instancetypes import Expanded, attribute_bindings, expand
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, DaemonSets, requested_by, takes_devices
 from dra_scheduling.inventory.delegation import is_delegated
@@ -103,6 +103,7 @@ class Inventory:
         self._tainted = TaintedDevices()
         self._bindings: AttributeBindings | None = None
         self._offers: frozenset[frozenset[str]] | None = None
+        self._labels: tuple[list[Requirements], set[str]] | None = None
 
     def apply(self, value: InventoryObject) -> ClusterEvent:
         """Add an object or take over its new state; return what kind of pending pods this could help."""
@@ -177,6 +178,13 @@ class Inventory:
             usable.sort(key=lambda pool: (-pool.spec.weight, pool.name))
             self._templates = tuple(map(self._template_of, usable))
         return self._templates
+
+    def possible_labels(self) -> tuple[list[Requirements], set[str]]:
+        """Return the labels of each NodePool's new nodes, whoever launches them, and the keys that types add."""
+        if self._labels is None:
+            pools = [template_of(one).requirements for one in self.pools.values() if not one.metadata.is_deleting]
+            self._labels = pools, {one.key for each in self.instance_types.values() for one in each.spec.requirements}
+        return self._labels
 
     def is_karpenters(self, claim: NodeClaim) -> bool:
         """Whether Karpenter has planned the NodeClaim, in a pool that is not ours: we do not know what room is left."""
@@ -370,7 +378,7 @@ class Inventory:
         self._tables.clear()
         self._tainted.forget()
         self._bindings = None
-        self._offers = None
+        self._offers = self._labels = None
         return ClusterEvent.SUPPLY
 
 

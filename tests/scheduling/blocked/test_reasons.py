@@ -8,14 +8,16 @@ import pytest
 
 import dra_scheduling
 from dra_builders.gpu_worlds import GPU_NAME, NOW
-from dra_builders.obstacles import OBSTACLES, Scene, assert_blocked, group_of, join
+from dra_builders.obstacles import MISSPELT, OBSTACLES, Scene, assert_blocked, group_of, join, needs_peer
 from dra_cases.gpu_clusters import gpus, objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.blocked.reasons import REASONS, BlockedNodes, BlockedShare, Stale
+from dra_scheduling.blocked.absences import Absences
+from dra_scheduling.blocked.reasons import ABSENCES, REASONS, BlockedNodes, BlockedShare, Stale
 from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import PodGroup
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
 from dra_scheduling.wire import read
 
@@ -30,6 +32,7 @@ CHECKS = (
     "gangs/shortfall.py",
     "gangs/topology_domains.py",
     "basics/unknown_fields.py",
+    "topology/pod_terms.py",
 )
 """Where a pod is refused before any node is looked at."""
 WITHOUT_ROW = {
@@ -59,6 +62,8 @@ def queue(name: str, quota: int) -> dict:
 
 class Site(VictimWorld):
     """A node with 8 GPUs and the queues `a`, `b` and `c`."""
+
+    shows = True
 
     def __init__(self, *raws: dict, quota: int = 0) -> None:
         room = {"cpu": "64", "memory": "64Gi", "pods": "110", GPU_NAME: "8"}
@@ -117,7 +122,7 @@ def test_the_index_gives_the_reason_that_the_pod_is_told(reason):
 
     refusal = site.blocked.reason(site.find(Pod, "p"))
     assert (refusal.reason, site.placed) == (reason, {})
-    assert refusal.message in site.says["p"]
+    assert refusal.message in (site.shown if reason in ABSENCES else site.says)["p"]
 
 
 @each_reason
@@ -232,6 +237,7 @@ def test_the_share_is_back_once_the_object_in_the_way_is_mended(reason):
     mended["metadata"] = {name: mended["metadata"][name] for name in ("name", "namespace", "uid")}
     mended["metadata"]["annotations"] = {"pv.kubernetes.io/bind-completed": "yes"}
     site.add(mended | {"status": {}, "spec": mended["spec"] | ({"volumeName": "v"} if "Volume" in reason else {})})
+    site.add({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "v"}, "spec": {}})
 
     assert site.asked() == (4, 4)
 
@@ -245,3 +251,171 @@ def test_a_gang_claims_a_share_only_while_all_that_it_needs_are_ready():
     assert site.asked() == (4, 0)
     site.add(second)
     assert site.asked() == (8, 8)
+
+
+def node(name: str, labels: dict | None = None, count: int = 1, **spec) -> dict:
+    """Return a node that is too small for `pod`, which therefore goes on waiting."""
+    room = {"cpu": "64", "memory": "64Gi", "pods": "110"} | ({GPU_NAME: str(count)} if count else {})
+    meta = {"name": name, "labels": labels or {}}
+    return {"apiVersion": "v1", "kind": "Node", "metadata": meta, "spec": spec, "status": {"allocatable": room}}
+
+
+def labelled(raw: dict, **labels: str) -> dict:
+    raw["metadata"]["labels"] = raw["metadata"].get("labels", {}) | labels
+    return raw
+
+
+def near(raw: dict, app: str, **more) -> dict:
+    needs_peer(Scene(raw, {}), app, "rack", **more)
+    return raw
+
+
+def full_site() -> Site:
+    return Site(node("n", {"rack": "1"}, 8), *borrowers(), queue("a", 8))
+
+
+def reasons(site: Site) -> dict[str, str]:
+    site.add()
+    return {key.name: found[0] for key, found in site.blocked.reasons.items()}
+
+
+@pytest.mark.parametrize("reason", ABSENCES)
+def test_a_full_node_does_not_hide_what_is_absent(reason):
+    site = full_site()
+
+    site.block(reason, pod("p"))
+
+    assert site.shown["p"].startswith(site.blocked.reason(site.find(Pod, "p")).message + "; ")
+    assert "Insufficient" not in site.shown["p"]
+    assert "victims" not in site.shown["p"]
+
+
+@pytest.mark.parametrize("of_others", [False, True])
+def test_the_share_follows_the_last_pod_that_matches_whether_it_waits_or_runs(of_others):
+    site = full_site()
+    site.add(near(pod("p", NOW - HOUR), "db"))
+    assert site.asked() == (4, 0)
+
+    for name in ("first", "second"):
+        raw = labelled(pod(name, node="n" * of_others, queue="b"), app="db")
+        if of_others:
+            raw["spec"] |= {"schedulerName": "other", "containers": [{"name": "main"}]}
+        site.add(raw)
+    assert site.asked() == (4, 4)
+    site.drop(Pod, "first")
+    assert reasons(site) == {}
+    site.add(labelled(raw, app="web"))
+    assert (reasons(site), site.asked()) == ({"p": "PodAffinityMismatch"}, (4, 4))
+    site.run(60)
+    assert site.asked() == (4, 0)
+
+
+def test_a_pod_that_matches_its_own_term_or_a_member_of_its_gang_is_not_blocked():
+    site = full_site()
+    members = join(near(pod("p"), "leader"), "g"), join(labelled(pod("q"), app="leader"), "g")
+
+    site.add(labelled(near(pod("self"), "own"), app="own"), group_of("g", "c", 2, time_of(NOW)), *members)
+
+    assert reasons(site) == {}
+    site.add(labelled(members[1], app="misspelt"))
+    assert reasons(site) == {"p": "PodAffinityMismatch", "q": "GangIncomplete"}
+
+
+def test_the_label_of_a_namespace_can_bring_the_partner():
+    site, partner = full_site(), labelled(pod("partner", queue="b"), app="db")
+    partner["metadata"]["namespace"] = "data"
+    site.add(partner, near(pod("p"), "db", namespaceSelector={"matchLabels": {"tier": "data"}}))
+    assert reasons(site) == {"p": "PodAffinityMismatch"}
+
+    site.add({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "data", "labels": {"tier": "data"}}})
+
+    assert reasons(site) == {}
+
+
+def _by_affinity(it: Scene) -> None:
+    needs_peer(it, "own", MISSPELT)
+    labelled(it.pod, app="own")
+
+
+def _by_level(it: Scene) -> None:
+    it.add("kai.scheduler/v1alpha1", "Topology", {"namespace": ""}, spec={"levels": [{"nodeLabel": MISSPELT}]})
+    it.group["spec"]["subGroups"][0]["topologyConstraint"] = {"topology": it.name, "requiredTopologyLevel": MISSPELT}
+
+
+each_need_of_a_label = pytest.mark.parametrize(
+    "need", [OBSTACLES["TopologyLabelMissing"], OBSTACLES["VolumeNodeAffinityConflict"], _by_affinity, _by_level]
+)
+
+
+def site_with(need) -> Site:
+    site = full_site()
+    need(scene := Scene(pod("p", NOW - HOUR), site.queue))
+    site.add(*scene.manifests)
+    assert site.asked() == (4, 0)
+    return site
+
+
+@each_need_of_a_label
+def test_a_label_counts_only_on_a_node_that_suits_the_pod(need):
+    site, label = site_with(need), {MISSPELT: "x"}
+
+    site.add(node("no-gpus", label, 0), node("tainted", label, taints=[{"key": "other", "effect": "NoSchedule"}]))
+    assert site.asked() == (4, 0)
+    site.add(node("one", label), node("two", label))
+    assert site.asked() == (4, 4)
+    site.drop(Node, "one")
+    assert reasons(site) == {}
+    site.add(node("two"))
+    assert set(reasons(site)) == {"p"}
+
+
+@each_need_of_a_label
+def test_a_nodepool_counts_if_its_nodes_can_have_the_label(need):
+    def pool(name: str, labels: dict) -> dict:
+        spec = {"nodeClassRef": {"group": "example.com", "kind": "Class", "name": "any"}}
+        spec["requirements"] = [] if labels else [{"key": MISSPELT, "operator": "DoesNotExist"}]
+        template = {"metadata": {"labels": labels}, "spec": spec}
+        return {
+            "apiVersion": "karpenter.sh/v1",
+            "kind": "NodePool",
+            "metadata": {"name": name},
+            "spec": {"template": template},
+        }
+
+    site = site_with(need)
+
+    site.add(pool("without", {}))
+    assert site.asked() == (4, 0)
+    site.add(pool("with", {MISSPELT: "x"}))
+    assert site.asked() == (4, 4)
+    site.drop(NodePool, "with")
+    assert set(reasons(site)) == {"p"}
+
+
+def test_a_port_is_absent_only_while_a_daemon_has_it():
+    site = site_with(OBSTACLES["HostPortTaken"])
+    OBSTACLES["HostPortTaken"](scene := Scene(pod("p"), site.queue))
+    (daemon,) = scene.others
+
+    site.drop(Pod, "exporter-n")
+    assert reasons(site) == {}
+    site.add(daemon)
+    assert reasons(site) == {"p": "HostPortTaken"}
+    del daemon["metadata"]["ownerReferences"]
+    site.add(daemon)
+    assert reasons(site) == {}
+
+
+def test_a_change_costs_a_look_at_that_node_or_pod_alone(monkeypatch):
+    looks = []
+    for name in ("_is_such_node", "_is_such_pod"):
+        real = getattr(Absences, name)
+        monkeypatch.setattr(Absences, name, lambda *args, real=real: looks.append(args[-1]) or real(*args))
+    site = site_with(OBSTACLES["TopologyLabelMissing"])
+    site.add(*(node(f"m{n}") for n in range(20)), *(near(pod(f"w{n}"), f"app{n}") for n in range(20)))
+    looks.clear()
+
+    site.put(read(node("new")), read(pod("unrelated")))
+    site.asked()
+
+    assert looks == ["new"]

@@ -5,6 +5,7 @@ from typing import Any
 
 Json = dict[str, Any]
 RESOURCES, LEAF, FAR = "resource.k8s.io/v1", "workers", "2999-01-01T00:00:00Z"
+MISSPELT = "example.com/misspelt"
 
 
 class Scene:
@@ -112,6 +113,34 @@ def _with_volume(meta: Json | None) -> Callable[[Scene], None]:
     return block
 
 
+def needs_peer(it: Scene, app: str = "misspelt", key: str = "kubernetes.io/hostname", **more) -> None:
+    term = {"labelSelector": {"matchLabels": {"app": app}}, "topologyKey": key, **more}
+    it.spec["affinity"] = {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+
+
+def _spread_by_unknown_label(it: Scene) -> None:
+    constraint = {"maxSkew": 1, "topologyKey": MISSPELT, "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {}}
+    it.spec["topologySpreadConstraints"] = [constraint]
+
+
+def _volume_elsewhere(it: Scene) -> None:
+    it.spec["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": it.name}}]
+    bound = {"annotations": {"pv.kubernetes.io/bind-completed": "yes"}}
+    it.add("v1", "PersistentVolumeClaim", bound, spec={"volumeName": it.name})
+    terms = [{"matchExpressions": [{"key": MISSPELT, "operator": "In", "values": ["x"]}]}]
+    it.add("v1", "PersistentVolume", spec={"nodeAffinity": {"required": {"nodeSelectorTerms": terms}}})
+    del it.others[-1]["metadata"]["namespace"]
+
+
+def _port_of_daemons(it: Scene) -> None:
+    """Block the pod in a cluster whose only node is `n`."""
+    ports = [{"containerPort": 9400, "hostPort": 9400}]
+    it.spec["containers"][0]["ports"] = ports
+    owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "exporter", "uid": "exporter", "controller": True}
+    spec = {"nodeName": "n", "containers": [{"name": "main", "image": "app", "ports": ports}]}
+    it.add("v1", "Pod", {"name": "exporter-n", "ownerReferences": [owner]}, spec=spec, status={"phase": "Running"})
+
+
 _DELETED = {"deletionTimestamp": "2020-01-01T00:00:00Z", "finalizers": ["example.com/keep"]}
 _FULL = {
     "allocation": {"devices": {}},
@@ -144,6 +173,11 @@ OBSTACLES: dict[str, Callable[[Scene], object]] = {
     "VolumeClaimNotFound": _with_volume(None),
     "VolumeClaimUnusable": _with_volume(_DELETED),
     "VolumeClaimUnbound": _with_volume({}),
+    "InvalidPodRule": lambda it: needs_peer(it, "not a label value"),
+    "PodAffinityMismatch": needs_peer,
+    "TopologyLabelMissing": _spread_by_unknown_label,
+    "VolumeNodeAffinityConflict": _volume_elsewhere,
+    "HostPortTaken": _port_of_daemons,
 }
 """By reason, for a pod that asks for its GPUs without claims. A test demands the keys of the product's table."""
 

@@ -13,6 +13,7 @@ from dra_cases.recount import assert_charges
 from dra_loop.loop import Loop
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
+from dra_scheduling.cycle.status.wait_messages import for_people
 from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.metadata.claim_releases import ClaimRelease
@@ -31,6 +32,8 @@ def spare_promises(decisions: Decisions) -> list[BindPromise]:
 class VictimWorld(Loop):
     """A loop whose BindRequests are written at once. Victims stay until the test removes them."""
 
+    shows = False
+
     def __init__(
         self, objects: list[KubernetesObject], settings: SchedulerSettings = DEFAULT_SETTINGS, **ports
     ) -> None:
@@ -38,6 +41,8 @@ class VictimWorld(Loop):
         self.victims: list[str] = []
         self.releases: list[ClaimRelease] = []
         self.says: dict[str, str] = {}
+        self.shown: dict[str, str] = {}
+        """The same messages as users get them."""
         self.stranded: list[str] = []
         self.notices: list[str] = []
         gpu = replace(settings.gpu, device_classes=gpu_resource().device_classes)
@@ -71,6 +76,8 @@ class VictimWorld(Loop):
             self.victims += [one.name for one in decisions.victims if one not in of_spares]
             self.releases += [each for one in decisions.releases for each in one.claims]
             self.says |= {one.pod.metadata.name: one.message for one in decisions.conditions}
+            shown = for_people(self.scheduler.cluster, decisions).conditions if self.shows else ()
+            self.shown |= {one.pod.metadata.name: one.message for one in shown}
             self.stranded += [pod.metadata.name for gang in decisions.stale for pod in gang.pods]
             self.notices += [f"{one.reason}: {one.message}" for one in decisions.notices]
             self.put(*decisions.eviction_records)

@@ -10,6 +10,8 @@ from dra_scheduling.basics.times import time_of
 
 BLOCK, BLOCKED = "block", "blocked"
 """The verb, and the name of the pod and of a queue of its own."""
+DRAWN = [one for one in OBSTACLES if one != "HostPortTaken"]
+"""That one needs a further pod on every node, also on those that come later."""
 
 
 def with_obstacle(plan: Plan, seed: int, chance: float = 0.3) -> Plan:
@@ -20,7 +22,7 @@ def with_obstacle(plan: Plan, seed: int, chance: float = 0.3) -> Plan:
     queue, gpus = dice.choice([BLOCKED, dice.choice(leaves_of(plan.queues))]), max(one.gpus for one in plan.nodes)
     # It is tried every few minutes, so it does not come before the month for which a pod `old` runs alone.
     at = next((index for index, one in enumerate(plan.steps) if one.target != "old"), 0)
-    step = Step(plan.steps[at].time, BLOCK, queue, gpus or 1, (("reason", dice.choice([*OBSTACLES])),))
+    step = Step(plan.steps[at].time, BLOCK, queue, gpus or 1, (("reason", dice.choice(DRAWN)),))
     return plan._replace(steps=(*plan.steps[:at], step, *plan.steps[at:]))
 
 

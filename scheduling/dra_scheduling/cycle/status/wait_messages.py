@@ -120,6 +120,7 @@ def message_maker(cluster: Cluster, other_shard: OtherShardOf = no_other_shard) 
             in_other_shard(cluster, one.pod, other_shard),
             _awaited_until(cluster, one),
             hints[owner],
+            (absent := cluster.blocked.absence(one.pod)) and absent.message,
         )
         if key not in known:
             known[key] = wait_message(cluster, one, other_shard, counted)
@@ -202,7 +203,11 @@ def _clauses(cluster: Cluster, outcome: Refused, counted: KnownRoom | None) -> I
     own = outcome.reasons[: len(outcome.reasons) - sum(one.reasons for one in outcome.remarks)]
     unserved = _unserved(cluster, outcome.pod, own)
     holds = [one for one in parts[RemarkKind.HELD] if _may_keep_out(one, own)]
-    if size := _too_large(cluster, outcome.pod, own, holds, counted):
+    if absent := cluster.blocked.absence(outcome.pod):
+        # A full node would give its lack of room as the reason.
+        yield Clause(_in_part(absent.message, Keep.ESSENTIAL))
+        holds, parts[RemarkKind.VICTIMS] = [], []
+    elif size := _too_large(cluster, outcome.pod, own, holds, counted):
         yield from _of_size(cluster, outcome, size, own)
         holds, parts[RemarkKind.VICTIMS] = [], []
     else:
