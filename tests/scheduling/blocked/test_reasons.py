@@ -15,6 +15,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.blocked.absences import Absences
 from dra_scheduling.blocked.reasons import ABSENCES, REASONS, BlockedNodes, BlockedShare, Stale
 from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES
+from dra_scheduling.cycle.status.jobs_within_quota import jobs_within_quota
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
@@ -148,6 +149,15 @@ def test_a_pod_that_has_been_blocked_for_a_day_keeps_nobody_from_reclaiming(reas
     site.add(pod("new", queue="b"))
 
     assert (len(site.victims), set(site.requests)) == (1, {"new"})
+
+
+@each_reason
+def test_only_a_pause_or_an_absence_makes_a_blocked_job_wait_within_quota(reason):
+    site = Site(quota=4)
+
+    site.block(reason, pod("p"))
+
+    assert bool(jobs_within_quota(site.scheduler.cluster)) == (reason in {"QueuePaused", *ABSENCES})
 
 
 @each_reason

@@ -1,7 +1,7 @@
 """The waiting jobs that their queue's quota covers. Pods are read only for queues that ask for unused quota.
 
-Only a written quota that is a number promises anything. A job that waits for its own gates, claims or members does not
-count.
+Only a written quota that is a number promises anything. A job does not count while the checks of blocked pods hold it
+back by anything but a pause: its gates, claims, volume claims, group or members, say.
 """
 
 from collections.abc import Iterator, Sequence
@@ -10,6 +10,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import grouped, plus
+from dra_scheduling.blocked.reasons import QUEUE_PAUSED
 from dra_scheduling.charges.queue_sums import Figure
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import other_members
@@ -66,8 +67,9 @@ def within_quota(cluster: Cluster, pod: Pod) -> JobWithinQuota | None:
     job, charges = cluster.jobs.job_of(pod), cluster.charges
     if job.charged_queue not in cluster.queues.objects or cluster.queues.refusal(job.queue):
         return None
-    pods: Sequence[Pod] = (pod, *other_members(cluster, pod))
-    if cluster.pauses.refusal(pod) and not pod.spec.scheduling_gates:
+    if not (pods := _ready(cluster, (pod, *other_members(cluster, pod)))):
+        return None
+    if cluster.pauses.refusal(pod := pods[0]):
         count = job.root.lacking(cluster.jobs.tally(job).counts) if pods[1:] else 1
         needed, demand = pods[:count], charges.paused_demand(pods[:count])
     elif preemptor := waiting_preemptor(cluster, pods):
@@ -91,6 +93,18 @@ def workload_name(cluster: Cluster, pod: Pod) -> str:
     """Return the pod's job by the name that its user knows."""
     jobs, member = cluster.jobs, cluster.jobs.membership(pod)
     return str(jobs.name_of(member.job if member else jobs.job_of(pod).key))
+
+
+def _ready(cluster: Cluster, pods: Sequence[Pod]) -> Sequence[Pod]:
+    """Return those of a job's pods that at most a pause blocks; none if its gang has too few of them."""
+    checks = cluster.blocked.checks
+
+    def is_blocked(pod: Pod, job: Job | None) -> bool:
+        return not is_stand_in(pod) and any(one.reason != QUEUE_PAUSED for one in checks.of_pod(pod, job))
+
+    job = cluster.jobs.group_of(pods[0])
+    ready = [one for one in pods if not is_blocked(one, job)]
+    return () if ready and job and job.is_gang and checks.of_gang(ready[0], job, is_blocked) else ready
 
 
 def _numbered(cluster: Cluster, leaf: str) -> set[str]:
