@@ -7,6 +7,7 @@ from dra_histories.mixed_plans import plan_of
 from dra_histories.plans import Plan, Step, Wish
 from dra_scheduling.blocked.blocked_pods import BlockedPods
 from dra_scheduling.blocked.reasons import REASONS
+from dra_scheduling.charges.waiting_requests import WaitingRequests
 
 
 def contested(reason: str) -> Plan:
@@ -43,3 +44,13 @@ def test_an_index_that_misses_a_pod_is_found(monkeypatch):
     monkeypatch.setattr(BlockedPods, "follow", lambda _: None)
 
     assert broken("ClaimMissing") == [CRASH]
+
+
+def test_a_gang_that_needs_all_nodes_and_a_new_one_claims_its_share(monkeypatch):
+    """Without it, a stream of a queue that has no quota stays within its own share, and passes the reservation."""
+    plan, can_start = plan_of(1175438), vars(WaitingRequests)["_can_start"]
+    assert judged(plan)[1] == []
+
+    monkeypatch.setattr(WaitingRequests, "_can_start", lambda *args, **_: can_start(*args, grows=False))
+
+    assert {one.invariant for one in judged(plan)[1]} == {"starve"}

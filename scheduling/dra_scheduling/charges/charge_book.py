@@ -46,6 +46,7 @@ class ChargeBook:
     touched_gpus: set[ObjectKey] | None = None
     """The pods and claims with GPUs whose entries were derived again. `ModelsInUse` sets it, and takes them."""
     without_request: Container[ObjectKey] = ()
+    reserving: Container[JobKey] = ()
     """The pending pods that have no entry, as the index of blocked pods says."""
 
     def __init__(self, reader: EntryReader, journal: Journal, last: Iterable[LastCharge] = ()) -> None:

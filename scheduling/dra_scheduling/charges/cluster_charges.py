@@ -24,7 +24,7 @@ from dra_scheduling.charges.usable_requests import UsableRequests
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.model.claims import ResourceClaimTemplate
-from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.crds.holds import RESERVATION, Hold
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey, PoolKey
@@ -56,6 +56,8 @@ class ClusterCharges:
         self._capacity: Capacity | None = None
         self._requests: UsableRequests | None = None
         self._blocked: BlockedPods | None = None
+        self._reserving: set[JobKey] = set()
+        """The jobs that have reserved nodes, whatever a trial lifts."""
         self._tree_revision = self._class_revision = self._revision = 0
         self._usable: tuple[int, Amounts] = (-1, NO_AMOUNTS)
         self._measured_at, self._measured = -1, tuple[object, ...]()
@@ -575,6 +577,18 @@ class ClusterCharges:
         if (hold := now or before) is not None and hold.pod is not None:
             self.touch_pod(hold.key)
             self.protection.touch_group(JobKey(*hold.beneficiary))
+        if hold and hold.kind == RESERVATION and (holds := self.sources.holds) is not None and not holds.is_in_trial:
+            key = JobKey(*hold.beneficiary)
+            if holds.has_kind_for(hold.beneficiary, RESERVATION) != (key in self._reserving):
+                self._reserving ^= {key}
+                self._touch_gang(key)
+
+    def _touch_gang(self, key: JobKey) -> None:
+        """Have a gang's claim summed up again, if NodePools may add to the nodes that it reserves."""
+        job = self.sources.jobs.get(key) if self.sources.instance_types else None
+        if job is not None and job.is_gang and self._book is not None:
+            self._revision += 1
+            self._book.changed_pods.update(pod.key for pod in self.sources.jobs.members(job))
 
     def _touch_group(self, key: JobKey) -> None:
         self.protection.touch_group(key)
@@ -618,6 +632,7 @@ class ClusterCharges:
             reader = self._new_reader(DeviceMeasure(resources, self.sources.classes))
             book = self._book = ChargeBook(reader, self._journal, last)
             book.is_preemptible, book.watcher = self.protection.is_preemptible, self.protection.touch
+            book.reserving = self._reserving
             if self._blocked is not None:
                 book.without_request = self._blocked.without_request
             self._follow_requests(book)

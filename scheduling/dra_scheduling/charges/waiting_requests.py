@@ -4,6 +4,7 @@ A pod can never start if no node would hold it, its queues never have room for i
 says so. A gang cannot if that is so of its minimum.
 
 Nor can a gang whose minimum exceeds the devices, those of each required topology domain, or its queue's limit.
+One that has reserved nodes and is to get new ones besides does not exceed the devices.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -151,20 +152,21 @@ class WaitingRequests:
         if isinstance(gang := unit[1], JobKey):
             job = self._sources.jobs.get(gang)
             level = job.root.constraint.required_topology_level if job else ""
-            is_doubtful = not self._can_start(members, 0, level)
+            grows = gang in self._book.reserving and bool(self._sources.instance_types)
+            is_doubtful = not self._can_start(members, 0, level, grows=grows)
             self._note_doubt(unit, is_doubtful=is_doubtful)
             if is_doubtful and job is not None:
                 # The members include the stand-ins of those that are created later.
                 whole = self._sources.jobs.whole(job)
                 surplus = sum(members.values()) - whole.root.lacking(self._sources.jobs.counts(job))
-                can_start = self._can_start(members, max(surplus, 0), level)
+                can_start = self._can_start(members, max(surplus, 0), level, grows=grows)
         found: dict[_Line, int] = {}
         for user, count in members.items():
             for line, need in self._lines_of(user):
                 add_count(found, line if can_start else line._replace(cards=0), count * need.amount)
         return found
 
-    def _can_start(self, members: Mapping[CardUser, int], surplus: int, level: str) -> bool:
+    def _can_start(self, members: Mapping[CardUser, int], surplus: int, level: str, *, grows: bool) -> bool:
         """Whether the cards of one domain and the queues could hold a gang without so many of its members."""
         sizes: dict[str, list[tuple[int, int]]] = {}
         cards: dict[str, Cards] = {}
@@ -181,7 +183,7 @@ class WaitingRequests:
                 least += size * max(count - left_out, 0)
                 left_out = max(left_out - count, 0)
             usable = cards[resource] & self._index.of(resource)
-            room = self._index.most_in_domain(usable, level) * ONE_DEVICE or INFINITE
+            room = INFINITE if grows else self._index.most_in_domain(usable, level) * ONE_DEVICE or INFINITE
             if least >= INFINITE or least > min(room, next(iter(members)).bound(self._tree, resource)):
                 return False
         return True
