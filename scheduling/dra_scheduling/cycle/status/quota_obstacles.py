@@ -3,8 +3,7 @@
 One kind of obstacle after the other is taken away by trial, those that pass by themselves first. The cause is the one
 after which there is room, free or by victims. So it is really in the way, although earlier ones may be too.
 
-A job does not count as waiting within quota while it waits for its own gates, claims or members, or if all the quotas
-that it needs are unlimited or only the remainder.
+`jobs_within_quota.py` says which jobs count.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -217,7 +216,7 @@ class _Trial:
             return found
         tainted = () if excess else self._free_behind_taints()
         too_dear = "" if excess else self._too_dear_move()
-        if (refusal := (emptied := self._when_empty()).refusal) is not None and not self._exceeds_cluster():
+        if (refusal := (emptied := self._when_empty()).refusal) is not None:
             if not isinstance(refusal, OutOfBudget):
                 return _Obstacle(QuotaWaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
             self._is_cut = True
@@ -485,10 +484,6 @@ class _Trial:
     def _capacity(self, resource: str) -> int:
         charges = self._cluster.charges
         return charges.total().get(resource, 0) + charges.charged(OTHER_SCHEDULERS).get(resource, 0)
-
-    def _exceeds_cluster(self) -> bool:
-        """Whether the job alone needs more than the cluster has, although that has some."""
-        return any(0 < self._capacity(name) < amount for name, amount in self._demand.items())
 
     def _excess(self) -> _Obstacle | None:
         """Return the quotas that promise too much, if what queues hold within theirs leaves no room for the job."""

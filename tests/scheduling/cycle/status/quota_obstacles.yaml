@@ -17,9 +17,14 @@
   mended: {pods: {x: {cpu: 28}}}
 - name: a gang that is larger than the cluster
   world: {quotas: {b: 16}, groups: {job: {min: 3, queue: b}}, pods: {job: {group: job, count: 3}}}
-  cause: QuotasExceedCluster
-  detail: add up to 20, but the cluster has 8
+  cause: NoSuitableNode
+  detail: it would not fit on empty nodes
   mended: {nodes: {m: {gpus: 4}}}
+- name: a pod that asks for more CPUs than the cluster has
+  world: {pods: {job: {cpu: 320}}}
+  cause: NoSuitableNode
+  detail: Insufficient cpu
+  mended: {pods: {job: {cpu: 32}}}
 - name: a parent that cannot reclaim for a second child
   world:
     nodes: {n: {gpus: 12}}
