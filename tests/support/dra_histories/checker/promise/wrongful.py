@@ -1,7 +1,8 @@
 """Finds the evictions of one moment that break the promise, in the cluster as it was before them."""
 
-from collections.abc import Callable, Collection, Container, Iterator
+from collections.abc import Callable, Collection, Container, Iterator, Sequence
 from functools import cached_property
+from itertools import product
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask
@@ -219,11 +220,21 @@ class Decision:
 
     def _instead(self, spared: Callable[[Member], bool]) -> Pods | None:
         """Return borrowed pods that would make room and leave every queue its quota."""
+        found = self._beside([], spared)
+        # The places of other jobs are fixed, but on nodes that the history does not tell yet.
+        ways = product(self._books.nodes, repeat=len(self._for_others)) if found is not None else ()
+        return found if all(self._beside(nodes, spared) is not None for nodes in ways if nodes) else None
+
+    def _beside(self, nodes: Sequence[str], spared: Callable[[Member], bool]) -> Pods | None:
+        """Return such pods if the places of other jobs are on these nodes, or without nodes wherever they suit."""
         books, quotas = self._books, self._wrongs.quotas
         room = room_behind_earlier_jobs(books, quotas, self._ask, self._own, self._others)
-        if room:
-            room.ask = self._ask._replace(sizes=[*self._ask.sizes, *self._for_others])
-        return room and Borrowed(books, quotas, self._wrongs.grants, room, keep_quotas=True, spared=spared).victims()
+        if not room:
+            return None
+        for node, size in zip(nodes, self._for_others, strict=False):
+            room.keep(node, size)
+        room.ask = self._ask._replace(sizes=[*self._ask.sizes, *self._for_others[len(nodes) :]])
+        return Borrowed(books, quotas, self._wrongs.grants, room, keep_quotas=True, spared=spared).victims()
 
     def _would_pass_on(self, pod: Member, fallen: list[Member]) -> bool:
         """Whether the pod's replacement could take the place of one that has gone, by their queue's own priorities."""
