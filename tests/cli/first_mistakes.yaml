@@ -75,11 +75,11 @@ full racks are not said to lack their label:
 a job without a PodGroup goes by its owner:
   run: explain pod j-0 -f
   says: 'pending, in Job default/j'
-a proof without any domain:
+a topology level that no node has:
   run: simulate
   pods: {low: {runs: a, gpus: 1, queue: team, priority: -1}}
   job: {metadata: {annotations: {kai.scheduler/topology-required-placement: row}}}
-  says: 'victim gone: there is no eligible node'
+  says: no node that suits the pod has the topology label row
 a workload of KAI, simulated: &kai
   run: simulate
   job: {<<: *elastic, spec: {template: {spec: {schedulerName: kai-scheduler}}}}
