@@ -53,6 +53,8 @@ CLOUD_REST_SECONDS = 1500.0
 LONGEST_UNREST = 3 * 3600.0
 MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 """A loop of evictions, or a scheduler that never sleeps, ends the history early."""
+SLEEP_SECONDS = 300.0
+"""A pod that waits is looked at so often, for all the weeks that a history may last."""
 
 
 def play(plan: Plan, watch: Callable[[World], None] = lambda _: None) -> ev.History:
@@ -77,13 +79,13 @@ def play(plan: Plan, watch: Callable[[World], None] = lambda _: None) -> ev.Hist
     last, history, idle = max((one.time for one in plan.steps), default=0), world.history, 0
     rest = plan.rest_seconds or (CLOUD_REST_SECONDS if plan.cloud else REST_SECONDS)
     while len(history) < MOST_EVENTS and idle < MOST_IDLE_TURNS and history[-1][0] < last + LONGEST_UNREST:
-        end, known = max(last, history[-1][0]) + rest, len(history)
+        end, known, before = max(last, history[-1][0]) + rest, len(history), world.now
         watch(world)
         if not (idle or world.down_until):
             world.stage.check_blocked()
         if not world.advance(end):
             return [*history, (end, ev.Stopped(reserved=world.stage.reserved()))]
-        idle = idle + 1 if known == len(history) else 0
+        idle = max(idle + (world.now - before < SLEEP_SECONDS), 1) if known == len(history) else 0
     return [*history, (world.now, ev.Stopped(is_at_rest=False))]
 
 
