@@ -18,6 +18,7 @@ from dra_soak.checker.eviction_rights import EvictionRights
 from dra_soak.checker.loose_ends import idle_jobs, loose_ends
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.checker.trouble import Trouble
+from dra_soak.checker.volumes import has_needed_attachment
 from dra_soak.cluster_objects import node_pool
 from dra_soak.stored import Stored
 from dra_soak.virtual_loop import EPOCH, VirtualLoop
@@ -327,3 +328,19 @@ def test_a_shard_s_days_are_compared_with_its_own_total(of_default: int, of_east
     store("DeviceUsage", "shard-east", 60, 120)
 
     assert site.broken == broken
+
+
+@pytest.mark.parametrize(
+    ("limit", "held", "wanted", "is_needed"),
+    [(1, "a", "b", True), (2, "a", "b", False), (1, "a", "a", False), (1, "a", "", False), (1, "", "bc", False)],
+)
+def test_a_victim_is_in_the_way_by_a_volume_only_at_the_attach_limit(limit, held, wanted, is_needed) -> None:
+    stored = Stored(MemoryServer(lambda: EPOCH), lambda: EPOCH)
+    driver = {"name": "disk.example.com", "nodeID": "node", "allocatable": {"count": limit}}
+    stored.create(manifest("storage.k8s.io/v1", "CSINode", "node", spec={"drivers": [driver]}))
+    for name, claims, place in (("victim", held, {"nodeName": "node"}), ("job", wanted, {})):
+        volumes = [{"name": one, "persistentVolumeClaim": {"claimName": one}} for one in claims]
+        spec = {"containers": [{"name": "main", "image": "x"}], "volumes": volumes, **place}
+        stored.create(manifest("v1", "Pod", name, {"namespace": "default"}, spec=spec))
+
+    assert has_needed_attachment(stored, "victim", "job") == is_needed

@@ -1,7 +1,7 @@
 """Judges the evictions of one moment, against the cluster as it was before them."""
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from math import inf
 
 from dra_histories.checker import events as ev
@@ -21,11 +21,21 @@ ROUNDING = 1.0
 """Objects have their times in whole seconds."""
 
 
+InWay = Callable[[str, str], bool]
+"""Whether the first pod has something that the second lacks, and that the books do not know."""
+
+
+def never_in_way(_victim: str, _preemptor: str) -> bool:
+    return False
+
+
 class Evictions:
     """`disturbed_at` is the last time that something came from outside, or was evicted."""
 
-    def __init__(self, books: Books, evicted: list[ev.Evicted], disturbed_at: float) -> None:
-        self._books, self._disturbed_at = books, disturbed_at
+    def __init__(
+        self, books: Books, evicted: list[ev.Evicted], disturbed_at: float, is_in_way: InWay = never_in_way
+    ) -> None:
+        self._books, self._disturbed_at, self._is_in_way = books, disturbed_at, is_in_way
         self._victims = {books.pods[one.pod]: one for one in evicted if one.reason not in {ev.FAULTY, ev.COLLISION}}
         self._giving_way = [one.pod for one in evicted if one.reason == ev.COLLISION]
         self._faulty = [books.pods[one.pod] for one in evicted if one.reason == ev.FAULTY]
@@ -141,7 +151,7 @@ class Evictions:
         if books.has_only_cpus(job):
             yield "right", f"for {preemptor.made.pod}, which asks for no GPUs"
         if books.has_only_cpus(victim):
-            if not job.cpus:
+            if not job.cpus and not self._is_in_way(pod.made.pod, preemptor.made.pod):
                 yield "right", f"for {preemptor.made.pod}, which lacks no CPUs"
         else:
             accounts = books.accounts_of([one for one in pod.gang.running if one in self._victims])

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Member, has
-from dra_histories.checker.rights import Evictions
+from dra_histories.checker.rights import Evictions, InWay, never_in_way
 from dra_soak.checker.trouble import Trouble, moments
 from dra_soak.plans import LONGEST_SKEW
 
@@ -27,8 +27,8 @@ class Promise(NamedTuple):
 
 
 class EvictionRights:
-    def __init__(self, history: ev.History, books: Books, trouble: Trouble) -> None:
-        self._history, self._books, self._trouble = history, books, trouble
+    def __init__(self, history: ev.History, books: Books, trouble: Trouble, is_in_way: InWay = never_in_way) -> None:
+        self._history, self._books, self._trouble, self._is_in_way = history, books, trouble, is_in_way
         self._promises: dict[tuple[str, int], Promise] = {}
         self._ended: dict[tuple[str, int], float] = {}
 
@@ -71,8 +71,10 @@ class EvictionRights:
                     if name in books.pods and books.pods[name].runs and one.preemptor in books.known
                 ]
                 if any(one.pod == pod.made.pod for one in evicted):
-                    fault = _fault(books, evicted, pod.made.pod)
-                    if not fault or any(_had_right(books, evicted, pod.made.pod, one) for one in earlier):
+                    fault = _fault(books, evicted, pod.made.pod, self._is_in_way)
+                    if not fault or any(
+                        _had_right(books, evicted, pod.made.pod, one, self._is_in_way) for one in earlier
+                    ):
                         return ""
                     first = first or fault
         return first or f"{pod.made.pod} is evicted for {promise.preemptor}, though it never ran beside that pod"
@@ -110,7 +112,7 @@ def _unpromised(made: ev.Created) -> Iterator[ev.Evicted]:
     )
 
 
-def _fault(books: Books, evicted: list[ev.Evicted], name: str) -> str:
+def _fault(books: Books, evicted: list[ev.Evicted], name: str, is_in_way: InWay = never_in_way) -> str:
     """Return why this one of the victims may not be evicted. Budgets are the API server's matter."""
     now = books.now
     books.now += 2 * LONGEST_SKEW
@@ -118,7 +120,7 @@ def _fault(books: Books, evicted: list[ev.Evicted], name: str) -> str:
         return next(
             (
                 text
-                for _, text in Evictions(books, evicted, now).faults()
+                for _, text in Evictions(books, evicted, now, is_in_way).faults()
                 if text.startswith((f"{name} is", f"{name} gives"))
             ),
             "",
@@ -127,13 +129,13 @@ def _fault(books: Books, evicted: list[ev.Evicted], name: str) -> str:
         books.now = now
 
 
-def _had_right(books: Books, evicted: list[ev.Evicted], name: str, needs: ev.Needs) -> bool:
+def _had_right(books: Books, evicted: list[ev.Evicted], name: str, needs: ev.Needs, is_in_way: InWay) -> bool:
     """Whether this one of the victims may be evicted as the surplus of this minimum."""
     gang, victims = books.pods[name].gang, {one.pod for one in evicted}
     if not has([one for one in gang.running if one.made.pod not in victims], needs.minimum):
         return False
     actual, gang.needs = gang.needs, gang.needs._replace(minimum=needs.minimum)
     try:
-        return not _fault(books, evicted, name)
+        return not _fault(books, evicted, name, is_in_way)
     finally:
         gang.needs = actual

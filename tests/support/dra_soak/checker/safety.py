@@ -3,6 +3,7 @@
 import json
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
+from functools import partial
 from http import HTTPStatus
 from math import ceil
 
@@ -15,6 +16,7 @@ from dra_histories.plans import RIVAL
 from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
 from dra_soak.checker.shared_nodes import SharedNodes
 from dra_soak.checker.trouble import Trouble, moments
+from dra_soak.checker.volumes import has_needed_attachment
 from dra_soak.kubelet import claim_names
 from dra_soak.stored import Stored, devices_of, is_binding, is_launched, live_machines, machine_limit
 
@@ -28,7 +30,7 @@ class Safety:
         self._world, self._trouble, self._broken, self._counts = world, trouble, broken, counts
         self._stored: Stored = world.stored
         self._books: Books = world.books
-        self._rights = EvictionRights(world.history, world.books, trouble)
+        self._rights = EvictionRights(world.history, world.books, trouble, partial(has_needed_attachment, world.stored))
         self.shared = SharedNodes(world, counts)
         self._plugin_gpus: dict[str, int] = {}
         self._to_undo: dict[str, set[str]] = {}

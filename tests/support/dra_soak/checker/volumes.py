@@ -35,8 +35,7 @@ class VolumeJudge:
                 yield "volume", f"{name} is bound to {node}, which does not reach {volume['metadata']['name']}"
             if _is_exclusive(claim) and len(users := _users(stored, key)) > 1:
                 yield "volume", f"the claim {key[1]} is in use by {' and '.join(users)}"
-        drivers = (stored.get("CSINode", "", node) or {}).get("spec", {}).get("drivers", ())
-        if len(_attached(stored, node)) > min((one["allocatable"]["count"] for one in drivers), default=inf):
+        if len(_attached(stored, node)) > _attach_limit(stored, node):
             yield "volume", f"{name} takes {node} over its attach limit"
 
     def _volume(self, old: dict | None, new: dict | None) -> Faults:
@@ -47,6 +46,16 @@ class VolumeJudge:
             yield "volume", f"{name} is given to {after['name']}, though {before['name']} has it"
         elif not after and old["status"]["phase"] == "Bound":
             yield "volume", f"{name} is bound, and is taken from {before['name']}"
+
+
+def has_needed_attachment(stored: Stored, victim: str, preemptor: str) -> bool:
+    """Whether the victim has a volume of its own on a node whose attach limit keeps the preemptor out."""
+    leaving, coming = (stored.get("Pod", NAMESPACE, name) for name in (victim, preemptor))
+    if leaving is None or coming is None:
+        return False
+    node, wanted = leaving["spec"]["nodeName"], {*volume_claim_keys(coming)}
+    is_full = len(_attached(stored, node) | wanted) > _attach_limit(stored, node)
+    return is_full and bool({*volume_claim_keys(leaving)} - wanted)
 
 
 def can_mount(stored: Stored, storage: StoragePlan | None, gang: Gang, count: int, free: dict[str, int]) -> bool:
@@ -114,6 +123,11 @@ def _is_exclusive(claim: dict) -> bool:
 
 def _users(stored: Stored, key: Key) -> list[str]:
     return [one["metadata"]["name"] for one in stored.running_pods() if key in volume_claim_keys(one)]
+
+
+def _attach_limit(stored: Stored, node: str) -> float:
+    drivers = (stored.get("CSINode", "", node) or {}).get("spec", {}).get("drivers", ())
+    return min((one["allocatable"]["count"] for one in drivers), default=inf)
 
 
 def _attached(stored: Stored, node: str) -> set[Key]:
