@@ -8,6 +8,9 @@ from collections.abc import Iterable
 
 from dra_scheduling.model.base import Value
 
+UNSEEN_SECONDS = 1_800.0
+"""A wait counts for so long after the search that saw idle devices. A job behind an equal one searches no more."""
+
 
 class IdleWait(Value, frozen=True):
     """The `seconds` that are counted, and `since` when the count goes on; None while it is stopped."""
@@ -17,7 +20,7 @@ class IdleWait(Value, frozen=True):
 
     def at(self, now: float) -> float:
         """Return the whole wait."""
-        return self.seconds + (0.0 if self.since is None else max(now - self.since, 0.0))
+        return self.seconds + (0.0 if self.since is None else min(max(now - self.since, 0.0), UNSEEN_SECONDS))
 
 
 NO_IDLE_WAIT = IdleWait()
@@ -34,10 +37,9 @@ class IdleWaits:
         return min((self.state.get(uid, NO_IDLE_WAIT).at(now) for uid in uids), default=0.0)
 
     def start(self, uids: Iterable[str], now: float) -> None:
-        """Count the time from now on, unless it is counted already."""
+        """Go on counting from now."""
         for uid in uids:
-            if (wait := self.state.get(uid, NO_IDLE_WAIT)).since is None:
-                self.state[uid] = IdleWait(wait.seconds, now)
+            self.state[uid] = IdleWait(self.state.get(uid, NO_IDLE_WAIT).at(now), now)
 
     def stop(self, uids: Iterable[str], now: float) -> None:
         """Keep the time until now, and count no more."""

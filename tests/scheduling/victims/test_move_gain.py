@@ -12,6 +12,7 @@ from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.idle_waits import UNSEEN_SECONDS, IdleWait
 from dra_scheduling.victims.actions import find_victims
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import waiting_preemptor
@@ -44,7 +45,8 @@ def search(world: RestartedWorld, seconds: float):
 
 def waits(world: RestartedWorld, seconds: float) -> RestartedWorld:
     world.run()
-    world.run(seconds)
+    for done in range(0, int(seconds), int(UNSEEN_SECONDS)):
+        world.run(min(seconds - done, UNSEEN_SECONDS))
     return world
 
 
@@ -68,6 +70,34 @@ def test_the_pod_moves_in_the_second_in_which_the_gain_suffices(restart: str) ->
     assert not world.victims
     world.step(1)
     assert world.victims == ["l"]
+
+
+def test_equal_jobs_that_do_not_search_do_not_count_a_day_in_a_full_cluster() -> None:
+    world = waits(fragmented(**dict.fromkeys("hijk", created(NOW))), 600)
+    others = {name: {"gpus": 4, "queue": "q", "priority": 1000} for name in "xy"}
+    world.put(*objects({"quotas": {"q": 12}, "pods": others}))
+    waits(world, 2)
+    for name in others:
+        world.carry_out(world.requests[name])
+    world.step(DAY)
+
+    for name in "hi":
+        world.drop(Pod, name)
+    world.ends(*others)
+
+    assert not waits(world, 4 * HOUR).victims
+
+
+def test_the_time_without_a_peer_does_not_count() -> None:
+    term = {"labelSelector": {"matchLabels": {"app": "db"}}, "topologyKey": "kubernetes.io/hostname"}
+    affinity = {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    world = waits(fragmented(h=created(NOW, spec={"affinity": affinity})), 5)
+    world.step(DAY)
+
+    world.put(*objects({"pods": {"db": {"runs": "b", "queue": "q", "labels": {"app": "db"}}}}))
+
+    assert not waits(world, 4 * HOUR).victims
+    assert waits(world, 5 * HOUR).victims == ["l"]
 
 
 def test_a_restart_counts_the_wait_anew() -> None:
@@ -133,13 +163,13 @@ def test_a_gang_has_waited_only_since_it_is_complete() -> None:
     pods = {"h0": created(NOW - DAY, gpus=1, group="g"), "h1": created(NOW, gpus=7, group="g")}
     world = fragmented(**pods)
     world.put(*objects({"groups": {"g": {"min": 2, "queue": "p"}}}))
-    world.scheduler.cluster.idle_waits.start([world.pod("h0").metadata.uid], NOW - DAY)
+    world.scheduler.cluster.idle_waits.state[world.pod("h0").metadata.uid] = IdleWait(DAY)
     assert search(world, 0).retry_at == NOW + WORTH_IT
 
 
 def test_the_wait_before_the_pod_started_is_not_its_fault() -> None:
     world = fragmented(small={"gpus": 6, "started": 60, "grace": HOUR}, h=created(NOW - DAY, gpus=7))
-    world.scheduler.cluster.idle_waits.start([world.pod("h").metadata.uid], NOW - DAY)
+    world.scheduler.cluster.idle_waits.state[world.pod("h").metadata.uid] = IdleWait(DAY)
     assert not search(world, 0).victims
     assert search(world, 6 * HOUR).victims
 
@@ -151,8 +181,7 @@ def test_the_wait_before_the_pod_started_is_not_its_fault() -> None:
 )
 def test_no_wait_gains_more_than_run_times_allow(small: Json, job: Json) -> None:
     world = fragmented(small=small, h=created(NOW, **job))
-    world.run()
-    result = search(world, WORTH_IT)
+    result = search(waits(world, WORTH_IT), WORTH_IT)
     assert (result.victims, result.retry_at) == (None, float("inf"))
 
 
@@ -174,8 +203,10 @@ def moved_once(restart: str = "never") -> RestartedWorld:
 def victims_of_next_job(world: RestartedWorld) -> list[str]:
     world.put(*objects({"pods": {"next": created(NOW)}}))
     world.step()
-    waits(world, 3 * DAY)
-    return world.victims[1:]
+    for _ in range(3 * 24):
+        if waits(world, HOUR).victims[1:]:
+            break
+    return sorted(set(world.victims[1:]))
 
 
 @restarted

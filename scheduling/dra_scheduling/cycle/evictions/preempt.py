@@ -269,7 +269,7 @@ class Preemption(LoopPart):
         """Count the job's wait while moves are searched in vain. They are searched only if enough is free in all."""
         waits, topics = self._cluster.idle_waits, [part.topic for part in result.parts]
         uids = (pod.metadata.uid for pod in preemptor.pods)
-        if Topic.MOVES in topics:
+        if Topic.MOVES in topics and not self._cluster.blocked.lacks_share(preemptor.pods[0]):
             waits.start(uids, now)
         elif Topic.REPORTED_VICTIMS not in topics:
             waits.stop(uids, now)
