@@ -173,8 +173,6 @@ class Absences:
                 now = self._daemon_on(key) or None
                 nodes.update(filter(None, (exchange(daemons, key, now), now)))
         found = {key for name in nodes for key in self.nodes.follow(name, self.nodes.unmet)}
-        if self._unbound is not None and not self.peers.known:
-            self._unbound = None
         for key in pods if self._unbound is not None else ():
             self._index(key)
         for key in pods if self.peers.known else ():
