@@ -172,9 +172,10 @@ class SchedulerRole:
         self._group_sampler = GroupSampler(loop.cluster, deliver_groups, positions, settings.own_shard, note)
         self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.report))
         self._gang_jobs = GangJobSampler(loop.cluster, partial(self._call, recorder.report))
+        self._thread_clock = steady_wall_clock()
         self._thread = SchedulingThread(
             loop,
-            clock=steady_wall_clock(),
+            clock=self._thread_clock,
             calls=Calls(
                 ask_caught_up=self._ask_caught_up,
                 deliver=self._deliver,
@@ -366,7 +367,11 @@ class SchedulerRole:
 
     def _ask_caught_up(self) -> None:
         # Only a leader asks, and it has taken in the lists before the lead. Under load its inbox may never be empty.
-        self._has_lists = self._is_loaded = True
+        was_loaded, self._has_lists, self._is_loaded = self._is_loaded, True, True
+        if not was_loaded:
+            # The sample of the takeover was not delivered, and the first decision comes before the next.
+            self._usage_sampler.make_due()
+            self._usage_sampler.run(self._thread_clock())
         self._call(self._catch_up_wanted.set)
 
     def _sample(self, now: float) -> float:
