@@ -182,8 +182,9 @@ class Books:
             case ev.QueueSet():
                 self._set_queue(event)
             case ev.NodeSet():
+                if event.tainted != self.nodes.get(event.name, event._replace(tainted=())).tainted:
+                    self.tainted_at[event.name] = self.now
                 self.nodes[event.name] = event
-                self.tainted_at |= {event.name: self.now} if event.tainted else {}
                 self.lost_at |= {} if event.gpus else {event.name: self.now}
                 if event.is_cordoned or event.tainted or not event.gpus:
                     self._shrink(event.name)

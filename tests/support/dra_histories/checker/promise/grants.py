@@ -105,6 +105,8 @@ class Grants:
         # A replica that is coming may get quota, or borrow.
         fixed = [one for one in coming if self.is_fixed(one.gang.workload)]
         rooms = dict.fromkeys(room - quotas.used(pool, one) for one in (coming, fixed))
+        # So may one whose places are held.
+        rooms[room + quotas.held(pool) - quotas.used(pool, fixed)] = None
         # Members that were bound under a raised minimum may have been granted it.
         rooms |= dict.fromkeys(one - self._raised_by(quotas, pool) for one in rooms)
         claims = self._claims(quotas).get(pool, [])

@@ -222,8 +222,9 @@ class Decision:
         """Return borrowed pods that would make room and leave every queue its quota."""
         found = self._beside([], spared)
         # The places of other jobs are fixed, but on nodes that the history does not tell yet.
-        ways = product(self._books.nodes, repeat=len(self._for_others)) if found is not None else ()
-        return found if all(self._beside(nodes, spared) is not None for nodes in ways if nodes) else None
+        nodes = [one for one in self._books.nodes.values() if not one.is_cordoned] if found is not None else ()
+        ways = product(*([one.name for one in nodes if one.gpus >= size] for size in self._for_others))
+        return found if all(self._beside(way, spared) is not None for way in ways if way) else None
 
     def _beside(self, nodes: Sequence[str], spared: Callable[[Member], bool]) -> Pods | None:
         """Return such pods if the places of other jobs are on these nodes, or without nodes wherever they suit."""
