@@ -81,9 +81,10 @@ def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[s
         admitted = (
             Member(one.made, one.gang, one.nomination[1]) for one in books.promised if one.gang.workload.is_kueues
         )
-        # Nobody gets the GPUs that a pod leaves on a cordoned node.
+        # Nobody gets the GPUs that a pod leaves on a cordoned node, or that are tainted.
         cordoned = {one for one in nodes if books.nodes[one].is_cordoned}
-        present = (one for one in books.pods.values() if not (one.is_leaving and one.node in cordoned))
+        gone = [one for one in books.pods.values() if one.is_leaving and (one.node in cordoned or books.is_faulty(one))]
+        present = (one for one in books.pods.values() if one not in gone)
         share = fair_shares(books, [*present, *wishes, *admitted], nodes, account)[loser.name]
         if books.charged(loser, account) + books.held_for_later(loser) + books.held_for_lost(loser) <= floor(share):
             yield "fair", f"{pod.made.pod} goes for {by.made.pod}, though queue {loser.name} is within its fair share"
