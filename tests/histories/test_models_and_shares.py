@@ -81,6 +81,17 @@ CASES = {
         plan([H100._replace(gpus=8), T4], [with_h100(one, limit=1) for one in (A, B)], *ANY_MODEL),
         {"first": 3, "second": 3},
     ),
+    "a team at such a limit has all of a third model": (
+        plan(
+            [H100, T4, H100._replace(name="n2", gpus=2, model="a100")],
+            [with_h100(A, limit=2), B._replace(weight=2)],
+            FIRST,
+            FIRST._replace(name="early", size=2, model="a100"),
+            FIRST._replace(name="other", queue="b", size=6, model="t4"),
+            SECOND._replace(gpus=1, model="a100"),
+        ),
+        {"first": 2, "early": 1, "other": 4, "second": 1},
+    ),
     "a borrower that takes any model is lent a reserved one": (
         plan(
             [H100, T4],

@@ -48,8 +48,11 @@ def cuts_for(
         asked = plus(requests, cuts.by_queue, -1)
         shares = divide(total, asked)
         overbooked = [one for one in by_size if _booked(cuts.left_on(one), asked, shares) > one.size]
+        relieved: list[int] = []
         for one in overbooked:
-            cuts.take(one, excess_on(one, cuts.left_on(one)))
+            # A cut within these cards changes the shares, so their other parts are looked at again first.
+            if all(cards & ~one.cards for cards in relieved) and cuts.take(one, excess_on(one, cuts.left_on(one))):
+                relieved.append(one.cards)
         if not overbooked:
             break
     moving: dict[str, int] = {}
@@ -77,9 +80,12 @@ class _Cuts:
             {}, ((key[0], max(amount - self._taken.get(key, 0), 0)) for key, amount in one.confined.items())
         )
 
-    def take(self, one: Bottleneck, excess: dict[str, int]) -> None:
+    def take(self, one: Bottleneck, excess: dict[str, int]) -> bool:
+        """Return whether anything was taken."""
+        before = sum(self.by_queue.values())
         for key, amount in sorted(one.confined.items(), key=lambda item: (item[0][1].bit_count(), item[1], item[0])):
             if (part := min(excess.get(key[0], 0), amount - self._taken.get(key, 0))) > 0:
                 excess[key[0]] -= part
                 add_count(self._taken, key, part)
                 add_count(self.by_queue, key[0], part)
+        return sum(self.by_queue.values()) > before
