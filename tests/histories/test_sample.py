@@ -148,6 +148,8 @@ ONCE_FAILED = {
     "reserved nodes do not come and go at the limits of two models": 10000154,
     "nor beside borrowers that the job lacks the quota to reclaim": 10000836,
     "a replica within quota spares a borrowing one of its own service": 13001260,
+    "no new replica gets the quota of a place that is lent to its worker": 12175580,
+    "a share is rounded without the tainted GPU that a pod is leaving": 702360,
 }
 
 

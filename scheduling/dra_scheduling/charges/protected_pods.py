@@ -6,7 +6,8 @@ no trial changes them.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import partial
 from itertools import takewhile
 from operator import eq
@@ -20,7 +21,7 @@ from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.protection import Protection, class_protects, is_infrastructure
-from dra_scheduling.charges.queue_sums import Figure, Stage
+from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, Stage
 from dra_scheduling.charges.replica_quota import Needs, PlacedReplica, ReplicaQuota, ReplicaRank
 from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.members.granted_minimums import exchangeable, granted_and_moved_up, lowered
@@ -129,6 +130,8 @@ class ProtectedPods:
         """While any service is rolled out, it is called with the pods whose charges may have changed, in trials too."""
         self._roles: dict[ServiceKey, dict[ObjectKey, RolloutRole]] = {}
         self._rolled: set[ServiceKey] = set()
+        self._lent: Mapping[str, ChargeEntry] = {}
+        """The charges of the non-preemptible places that are lent for an attempt, by the UID of their pod."""
         self._jobs.rollouts.watchers.append(self._touch_rollout)
 
     def __bool__(self) -> bool:
@@ -278,6 +281,19 @@ class ProtectedPods:
         for watcher in self.watchers if keys else ():
             watcher(keys)
 
+    @contextmanager
+    def keeping(self, book: ChargeBook | None, places: Mapping[str, Hold]) -> Iterator[None]:
+        """Give no replica the quota of these places, by pod UID, which are lent and so not charged within the block."""
+        entries = book.pods if book else {}
+        keys = {uid: one.key for uid, one in places.items() if one.key not in self.in_quota}
+        own = {uid: entries[key].own for uid, key in keys.items() if key in entries}
+        before = self._lent
+        self._lent = {**before, **{uid: one for uid, one in own.items() if not one.payer.is_preemptible}}
+        try:
+            yield
+        finally:
+            self._lent = before
+
     def settle(self, book: ChargeBook | None) -> None:
         """Bring the answers up to date, and the book with them. No statement may be open."""
         if self._rolled and book is not None:
@@ -298,13 +314,13 @@ class ProtectedPods:
             queues = self._tree.attached if self._mark < 0 else book.touched_queues.since(self._mark)[1]
             above = {one for queue in queues for one in self._tree.path(queue)}
             for top in self._quotas.keys() & (tops | above):
-                self._quotas[top].settle(above, partial(self._left, book))
+                self._quotas[top].settle(above, partial(self._left_to_replicas, book))
             book.touched_pods |= released
             if self._has_old(self._flipped - released):
                 # They have taken of the remainder without asking for it.
                 self._publish(book)
                 if quota := self._quotas.get((path := self._tree.path(DEFAULT_QUEUE))[-1]):
-                    quota.settle(set(path), partial(self._left, book))
+                    quota.settle(set(path), partial(self._left_to_replicas, book))
         while self._stale_minimums:
             self._follow_minimum(book, self._stale_minimums.pop())
         self._publish(book)
@@ -645,6 +661,11 @@ class ProtectedPods:
         if whole and pods and job.queue == DEFAULT_QUEUE and not is_old and not any(map(whole.is_partition, pods)):
             needs |= {_WHOLE_GPUS: needs[DEFAULT_QUEUE, GPU]} if (DEFAULT_QUEUE, GPU) in needs else {}
         return needs
+
+    def _left_to_replicas(self, book: ChargeBook, queue: str, name: str) -> int:
+        at, path = self._sources.placements, self._tree.path
+        unused = (one for uid, one in self._lent.items() if not at.plan_of(uid) and queue in path(one.payer.queue))
+        return self._left(book, queue, name) - sum(one.demand.expected.get(name, 0) for one in unused)
 
     def _left(self, book: ChargeBook, queue: str, name: str) -> int:
         if (queue, name) == _WHOLE_GPUS:

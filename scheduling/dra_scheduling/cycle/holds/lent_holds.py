@@ -4,7 +4,7 @@ A pod is lent one place, not all of its group's: it could take a part of two, an
 """
 
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import grouped, grouped_by
@@ -87,12 +87,20 @@ def lent_to(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[Mapping[str, Hold
     # Nothing is tried before the whole minimum exists, and a large gang has many attempts until then.
     is_incomplete = job is not None and job.is_gang and job.root.lacking(cluster.jobs.tally(job).counts) > len(pods)
     lent = NOTHING_LENT if is_incomplete else places_for(cluster, pods)
-    cluster.holds.lift(lent.values())
-    try:
+    if not lent:
         yield lent
-    finally:
-        if lent:
+        return
+    with _keeping_quota(cluster, lent):
+        cluster.holds.lift(lent.values())
+        try:
+            yield lent
+        finally:
             take_back(cluster, list(lent.values()), [pod for pod in pods if pod.metadata.uid in lent])
+
+
+def _keeping_quota(cluster: Cluster, places: Mapping[str, Hold]) -> AbstractContextManager[None]:
+    protection = cluster.charges.protection
+    return protection.keeping(cluster.charges.book(), places) if protection else nullcontext()
 
 
 def passing_reservations(cluster: Cluster, pods: Sequence[Pod], lent: Collection[Hold]) -> AbstractContextManager[None]:
@@ -111,14 +119,16 @@ def lent_by_trial(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[None]:
     """Let the places of these pods, of any jobs, be free within the block; none is used up."""
     by_job = grouped_by(pods if cluster.holds else (), lambda pod: cluster.jobs.job_of(pod).key)
     lent: list[Hold] = []
-    for some in by_job.values():
-        places = list(places_for(cluster, some).values())
-        cluster.holds.lift(places)
-        lent += places
-    try:
-        yield
-    finally:
-        cluster.holds.put(*lent)
+    with ExitStack() as quotas:
+        for some in by_job.values():
+            if places := places_for(cluster, some):
+                quotas.enter_context(_keeping_quota(cluster, places))
+                cluster.holds.lift(places.values())
+                lent += places.values()
+        try:
+            yield
+        finally:
+            cluster.holds.put(*lent)
 
 
 def take_back(cluster: Cluster, lent: Sequence[Hold], pods: Sequence[Pod]) -> bool:
