@@ -150,6 +150,8 @@ ONCE_FAILED = {
     "a replica within quota spares a borrowing one of its own service": 13001260,
     "no new replica gets the quota of a place that is lent to its worker": 12175580,
     "a share is rounded without the tainted GPU that a pod is leaving": 702360,
+    "a Ray head gets its workers in a paused queue": 13175603,
+    "a job evicts no more once the other scheduler has taken its place": 6087804,
 }
 
 

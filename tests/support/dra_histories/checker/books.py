@@ -34,6 +34,8 @@ class Member:
     is_ready: bool = False
     run: tuple[float, float] = (inf, inf)
     """When its gang started, and the maximum run time then."""
+    lost_promise: tuple[float, float] = (-inf, 0)
+    """When the other scheduler last bound a pod on the node that was promised to it, and that pod's GPUs."""
     went_before: set["Gang"] = field(default_factory=set)
     """The gangs that had reserved its node, or room in one of its queues, when it was bound."""
 
@@ -355,6 +357,9 @@ class Books:
         for gang in {one.gang for one in self.pods.values() if not one.node} - {pod.gang}:
             gang.was_overtaken |= gang.workload.queue == pod.gang.workload.queue
         self._note_holders(pod)
+        for one in self.promised if pod.gang.workload.is_rivals else ():
+            if one.nomination[1] == pod.node:
+                one.lost_promise = self.now, pod.made.gpus
         if holder := self.reserving.get(pod.node):
             holder.was_passed |= holder.workload.queue != pod.gang.workload.queue
 

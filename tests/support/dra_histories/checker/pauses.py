@@ -38,7 +38,7 @@ class Pauses:
             self._most_gpus[name] = max(self._most_gpus.get(name, 0), gpus)
 
     def _grows(self, pod: Member, count: int, gpus: float) -> bool:
-        is_needed = pod.made.parent or _lacks_members(pod.gang)
+        is_needed = pod.made.parent or _lacks_members(pod.gang) or _has_driving_head(pod.gang)
         is_larger = count > self._most[pod.made.workload] or gpus > self._most_gpus.get(pod.made.workload, 0)
         return bool(self._books.stop_policy(pod.gang)) and is_larger and not is_needed
 
@@ -49,6 +49,12 @@ class Pauses:
         for pod in (one for one in books.pods.values() if one.runs and not one.gang.workload.budget):
             if books.stop_policy(pod.gang) == ev.DRAIN:
                 yield f"{pod.made.pod} still runs in a drained queue"
+
+
+def _has_driving_head(gang: Gang) -> bool:
+    """Whether a Ray head runs whose workers have a minimum of 0. That makes it a driver, and them its executors."""
+    is_driver = gang.needs.minimum == {"head": 1, "worker": 0} and not gang.workload.is_service
+    return is_driver and any(one.made.part == "head" for one in gang.running)
 
 
 def _lacks_members(gang: Gang) -> bool:

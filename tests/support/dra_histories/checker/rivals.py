@@ -2,8 +2,10 @@
 
 from collections.abc import Callable, Iterator
 
-from dra_histories.checker.books import Books, Member, card, gpus
+from dra_histories.checker.books import Books, Gang, Member, card, gpus
 
+PAUSE_SECONDS = 3600.0
+"""So long a job evicts no more, once the other scheduler has taken its promised place."""
 Excuse = Callable[[Member, Member], str]
 """Why our pod and theirs may collide; nothing if they may not."""
 
@@ -24,6 +26,12 @@ def collisions(books: Books, pod: Member, plugin_gpus: int | None, excuse: Excus
                 yield raced.get(pair, "")
     elif theirs and pod.made.gpus and gpus(on_node) > plugin_gpus:
         yield max((why for (one, _), why in raced.items() if pod in theirs or one is pod), default="")
+
+
+def has_lost_promise(books: Books, gang: Gang) -> bool:
+    """Whether its promised place went lately to a pod of the other scheduler, of whose size more are waiting."""
+    sizes = {size for since, size in (one.lost_promise for one in gang.members) if books.now < since + PAUSE_SECONDS}
+    return any(not one.node and one.gang.workload.is_rivals and one.made.gpus in sizes for one in books.pods.values())
 
 
 def collision_fault(pod: Member) -> tuple[str, str]:

@@ -11,6 +11,7 @@ from dra_histories.checker.kept_room import KeptRoom, goes_first, kept_models, t
 from dra_histories.checker.promise.late import is_within_quota
 from dra_histories.checker.promise.quotas import Quotas
 from dra_histories.checker.reclaim_delays import may_spare
+from dra_histories.checker.rivals import has_lost_promise
 from dra_histories.checker.shares import fair_parts, fair_shares, without_excess
 from dra_histories.checker.starvation import awaits_long_job, lasting_pods
 from dra_histories.checker.victims import Victims
@@ -116,7 +117,8 @@ class Verdicts:
         books = self._books
         if not may_start(books, ask, ask.gang.running):
             return Verdict(RIGHT, "it is too large for the cluster or its queue")
-        if books.has_yielded(ask.job) or not self._right_to(ask, staying, closed, is_sure=False):
+        evicts_nobody = books.has_yielded(ask.job) or has_lost_promise(books, ask.gang)
+        if evicts_nobody or not self._right_to(ask, staying, closed, is_sure=False):
             if ask.is_fraction and may_start(books, ask, staying):
                 return Verdict(UNJUDGED, "its fractions might fit")
             return Verdict(RIGHT, "it has neither room nor victims")
