@@ -132,7 +132,8 @@ class Absences:
         self._sources, self._around, self._placements = sources, around, sources.placements
         self.nodes = _Witnesses[NodeDemand, str](self._is_such_node, self._nodes_for)
         self.peers = _Witnesses[Peers, ObjectKey](self._is_such_pod, self._pods_for)
-        self._has_ports = False
+        self._has_ports = self.was_asked = False
+        """Whether any pod has had a demand. Until then there is nothing to follow."""
         self._daemons: dict[ObjectKey, str] | None = None
         """The node of each DaemonSet's pod with host ports, once a pending pod has asked for any."""
         self._awaited = awaited = SelectorIndex[Peers]()
@@ -194,6 +195,7 @@ class Absences:
 
     def _of_peers(self, pod: Pod, terms: PodTerms) -> Refusal | None:
         peers = tuple(dict.fromkeys(one.selector for one in terms.affinity))
+        self.was_asked |= bool(peers)
         if not peers or self.peers.is_met(peers, pod.key):
             return None
         wanted = " that are also ".join(map(str, peers))
@@ -251,7 +253,7 @@ class Absences:
         demand, keys = self._own_demand(pod), sorted(set(keys))
         # The pod of a DaemonSet replaces the one that has its ports.
         ports = () if ports and _is_daemon(pod) else ports
-        self._has_ports |= bool(ports)
+        self._has_ports, self.was_asked = self._has_ports or bool(ports), True
         whole = demand._replace(keys=tuple(keys), volumes=tuple(volumes.values()), ports=ports)
         if self._may_be_met(whole, pod) or not self.nodes.is_met(demand, pod.key):
             return None

@@ -218,10 +218,12 @@ class BlockedPods:
         if self.touched_gangs:
             self._follow_gangs()
         absences = self._absences
-        self.outdate(absences.follow(self.touched_nodes, self.touched))
+        if absences.was_asked:
+            self.outdate(absences.follow(self.touched_nodes, self.touched))
         self.touched_nodes.clear()
         read = self._read_touched()
-        absences.sweep()
+        if absences.was_asked:
+            absences.sweep()
         while self._uncounted:
             for key in self._recount(self._uncounted.pop()):
                 read.setdefault(key, self._entries[key])

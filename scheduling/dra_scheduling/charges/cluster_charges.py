@@ -106,10 +106,9 @@ class ClusterCharges:
 
     def usable(self) -> Amounts:
         """Return what queues divide: the `total` without room that none of their pending pods could use or reclaim."""
-        book, revision = self.book(), self.revision
-        if book is None or self._capacity is None:
+        if (book := self.book()) is None or self._capacity is None:
             return NO_AMOUNTS
-        if self._usable[0] != revision:
+        if self._usable[0] != (revision := self._revision + book.changes):
             usable = book.barriers.usable(self.total(), self._capacity.behind)
             # An omitted quota of cpu is all that is divided, and a job needs that of the guests which it reclaims.
             guests = book.sums.get(GUEST_QUEUE, Figure.STAYING)

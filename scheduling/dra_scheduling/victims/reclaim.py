@@ -106,11 +106,12 @@ class Reclaim(Rights):
 
     def protection(self, unit: Unit) -> str:
         """Return why the unit's queue keeps it, even if all other consumers of its claims went with it."""
-        if any(one.attributes.protection is Protection.FROM_RECLAIM for one in unit.occupants):
+        job = unit.job
+        if Protection.FROM_RECLAIM in [one.attributes.protection for one in unit.occupants]:
             return NEVER_RECLAIMED
-        if self._keeps_terms(unit) and self._above_stated() <= 0:
+        if job.queue == DEFAULT_QUEUE and self._keeps_terms(unit) and self._above_stated() <= 0:
             return NEVER_RECLAIMED
-        if unit.job.is_guest and any(map(self._cluster.jobs.is_needed_guest, unit.pods)):
+        if job.is_guest and any(map(self._cluster.jobs.is_needed_guest, unit.pods)):
             return "guests in a gang with other pods"
         pods = dict.fromkeys([*unit.occupants, *self._consumers(unit)])
         charge = self._charge((unit,), list(pods))

@@ -37,6 +37,7 @@ from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.podgroups import GroupObject, PriorityClass
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
 from dra_scheduling.model.metadata.workload_descriptions import NO_DESCRIPTION, Description
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.commitments import Commitments
@@ -77,7 +78,7 @@ class JobLookup:
     def group_of(self, pod: Pod) -> Job | None:
         """Return the pod's job, None for a lone pod. This costs next to nothing in a cluster without groups."""
         membership = self._memberships.get(pod.key) if self._memberships else None
-        if membership is None or self.remainder.is_lone_guest(pod):
+        if membership is None or (GUEST_ANNOTATION in pod.metadata.annotations and self.remainder.is_lone_guest(pod)):
             return None
         job = self._jobs.get(membership.job)
         if job is not None:
@@ -159,7 +160,7 @@ class JobLookup:
         return job.charged_queue
 
     def _lone_job(self, pod: Pod) -> Job:
-        if self.remainder.is_guest(pod):
+        if GUEST_ANNOTATION in pod.metadata.annotations and self.remainder.is_guest(pod):
             return lone_job(pod, self._owners.lineage(pod), {}).as_guest()
         return self._job_by_labels(pod)
 

@@ -59,8 +59,7 @@ class RemainderTerms:
 
     def is_lone_guest(self, pod: Pod) -> bool:
         """Whether it is a guest and a job by itself."""
-        has_mark = GUEST_ANNOTATION in pod.metadata.annotations
-        return has_mark and self.is_guest(pod) and not pod.spec.scheduling_group.pod_group_name
+        return self.is_guest(pod) and not pod.spec.scheduling_group.pod_group_name
 
     def may_name_queue_later(self, pod: Pod) -> bool:
         """Whether the pod is to wait for an unseen owner. Once bound, it would stay in the default queue."""
