@@ -141,6 +141,25 @@ WORLDS = {
         Wish("new", "Job", "a", gpus=3),
         rival=Rival((0.03,)),
     ),
+    "a new job awaits the binds of borrowers, and does not preempt its own queue": Plan(
+        (NodeSet("n0", 8),),
+        (QueueSet("a", 6), QueueSet("b", 2), QueueSet("c", 0)),
+        (
+            Wish("kept", "Pod", "b"),
+            Wish("high", "Job", "a", priority="high"),
+            Wish("own", "Group", "a", priority="low", size=3, head_gpus=1),
+            Wish("lent", "Job", "c", gpus=2),
+            Wish("late", "MPI", "c", size=2, leaves_launcher=True),
+            Wish("new", "Job", "a", gpus=3),
+        ),
+        (
+            *(Step(5 * at, "submit", name) for at, name in enumerate(["kept", "high", "own", "lent", "late"], 2)),
+            Step(35, "finish", "own"),
+            Step(35, "submit", "new"),
+        ),
+        rival=Rival((0.03,), nominates=True),
+        rest_seconds=300,
+    ),
     "nobody is reclaimed for a move whose place it would take back by fair share": world(
         TWO_NODES,
         (QueueSet("a", 6), QueueSet("b", 2), QueueSet("c", 0)),

@@ -20,6 +20,7 @@ from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.promises import missed_start
+from dra_scheduling.victims.protections import BIND_SECONDS
 from dra_scheduling.victims.reclaim import BranchReclaim, Reclaim, SparingReclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.reclaim_delay import reclaim_delay
@@ -51,6 +52,8 @@ MEMBER_STEPS = 2_000
 """What a search may spend for each pod to be placed, on top of the steps in the settings."""
 SMALLEST_PART = 10
 """Each kind of rights gets at least this part of the steps, whatever earlier ones and other jobs take."""
+NEW_SECONDS = 10.0
+AWAITS_BINDS = "preemption: not yet, since pods of other queues that are being bound may go instead"
 
 
 class SearchAttempt(msgspec.Struct, frozen=True, kw_only=True):
@@ -206,6 +209,8 @@ class _Searches(msgspec.Struct):
                 if rights.has_moves and all(one.is_leaving for one in found.pods):
                     # Nobody has to move. The room goes in the usual order once it is free.
                     continue
+                if self.occupants.binding and _is_hasty(self.occupants, self.preemptor, found, self.now):
+                    return SearchResult(message=AWAITS_BINDS, retry_at=self.now + BIND_SECONDS, steps=self.steps)
                 found = self.once_detached() or (self.sooner(found) if self.preemptor.gone_by == inf else found)
                 if delay := reclaim_delay(self.occupants, self.preemptor, found, self.settings, self.now):
                     # It may still preempt by priority.
@@ -404,6 +409,22 @@ class _Searches(msgspec.Struct):
         self.steps += search.steps
         self.placements += trials.placements
         return found
+
+
+def _is_hasty(occupants: Occupants, preemptor: Preemptor, found: Victims, now: float) -> bool:
+    """Whether a new job within its quota would preempt its own queue while borrowers of others are being bound.
+
+    They can be reclaimed in a moment. An older job was tried before them, and in a busy cluster binds never cease.
+    """
+    queue, created = preemptor.job.queue, max(pod.metadata.creation_timestamp for pod in preemptor.pods)
+    if now >= seconds_of(created) + NEW_SECONDS:
+        return False
+    lost = (one.attributes for unit in _lost(found) for one in unit.occupants)
+    return (
+        any(one.queue == queue and one.state is OccupantState.RUNNING and not one.is_placeholder for one in lost)
+        and any(one.queue != queue and one.is_preemptible for one in occupants.binding)
+        and preemptor.is_within_quota(occupants.cluster)
+    )
 
 
 def _leaves_short(rights: Reclaim, found: Victims) -> bool:
