@@ -100,6 +100,26 @@ def test_the_time_without_a_peer_does_not_count() -> None:
     assert waits(world, 5 * HOUR).victims == ["l"]
 
 
+def test_the_quota_that_a_job_has_reserved_does_not_keep_its_queues_pods_from_moving() -> None:
+    own = {"gpus": 2, "queue": "p", "spec": {"activeDeadlineSeconds": DAY}}
+    pods = {
+        "bare": own | {"runs": "a"},
+        "l": own | {"runs": "b", "moves": True},
+        "ending": {"gpus": 4, "queue": "p", "runs": "a", "spec": {"activeDeadlineSeconds": 4 * HOUR}},
+        "also": {"gpus": 2, "queue": "p", "runs": "a", "spec": {"activeDeadlineSeconds": 4 * HOUR}},
+        "h": created(NOW),
+    }
+    said = {"nodes": {name: {"gpus": 8} for name in "ab"}, "quotas": {"p": {"quota": 12, "limit": 12}}}
+    world = RestartedWorld(said | {"pods": pods}, DEFAULT_SETTINGS, "never")
+    world.step(3 * HOUR)
+    assert world.cluster.reservations.quotas
+
+    world.ends("ending", "also")
+    world.step(5)
+
+    assert world.victims == ["l"]
+
+
 def test_a_restart_counts_the_wait_anew() -> None:
     world = fragmented("stored")
     waits(world, HOUR / 2).step()

@@ -116,9 +116,17 @@ class Trials:
             jobs = self._evict_by_job(victims)
             for assignment in placed:
                 self._statement.assume(assignment)
+            self._end_reservation()
             for pods in jobs:
                 found |= self._replace(pods, nodes)
         return found
+
+    def _end_reservation(self) -> None:
+        """Lift what the job has reserved. It has its room by now, and would be counted twice."""
+        cluster = self._cluster
+        if cluster.reservations.terms:
+            own = cluster.holds.held_for(cluster.jobs.job_of(self._pods[0]).key)
+            cluster.holds.lift([one for one in own if one.reservation or one.quota])
 
     def around_moves(
         self, moved: Collection[Occupant], victims: Iterable[Occupant], nodes: Collection[str]
