@@ -30,10 +30,13 @@ class Room:
         coming = Counter[str]()
         for node, amount in ((one.nomination[1], one.made.gpus) for one in promised):
             coming[node] += amount
+        for pod in (one for one in leaving if one.node and not one.is_leaving):
+            # These may have been chosen later, so they free nothing but the room that is promised.
+            coming[pod.node] = max(coming[pod.node] - pod.made.gpus, 0)
         for place in books.held.places:
             # Room for a fraction is counted in GPUs that have any, and each held fraction may fill another one.
             coming[place.node] += (ceil(place.gpus) if ask.is_fraction else place.gpus) or inf
-        for pod in (one for one in self._bound if one.is_leaving or one in leaving):
+        for pod in (one for one in self._bound if one.is_leaving):
             coming[pod.node] -= pod.made.gpus
         # No event shows for whom a machine is being launched.
         machines = (one.name for one in books.all_nodes() if one.name not in books.nodes)
