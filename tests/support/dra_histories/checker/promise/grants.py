@@ -86,7 +86,10 @@ class Grants:
         for pool, claims in self._claims(quotas).items():
             choices = self._choices(claims, quotas.most[pool] - self._taken(quotas, pool))
             granted = frozenset(one for one in claims if one in self._granted)
-            per_pool.append(choices if any(granted <= one for one in choices) else [*choices, granted])
+            if not any(granted <= one for one in choices):
+                # Above a lowered quota no other member could take over a grant, so the members that have it stay.
+                choices = [*choices, granted, granted | {_as_bound(one) for one in granted if not one.pods}]
+            per_pool.append(choices)
         without_gpus: dict[ev.Submitted, list[Choice]] = {}
         for gang in running_gangs(self._books):
             if asks_to_be_safe(gang.workload) and self._books.has_only_cpus(gang.workload):
@@ -180,6 +183,13 @@ def _has_firm_priority(job: ev.Submitted) -> bool:
 
 def _minimum_of(gang: Gang, minimum: dict[str, int]) -> Claim:
     return Claim(gang, gpus(core_of(gang.running, minimum)), members=tuple(minimum.items()))
+
+
+def _as_bound(claim: Claim) -> Claim:
+    """Return a claim on a number of members as one on those that were bound first."""
+    first = sorted(claim.gang.running, key=lambda one: one.bound_at)
+    pods = (pod for part, count in claim.members for pod in [one for one in first if one.made.part == part][:count])
+    return Claim(claim.gang, claim.gpus, frozenset(pods))
 
 
 def _replicas(gang: Gang) -> list[Claim]:
