@@ -160,6 +160,14 @@ WORLDS = {
         rival=Rival((0.03,), nominates=True),
         rest_seconds=300,
     ),
+    "no pod moves whose place the job's own victim would take back by fair share": world(
+        TWO_NODES,
+        (QueueSet("a", 3), QueueSet("dept", 5), QueueSet("b", 4, parent="dept"), QueueSet("c", 1, parent="dept")),
+        Wish("lent", "Job", "c", gpus=2),
+        Wish("own", "Job", "b", priority="low", gpus=2),
+        Wish("other", "Pod", "a", gpus=2),
+        Wish("large", "Gang", "b", gpus=3),
+    ),
     "nobody is reclaimed for a move whose place it would take back by fair share": world(
         TWO_NODES,
         (QueueSet("a", 6), QueueSet("b", 2), QueueSet("c", 0)),

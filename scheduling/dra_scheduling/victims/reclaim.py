@@ -171,9 +171,11 @@ class Reclaim(Rights):
             queue, leaf = unit.job.queue, table.tree.leaf(unit.job.queue)
             others = occupants_of(one for one in lost if one is not unit and one.job.queue == queue)
             held = plus(table.charges.staying(leaf), self._freed(queue, others), -1)
+            held = plus(held, self._reclaimer.demand) if queue == self._job.queue else held
             return table.dominant_share(held, table.entitled(leaf)) <= 1
 
-        return any(map(fits_again, self._reclaimed(lost)))
+        own = [unit for unit in lost if unit.job.queue == self._job.queue and unit.tier != FREE]
+        return any(map(fits_again, (*self._reclaimed(lost), *own)))
 
     def keeping_quotas(self, instead_of: Sequence[Unit]) -> Self:
         """Return the rights to only those victims that leave each queue its quota.
