@@ -168,6 +168,16 @@ WORLDS = {
         Wish("other", "Pod", "a", gpus=2),
         Wish("large", "Gang", "b", gpus=3),
     ),
+    "no granted member goes for another that would find the lowered quota used up": world(
+        (NodeSet("n0", 2), NodeSet("n1", 4)),
+        (QueueSet("a", 0), QueueSet("b", 6)),
+        Wish("elastic", "Gang", "b", priority="low", size=3, surplus=1, is_semi=True),
+        Wish("other", "Gang", "b", gpus=3, is_semi=True),
+        ("quota", "b", 2),
+        ("quota", "a", 4),
+        Wish("new", "Pod", "a"),
+        Wish("own", "Pod", "b", priority="high"),
+    ),
     "nobody is reclaimed for a move whose place it would take back by fair share": world(
         TWO_NODES,
         (QueueSet("a", 6), QueueSet("b", 2), QueueSet("c", 0)),

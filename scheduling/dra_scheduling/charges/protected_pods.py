@@ -111,6 +111,8 @@ class ProtectedPods:
         """The protected members that may go as surplus, since another one then takes their place in the minimum."""
         self._minimums: dict[JobKey, _Minimum] = {}
         self._stale_minimums: set[Subject] = set()
+        self._overdrawn: set[Subject] = set()
+        """The jobs whose quota is too low for all that is protected. That can end without a change of their own."""
         self._subjects: dict[ObjectKey, Subject] = {}
         self._ranks: dict[ServiceKey, dict[Subject, _Turn]] = {}
         self._first: dict[ServiceKey, Subject] = {}
@@ -321,6 +323,10 @@ class ProtectedPods:
                 self._publish(book)
                 if quota := self._quotas.get((path := self._tree.path(DEFAULT_QUEUE))[-1]):
                     quota.settle(set(path), partial(self._left_to_replicas, book))
+        self._stale_minimums |= self._overdrawn
+        self._overdrawn = set()
+        if self._stale_minimums and self._flipped:
+            self._publish(book)
         while self._stale_minimums:
             self._follow_minimum(book, self._stale_minimums.pop())
         self._publish(book)
@@ -553,12 +559,20 @@ class ProtectedPods:
         spare = [pod for pod in placed if pod.key in borrowing and self._stays(pod)]
         # A held place must not be all that stays, and a member that moves up needs quota.
         is_safe = not (holds and holds.has_for(job.key)) and (
-            book is None or self.fits_quota(job, sum_of(map(size, kept)))
+            book is None or self._may_move_up(book, job, sum_of(map(size, kept)))
         )
         found = exchangeable(job, kept, spare, leaf_of, size) if is_safe else ()
         return _Minimum(
             Counter([*map(leaf_of, kept), *awaited]), {pod.key: self._needs(job, size(pod)) for pod in found}
         )
+
+    def _may_move_up(self, book: ChargeBook, job: Job, kept: Amounts) -> bool:
+        """Whether the quota that a protected member gives up would be free for another."""
+        needs = self._needs(job, kept)
+        if any(self._left(book, *one) < 0 for one in needs):
+            self._overdrawn.add(job.key)
+            return False
+        return self._fits(job, needs)
 
     def _note_end(self, job: Job, pods: Sequence[Pod], parts: Parts) -> None:
         if parts[0] and (last := open_end(self._jobs, job, parts)):
