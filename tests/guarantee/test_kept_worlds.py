@@ -178,6 +178,24 @@ WORLDS = {
         Wish("new", "Pod", "a"),
         Wish("own", "Pod", "b", priority="high"),
     ),
+    "a job within its quota stops a borrowing service rather than preempt its own queue": Plan(
+        (NodeSet("n0", 4),),
+        (QueueSet("a", 3), QueueSet("b", 0)),
+        (
+            Wish("lent", "RayService", "b"),
+            Wish("own", "Gang", "a", size=2, surplus=1, is_semi=True),
+            Wish("unqueued", "Job", "default-queue"),
+            Wish("job", "Pod", "a"),
+            Wish("new", "RayService", "a", priority=""),
+        ),
+        (
+            *(Step(10 * at, "submit", name) for at, name in enumerate(["lent", "own", "unqueued"], 1)),
+            Step(68, "submit", "job"),
+            Step(68, "submit", "new"),
+        ),
+        optional_classes=("train", "inference", "placeholder"),
+        rest_seconds=300,
+    ),
     "nobody is reclaimed for a move whose place it would take back by fair share": world(
         TWO_NODES,
         (QueueSet("a", 6), QueueSet("b", 2), QueueSet("c", 0)),

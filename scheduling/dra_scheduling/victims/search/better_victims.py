@@ -5,7 +5,9 @@ service, leaves a queue below its quota, or is slow to leave.
 """
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.victims.eviction_units import OWN_WORK_RANK
 from dra_scheduling.victims.lost_work import RESTART_SECONDS, end_of
+from dra_scheduling.victims.occupants import OccupantState
 from dra_scheduling.victims.search.victim_search import Victims
 
 SLOW_SECONDS = 300.0
@@ -24,12 +26,17 @@ def stopped_priority(cluster: Cluster, found: Victims) -> int:
 
 
 def may_replace_outage(other: Victims, first: Victims, priority: int) -> bool:
-    """Whether no more budgets are violated, and no more pods go that are above the stopped services' priority."""
+    """Whether no more budgets are violated, and no more goes of a higher priority, or of a quota's own work."""
 
     def higher(found: Victims) -> int:
         return sum(one.attributes.priority > priority and not one.is_leaving for one in found.pods)
 
-    return not disrupts_more(other, first) and higher(other) <= higher(first)
+    def own(found: Victims) -> int:
+        running = (unit for unit in found.units if unit.tier.state is OccupantState.RUNNING)
+        return sum(len(unit.occupants) for unit in running if unit.tier.queue_rank == OWN_WORK_RANK)
+
+    has_more_own = own(other) > own(first) == 0
+    return not (disrupts_more(other, first) or has_more_own) and higher(other) <= higher(first)
 
 
 def may_replace_for_share(sparing: Victims, first: Victims) -> bool:
