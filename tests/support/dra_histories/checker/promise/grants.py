@@ -61,7 +61,8 @@ class Grants:
     def update(self, quotas: Quotas) -> None:
         gangs = running_gangs(self._books)
         for pool, claims in self._claims(quotas).items():
-            if self._taken(quotas, pool) + quotas.held(pool) + sum(one.gpus for one in claims) <= quotas.most[pool]:
+            kept = self._taken(quotas, pool) + quotas.held(pool) + self._promised_first(quotas, pool, claims)
+            if kept + sum(one.gpus for one in claims) <= quotas.most[pool]:
                 self._granted.update(claims)
             # What is non-preemptible in its user's words takes the quota from a replica.
             # A lowered quota alone takes nothing from one that is non-preemptible by default.
@@ -157,6 +158,12 @@ class Grants:
     def _taken(self, quotas: Quotas, pool: str) -> float:
         pods = self._books.pods.values()
         return quotas.used(pool, (one for one in pods if one.runs and self.is_fixed(one.gang.workload)))
+
+    def _promised_first(self, quotas: Quotas, pool: str, claims: list[Claim]) -> float:
+        """Return the quota of nominees that had their places before the last of these replicas started."""
+        last = max((pod.bound_at for one in claims for pod in one.pods), default=None)
+        waiting = () if last is None else (one for one in self._books.promised if one.nomination[0] < last)
+        return quotas.used(pool, [one for one in waiting if _may_claim(one.gang.workload)])
 
     def _claims(self, quotas: Quotas) -> dict[str, list[Claim]]:
         found: dict[str, list[Claim]] = {}

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Member
+from dra_histories.checker.books import Books, Member, has
 from dra_histories.checker.promise.late import ALLOWANCE_SECONDS
 from dra_histories.checker.promise.quotas import Quotas
 
@@ -64,9 +64,14 @@ class Moves:
 
     def _may_displace(self, pod: Member, move: Move) -> bool:
         books, job, moved = self._books, pod.gang.workload, move.pod.gang.workload
-        if job is moved or pod.gang is move.by.gang:
-            return False
         quotas, running = Quotas(books), [one for one in books.pods.values() if one.runs]
+        # A member above the minimum is a job of its own to its queue's priorities.
+        is_later_member = pod is not move.by and has(
+            [one for one in pod.gang.running if one is not pod], pod.gang.floor
+        )
+        may_preempt = is_later_member and quotas.pools(job) and quotas.pools(job) == quotas.pools(moved)
+        if job is moved or (pod.gang is move.by.gang and not may_preempt):
+            return False
         if not (pools := quotas.pools(job)) or not (its := quotas.pools(moved)):
             return True
         if pools == its:
