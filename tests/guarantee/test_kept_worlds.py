@@ -314,6 +314,24 @@ WORLDS = {
         ),
         rest_seconds=300,
     ),
+    "a replica that started without quota gains no protection when the quota is lowered": Plan(
+        (NodeSet("n0", 4),),
+        (QueueSet("a", 3), QueueSet("b", 1)),
+        (
+            Wish("first", "StatefulSet", "b", priority="", budget=1),
+            Wish("own", "Gang", "a", priority="low", size=2),
+            Wish("later", "Deployment", "b", priority=""),
+            Wish("new", "Pod", "a", priority="high"),
+        ),
+        (
+            *(Step(5 * at, "submit", name) for at, name in enumerate(("first", "own", "later"), 1)),
+            Step(35, "edit", "b", fields=(("quota", 0),)),
+            Step(50, "restart"),
+            Step(90, "submit", "new"),
+        ),
+        optional_classes=("train", "inference"),
+        rest_seconds=300,
+    ),
 }
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))

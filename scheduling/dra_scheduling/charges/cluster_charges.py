@@ -195,7 +195,8 @@ class ClusterCharges:
         job = self.sources.jobs.job_of(pod)
         if job.is_guest and self.sources.tree.has_remainder:
             return str(Grant(self.sources.jobs.remainder.of_guest(pod)))
-        if job.preemptibility == SEMI_PREEMPTIBLE and not self.sources.jobs.serves(pod):
+        is_member = job.preemptibility == SEMI_PREEMPTIBLE and not self.sources.jobs.serves(pod)
+        if is_member or self.protection.may_cede(pod, job):
             self.settle_protection()
         return "" if job.manager else str(self.protection.grant(pod, job))
 

@@ -34,7 +34,7 @@ from dra_scheduling.jobs.services import WHOLE, ServiceKey
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, NON_PREEMPTIBLE, PREEMPTIBLE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.grant import Grant
+from dra_scheduling.model.metadata.grant import Grant, grant_of
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE, Amounts, has_devices
 from dra_scheduling.queues.queue_spec import QueueTerms
@@ -173,7 +173,7 @@ class ProtectedPods:
         kind = preemptibility_of(job, serves=replica is not None)
         if replica is not None:
             since = services.tenures.since(pod, replica.service)
-            return Grant(kind, serves=True, since="" if since == NOT_YET else since)
+            return Grant(kind, serves=True, above=int(pod.key in self.ceded), since="" if since == NOT_YET else since)
         is_surplus = kind == SEMI_PREEMPTIBLE and self.is_preemptible(pod.key, job)
         return Grant(kind, above=max(self._jobs.whole(job).root.lacking({}), 1) if is_surplus else 0)
 
@@ -456,11 +456,12 @@ class ProtectedPods:
         marked.symmetric_difference_update(keys)
         self._flipped.symmetric_difference_update(keys)
 
-    def _may_cede(self, pod: Pod, job: Job) -> bool:
+    def may_cede(self, pod: Pod, job: Job) -> bool:
+        """Whether the pod is non-preemptible only by default, and so leaves each running service one replica."""
         return not (job.preemptibility or job.names_priority) and self.passes_replicas(pod, job)
 
     def _is_ranked(self, pod: Pod, job: Job) -> bool:
-        return self.may_borrow(pod, job) or self._may_cede(pod, job)
+        return self.may_borrow(pod, job) or self.may_cede(pod, job)
 
     def _subject_of(self, key: ObjectKey) -> Subject | None:
         pod = self._sources.placements.pods.get(key)
@@ -599,7 +600,8 @@ class ProtectedPods:
             keys = (*sorted(pod.key for pod in pods), *(() if first or is_firm else held))
             charges = _charges(book, job, keys)
             needs = partial(self._needs_of, keys, job, is_old=self._has_old(keys))
-            if first is None and not self._fits(job, needs(sum_of(charges.values()))):
+            has_borrowed = is_firm and any((grant := grant_of(pod)) and grant.above for pod in pods)
+            if first is None and not (has_borrowed or self._fits(job, needs(sum_of(charges.values())))):
                 return
             is_unready = len(keys) > len(pods) or not self._are_ready(pods)
             created = min(pod.metadata.creation_timestamp for pod in pods)
@@ -618,10 +620,10 @@ class ProtectedPods:
             shared = {key: needs(one) for key, one in charges.items() if key and not self._is_paid(book, key)}
             own, after = needs(charges[None]), first.pods[0] if first else None
             # A shared claim would stay non-preemptible through its other users.
-            may_cede = len(charges) == 1 and self._may_cede(pods[0], job)
+            may_cede = len(charges) == 1 and self.may_cede(pods[0], job)
             started = min(pod.status.start_time or NOT_YET for pod in pods) if may_cede else ""
             top = self._tree.path(job.queue)[-1]
-            yield (replica := PlacedReplica(rank, top, keys, own, shared, after, is_firm, started))
+            yield (replica := PlacedReplica(rank, top, keys, own, shared, after, is_firm, started, has_borrowed))
             first = first or replica
 
     def _are_ready(self, pods: Sequence[Pod]) -> bool:

@@ -57,6 +57,8 @@ class PlacedReplica(NamedTuple):
     """Whether it is non-preemptible whatever the quota is, unless it cedes."""
     started: str = ""
     """Empty if it never cedes."""
+    has_borrowed: bool = False
+    """Whether it ceded from its start. It then cedes to a lowered quota, too."""
     serves: bool = True
     """False for members that have moved up into the minimum of a semi-preemptible job."""
 
@@ -77,6 +79,7 @@ class ReplicaQuota:
         self.protected: dict[ObjectKey, PlacedReplica] = {}
         self._firm: dict[ObjectKey, PlacedReplica] = {}
         self._ceded: dict[ObjectKey, PlacedReplica] = {}
+        self._borrowed: dict[ObjectKey, PlacedReplica] = {}
         self._may_cede: dict[tuple[str, str], set[ObjectKey]] = {}
         self._lacking: set[tuple[str, str]] = set()
         """The quotas in which a first replica found too little."""
@@ -104,6 +107,7 @@ class ReplicaQuota:
             move_member(self._may_cede, key, None, quota)
         if replica.is_firm:
             self._firm[key] = replica
+            exchange(self._borrowed, key, replica if replica.has_borrowed else None)
         else:
             self.replicas[key] = self._new[key] = replica
 
@@ -113,6 +117,7 @@ class ReplicaQuota:
         for quota in replica.own if replica.started else ():
             move_member(self._may_cede, key, quota, None)
         del (self._firm if replica.is_firm else self.replicas)[key]
+        self._borrowed.pop(key, None)
         if key in self._ceded:
             self._cede(replica, -1)
         elif key in self.protected:
@@ -123,6 +128,7 @@ class ReplicaQuota:
         """Follow the changes. `left` returns the unused part of a quota, which may have changed in these queues."""
         new, self._new = sorted(self._new.values(), key=attrgetter("rank")), {}
         quotas = {key for one in new for needs in (one.own, *one.shared.values()) for key in needs}
+        quotas.update(key for one in self._borrowed.values() for key in one.own)
         is_outdated = any(one.shared for one in new)
         quotas.update((queue, name) for queue in queues for name in self._room.get(queue, ()))
         for queue, name in quotas:
@@ -134,7 +140,7 @@ class ReplicaQuota:
             room[name] = now
         is_outdated |= self._has_freed and len(self.protected) + len(new) < len(self.replicas)
         is_outdated = is_outdated or not all(self._admit(one) or one.rank > self._last for one in new)
-        if is_outdated or (self._has_changed and self._lacking & self._may_cede.keys()):
+        if is_outdated or (self._has_changed and (self._borrowed or self._lacking & self._may_cede.keys())):
             self._judge_all()
         self._has_freed = self._has_changed = False
 
@@ -144,6 +150,9 @@ class ReplicaQuota:
         for one in list(self._ceded.values()):
             self._cede(one, -1)
         self._last, self._lacking = (), set()
+        for one in sorted(self._borrowed.values(), key=lambda one: one.rank[1:])[::-1]:
+            if any(self._room[queue][name] + self.ceded[queue, name] < 0 for queue, name in one.own):
+                self._cede(one, 1)
         for one in sorted(self.replicas.values(), key=attrgetter("rank")):
             if not self._admit(one) and one.rank.is_first and (ceding := self._ceding_to(one)):
                 for other in ceding:

@@ -23,7 +23,10 @@ class Grant(NamedTuple):
     preemptibility: str
     serves: bool = False
     above: int = 0
-    """For the surplus of a semi-preemptible job, the size of its minimum then; 0 for a pod of the minimum."""
+    """For the surplus of a semi-preemptible job, the size of its minimum then; 0 for a pod of the minimum.
+
+    For a non-preemptible replica, 1 if another service had its quota.
+    """
     since: str = ""
     """From when its service had been running, if it was."""
 
