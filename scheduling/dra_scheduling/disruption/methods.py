@@ -1,12 +1,16 @@
 """Karpenter's methods of disruption, each a search for the next decision: empty, drifted and underutilized nodes.
 
-Underutilized nodes are ordered by how little their removal disturbs. A binary search finds the most of the first ones
-that one cheaper node, or none, can replace. Single nodes are simulated in slices, another one each time.
+Underutilized nodes are ordered by how little their removal disturbs. A merge replaces the first nodes of that order, or
+of an order in which equal nodes are neighbours, by one cheaper node or none. Single nodes are simulated in slices,
+another one each time.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
-from typing import TypeVar
+from itertools import accumulate, chain, islice
+from math import inf
+from typing import NamedTuple, TypeVar
 
 import msgspec
 
@@ -17,9 +21,10 @@ from dra_scheduling.disruption.candidates import Candidate, Ineligible, consolid
 from dra_scheduling.disruption.drift import Difference
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed
 from dra_scheduling.disruption.pool_excess import PoolExcess
-from dra_scheduling.disruption.prices import keep_cheaper, price_of
+from dra_scheduling.disruption.prices import keep_cheaper, lowest_price, price_of
 from dra_scheduling.disruption.simulate_scheduling import SchedulingSimulation, WhatIfOptions, simulation
 from dra_scheduling.disruption.view import DisruptionView
+from dra_scheduling.instancetypes import ZONE_LABEL
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.nodeclaims.conditions import is_own
@@ -29,6 +34,13 @@ DRIFTED = "Drifted"
 UNDERUTILIZED = "Underutilized"
 SPOT_TYPES = ("spot",)
 MOST_TOGETHER = 100
+MOST_TRIALS = 12
+"""The simulations for one order of nodes."""
+MOST_KINDS = 3
+"""So many kinds of node lead an order in one search."""
+LEAST_PRICE = 1e-6
+"""Stands for a price that is unknown or 0: such a node is still worth removing."""
+NO_CHEAPER_NODE = "no cheaper node would do"
 SHOWN_NODES = 3
 T = TypeVar("T")
 
@@ -40,6 +52,13 @@ class Decision(msgspec.Struct, frozen=True, kw_only=True):
     message: str
     claims: tuple[NodeClaim, ...]
     created: tuple[NodeClaim, ...] = ()
+
+
+class _Trial(NamedTuple):
+    """A decision about some nodes or why there is none, and what their pods' new places would cost by the hour."""
+
+    result: Decision | str
+    price: float = inf
 
 
 class Allowance:
@@ -86,6 +105,15 @@ class Search(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     def allowance(self, reason: str) -> Allowance:
         """Return what budgets allow now."""
         return Allowance(self.tallies, reason, self.now)
+
+    def whole_allowance(self, reason: str) -> Allowance:
+        """Return what budgets allow once no node is going or down any more."""
+        return Allowance({name: Tally(tally.nodes) for name, tally in self.tallies.items()}, reason, self.now)
+
+    @cached_property
+    def forbidden_merges(self) -> dict[tuple[object, ...], str]:
+        """By kind of node, the merge that would pay but exceeds a budget, in words. `several_nodes` fills it."""
+        return {}
 
     @cached_property
     def underutilized(self) -> tuple[Candidate, ...]:
@@ -137,21 +165,80 @@ def drifted_nodes(search: Search) -> Decision | None:
 
 
 def several_nodes(search: Search) -> Decision | None:
-    """Return the most nodes, of those whose going disturbs least, that go for nothing or for one cheaper node."""
-    allowance = search.allowance(UNDERUTILIZED)
-    first = search.underutilized[:MOST_TOGETHER]
-    later = search.view.outages.against_drains({one.node.name: one.moved for one in first})
-    found = [one for one in first if one.node.name not in later and allowance.take(one)]
-    best: Decision | None = None
-    least, most = 2, len(found)
-    while least <= most and not search.is_late:
-        number = (least + most) // 2
-        decision = consolidation(search.view, found[:number], search.options, search.idle)
-        if isinstance(decision, Decision):
-            best, least = decision, number + 1
-        else:
-            most = number - 1
+    """Return the nodes that go for nothing or for one cheaper node, from the first order that has any."""
+    tried: list[list[str]] = []
+    for order in _orders(search):
+        if (names := [one.node.name for one in order]) not in tried and not search.is_late:
+            tried.append(names)
+            if (decision := _best_merge(search, order)) is not None:
+                return decision
+    return None
+
+
+def _orders(search: Search) -> Iterator[Sequence[Candidate]]:
+    """Yield the nodes that disturb least, then those of some kinds, each followed by the dearer kinds.
+
+    One node that fits on no other would else block all behind it. So the kinds, and the nodes of each, lead in turn.
+    """
+    whole, by_kind = search.whole_allowance(UNDERUTILIZED), defaultdict(list)
+    yield list(islice(filter(whole.left, search.underutilized), MOST_TOGETHER))
+    for one in search.underutilized:
+        by_kind[_kind_of(one)].append(one)
+    kinds = [by_kind[kind] for kind in sorted(by_kind) if whole.left(by_kind[kind][0])]
+    turn, count = search.first // max(search.most, 1), min(len(kinds), MOST_KINDS)
+    for number in range(turn * count, (turn + 1) * count):
+        lap, place = divmod(number, len(kinds))
+        own, start = kinds[place], lap % len(kinds[place])
+        yield list(islice(chain(own[start:], own[:start], *kinds[place + 1 :]), MOST_TOGETHER))
+
+
+def _kind_of(one: Candidate) -> tuple[str, float, str]:
+    return one.pool.metadata.name, one.price or 0.0, one.node.metadata.labels.get(ZONE_LABEL, "")
+
+
+def _best_merge(search: Search, order: Sequence[Candidate]) -> Decision | None:
+    """Return the leading nodes whose merge saves most.
+
+    Savings rise and fall with the number of nodes, but the price of their pods' new places only rises. So each trial
+    bounds the savings of all larger numbers, and only those that may beat the best are tried.
+    """
+    later = search.view.outages.against_drains({one.node.name: one.moved for one in order})
+    allowance, free = search.allowance(UNDERUTILIZED), [one for one in order if one.node.name not in later]
+    allowed_now = {one.node.name for one in free if allowance.take(one)}
+    nodes = sorted(free, key=lambda one: one.node.name not in allowed_now)
+    totals = list(accumulate((one.price or LEAST_PRICE for one in nodes), initial=0.0))
+    bounds = {size: totals[size] for size in range(2, len(nodes) + 1)}
+    best, saved = None, 0.0
+    for _ in range(MOST_TRIALS):
+        sizes = [size for size, most in bounds.items() if most - saved > LEAST_PRICE / 2]
+        sizes = [size for size in sizes if size <= len(allowed_now)] if best else sizes
+        if not sizes or search.is_late:
+            break
+        # Small trials cost little, and in a fleet at rest the first few end the search.
+        size = sizes[len(sizes) // 2 if best else 0]
+        result, price = _trial(search.view, nodes[:size], search.options, search.idle)
+        if isinstance(result, Decision) and size > len(allowed_now):
+            _note_forbidden(search, nodes[:size], price)
+            break
+        if isinstance(result, Decision) and totals[size] - price > saved:
+            best, saved = result, totals[size] - price
+        bounds |= {more: min(bounds[more], totals[more] - price) for more in sizes if more > size}
+        del bounds[size]
     return best
+
+
+def _note_forbidden(search: Search, group: Sequence[Candidate], price: float) -> None:
+    """Note a merge that the budgets forbid even when no other node uses them."""
+    whole, total = search.whole_allowance(UNDERUTILIZED), _total(group)
+    over = next((one for one in group if not whole.take(one)), None)
+    if over is not None and total is not None:
+        most = search.whole_allowance(UNDERUTILIZED).left(over)
+        message = (
+            f"merging {len(group)} nodes would cost {price:g} instead of {total:g} an hour, "
+            f"but the budgets of NodePool {over.pool.name} allow only {most} to go at once ({UNDERUTILIZED})"
+        )
+        for one in group:
+            search.forbidden_merges.setdefault(_kind_of(one), message)
 
 
 def single_node(search: Search) -> Decision | None:
@@ -173,8 +260,7 @@ def blocked_candidates(search: Search) -> Iterator[Ineligible]:
 
     Budgets that other nodes have used up open again by themselves.
     """
-    whole = {name: Tally(tally.nodes) for name, tally in search.tallies.items()}
-    allowances = {reason: Allowance(whole, reason, search.now) for reason in (EMPTY, UNDERUTILIZED)}
+    allowances = {reason: search.whole_allowance(reason) for reason in (EMPTY, UNDERUTILIZED)}
     for one in search.candidates:
         reason = UNDERUTILIZED if one.moved else EMPTY
         message = one.protection or one.serving
@@ -182,6 +268,16 @@ def blocked_candidates(search: Search) -> Iterator[Ineligible]:
             message = f"the budgets of NodePool {one.pool.name} allow no node to go now ({reason})"
         if message and one.is_consolidated(search.now):
             yield Ineligible(claim=one.claim, message=message, is_lasting=True)
+
+
+def with_forbidden_merges(search: Search, kept: Iterable[Ineligible]) -> Iterable[Ineligible]:
+    """Return the reasons, with a merge that a budget forbids in place of `NO_CHEAPER_NODE`."""
+    found = {one.claim.name: one for one in kept}
+    for one in search.underutilized if search.forbidden_merges else ():
+        known, message = found.get(one.claim.name), search.forbidden_merges.get(_kind_of(one))
+        if message and known is not None and known.message == NO_CHEAPER_NODE:
+            found[one.claim.name] = Ineligible(claim=one.claim, message=message, is_lasting=True)
+    return found.values()
 
 
 @old_arguments(outlook="view")
@@ -194,31 +290,37 @@ def consolidation(
     reserved, or keep one of the `idle` ones for no less money, which go without an eviction. Or room in its queue is
     reserved.
     """
+    return _trial(view, group, options, idle).result
+
+
+def _trial(
+    view: DisruptionView, group: Sequence[Candidate], options: WhatIfOptions, idle: Sequence[Candidate]
+) -> _Trial:
     if view.reserved_against(one.node.name for one in group):
-        return ""
+        return _Trial("")
     with simulation(view, [one.node.name for one in group], options) as scenario:
         if not scenario.is_possible:
-            return scenario.obstacle if scenario.stuck else ""
+            return _Trial(scenario.obstacle if scenario.stuck else "")
         taken = {move.node for move in scenario.moves}
         # Who passes a reservation changes with time and shares. A replacement that does not gets a new node again.
         if any(map(view.cluster.reservations.on, taken)):
-            return ""
+            return _Trial("")
         used = [one for one in idle if one.node.name in taken]
         kept = _total(used)
         if kept is None or (used and kept >= (_total(group) or 0.0)):
-            return ""
+            return _Trial("", inf if kept is None else kept)
         return _consolidated(scenario, group, kept)
 
 
-def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate], kept: float) -> Decision | str:
+def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate], kept: float) -> _Trial:
     opened = scenario.opened
     if not opened:
-        return _with_places(UNDERUTILIZED, group, scenario)
+        return _Trial(_with_places(UNDERUTILIZED, group, scenario), kept)
     if len(opened) > 1:
-        return f"its pods would need {len(opened)} new nodes"
+        return _Trial(f"its pods would need {len(opened)} new nodes")
     total = _total(group)
     if total is None:
-        return "what it costs is not known"
+        return _Trial("what it costs is not known")
     host = opened[0]
     names = host.spec.table.names(host.types)
     # Several nodes that end in one of a type that one of them has already had better lose only the others.
@@ -226,16 +328,18 @@ def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate], ke
     limit = min([total - kept, *equivalent]) if len(group) > 1 else total - kept
     # Of spot capacity there is always something cheaper, and less certain.
     spared = SPOT_TYPES if any(one.is_spot for one in group) else ()
+    lowest = lowest_price(host, but_not=spared)
     if not keep_cheaper(host, limit, scenario.context, but_not=spared):
-        return "no cheaper node would do"
+        return _Trial(NO_CHEAPER_NODE, kept + lowest)
     more = f"for {price_of(host):g} instead of {total:g} an hour; "
-    return _with_places(UNDERUTILIZED, group, scenario, more)
+    return _Trial(_with_places(UNDERUTILIZED, group, scenario, more), kept + price_of(host))
 
 
 def _total(group: Sequence[Candidate]) -> float | None:
     prices = [one.price for one in group]
     known = [price for price in prices if price is not None]
-    return sum(known) if len(known) == len(prices) else None
+    # Three times 1.1 is not more than 3.3.
+    return round(sum(known), 9) if len(known) == len(prices) else None
 
 
 def _difference(view: DisruptionView, claim: NodeClaim) -> Difference | None:

@@ -18,6 +18,7 @@ from dra_scheduling.disruption.methods import (
     empty_nodes,
     several_nodes,
     single_node,
+    with_forbidden_merges,
 )
 from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.nodepool_budgets import tallies
@@ -97,7 +98,7 @@ def next_decision(
     methods = METHODS[first // max(most, 1) % len(METHODS)]
     decision = next((found for method in methods if (found := method(search)) is not None), None)
     if decision is None:
-        for one in (*kept, *blocked_candidates(search)):
+        for one in (*with_forbidden_merges(search, kept), *blocked_candidates(search)):
             tell(one)
         return None
     return replace(decision, created=tuple(_noted(cluster, one, decision.created) for one in decision.created))

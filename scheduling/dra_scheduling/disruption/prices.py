@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 from functools import reduce
+from math import inf
 from operator import or_
 
 from dra_scheduling.basics.requirements import Requirement, Requirements
@@ -41,6 +42,15 @@ def price_of(host: PlannedNode) -> float:
     """Return the lowest price by the hour of what the host may still become, 0 where there is none."""
     cheapest = host.spec.table.by_price(host.types, host.requirements)
     return (cheapest[0].price_within(host.requirements) or 0.0) if cheapest else 0.0
+
+
+def lowest_price(host: PlannedNode, *, but_not: Iterable[str] = ()) -> float:
+    """Return the lowest price by the hour of the host without these capacity types, infinity where there is none."""
+    offered = host.spec.table.values_of(CAPACITY_TYPE_LABEL, host.types, host.requirements)
+    allowed = Requirement(key=CAPACITY_TYPE_LABEL, values=frozenset(offered - set(but_not)))
+    within = host.requirements.narrowed((allowed,))
+    cheapest = host.spec.table.by_price(host.types, within) if allowed.values else ()
+    return (cheapest[0].price_within(within) or 0.0) if cheapest else inf
 
 
 def keep_cheaper(host: PlannedNode, limit: float, context: PlanContext, *, but_not: Iterable[str] = ()) -> bool:
