@@ -53,6 +53,7 @@ from dra_operator.watch.session import open_session
 from dra_operator.watch.shard_intake import ShardIntake
 from dra_operator.watch.watches import Watches
 from dra_scheduling.basics.server_versions import ServerVersion
+from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.claims import ResourceClaim
@@ -285,6 +286,7 @@ class Runtime:
             clock=self._clock,
             features=settings.feature_gates,
             yield_seconds=settings.yield_seconds if {Role.SCHEDULER, Role.BINDER}.intersection(settings.roles) else 0,
+            gpu=gpu_named(settings.gpu),
         )
 
     def _new_intake(

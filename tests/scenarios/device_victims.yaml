@@ -129,3 +129,38 @@ S40 a tainted device loses its pod and is promised to nobody:
       waits: {high: taint}
       charged: {default-queue: 1}
     gone: {waits: {high: taint}, charged: {default-queue: 0}}
+
+S43a a quota that needs DRA evicts all borrowers of the device plugin, on the node with the fewest:
+  world:
+    nodes: {n1: &twice {gpus: 4, has: {nvidia.com/gpu: 4}}, n2: *twice}
+    quotas: {a: 0, b: 4}
+    pods: {many: {runs: {n1: 3}, by: plugin, queue: a, started: 10}, few: {runs: {n2: 2}, by: plugin, queue: a, started: 10}}
+  steps:
+    asks:
+      pods: {own: {queue: b, by: template}}
+      evicts: 2 few-*
+      reason: Reclaim
+      binds: own@n2
+      charged: {a: 3, b: 1}
+
+S43b a pod of the device plugin evicts all pods with claims, but none without GPUs:
+  world:
+    nodes: {n1: *twice}
+    pods: {low: {runs: {n1: 2}, by: template}, plain: {runs: n1, gpus: 0}}
+  steps:
+    asks: {pods: {high: *high}, evicts: 2 low-*, binds: high@n1, devices: {high: []}}
+
+S43c nobody is evicted if one pod of the other way has to stay:
+  world:
+    nodes: {n1: *twice}
+    pods: {low: {runs: {n1: 2}, by: plugin}, kept: {runs: n1, by: plugin, priority: 100}}
+  steps:
+    asks: {pods: {high: {priority: 75, by: template}}, waits: {high: both announce nvidia.com/gpu}}
+
+S43d a gang opens only as many nodes as it needs:
+  world:
+    nodes: {n1: *twice, n2: *twice, n3: *twice}
+    groups: {g: {min: 6}}
+    pods: {a: {runs: {n1: 1, n3: 1}, by: plugin, started: 10}, b: {runs: {n2: 3}, by: plugin, started: 10}}
+  steps:
+    asks: {pods: {g: {count: 6, group: g, priority: 75, by: template}}, evicts: 2 a-*, binds: 6 g-*}

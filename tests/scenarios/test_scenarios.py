@@ -33,4 +33,4 @@ def test_through_dra_simulate(scenario: Scenario) -> None:
 
 
 def test_no_number_is_missing() -> None:
-    assert {one.name.split()[0].rstrip("abcd") for one in SCENARIOS} == {f"S{number}" for number in range(1, 43)}
+    assert {one.name.split()[0].rstrip("abcd") for one in SCENARIOS} == {f"S{number}" for number in range(1, 44)}

@@ -10,14 +10,18 @@ from math import inf
 from dra_binder.ports import RoomObstacle
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.mappings import remove_member
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.devices import PoolIndex
+from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.fit.two_ways import TwoWays
 from dra_scheduling.inbound.contests import Contest, amount_contest, device_contest, left_with, these
 from dra_scheduling.inbound.inbound_pods import InboundPods
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.node_state import charge_of
 from dra_scheduling.wire import KubernetesObject, key_of
 
@@ -29,11 +33,18 @@ class SharedRoom:
     """`dra_binder.ports.SchedulersBeside` over the cache. Its owner keeps `pools` current."""
 
     def __init__(
-        self, cache: Cache, pools: PoolIndex, names: frozenset[str], seconds: float, clock: Callable[[], float]
+        self,
+        cache: Cache,
+        pools: PoolIndex,
+        names: frozenset[str],
+        seconds: float,
+        clock: Callable[[], float],
+        gpu: DeviceResource = DEFAULT_GPU,
     ) -> None:
         self._cache, self._clock = cache, clock
         self._classes = ClassIndex()
         self._inbound = InboundPods(names, seconds, pools, self._classes)
+        self._two_ways = TwoWays({}, pools, Ledger(), self._classes, gpu)
         self._decided: dict[str, dict[str, tuple[ObjectKey, float]]] = {}
         """By node and UID, the pods that we are about to bind there, and since when."""
         self._node_of: dict[str, str] = {}
@@ -95,6 +106,12 @@ class SharedRoom:
             return RoomObstacle(
                 f"{scheduler} has bound a pod there, and too little {lacking[0]} is left", is_taken=True
             )
+        if has_newcomer and (twins := self._two_ways.twins_of(state)):
+            pools = (key for name, keys in twins.items() if name in left for key in keys)
+            if any(map(inbound.room.ledger_for(state).taken, pools)):
+                return RoomObstacle(
+                    f"{scheduler} has bound a pod there, and pods use DRA for the same devices", is_taken=True
+                )
         return _obstacle(amount_contest(inbound, node, left))
 
     def for_devices(
@@ -103,10 +120,27 @@ class SharedRoom:
         """Return why the devices must not be put into claims now, or are not safe in them yet."""
         inbound = self._inbound
         inbound.advance(self._clock())
+        if devices and node in self._entered and self._are_with_plugin(devices, node):
+            reason = (
+                f"{self._entered[node][1]} has bound a pod there, and pods use the device plugin for the same devices"
+            )
+            return RoomObstacle(reason, is_taken=True)
         if not (inbound and devices):
             return None
         written_at = inf if written_ago is None else inbound.now - written_ago
         return _obstacle(device_contest(inbound, node, these(devices), written_at))
+
+    def _are_with_plugin(self, devices: Collection[DeviceID], node: str) -> bool:
+        """Whether the node's device plugin announces these devices too, and a bound pod has got some from it."""
+        room = self._inbound.room
+        twins = {} if (state := room.state(node)) is None else self._two_ways.twins_of(state)
+        names = {name for name, pools in twins.items() if any(one.pool_key in pools for one in devices)}
+        return bool(names) and any(not names.isdisjoint(_from_plugin(pod)) for pod in room.pods_on(node).values())
+
+
+def _from_plugin(pod: Pod) -> tuple[str, ...]:
+    status = pod.status.extended_resource_claim_status
+    return charge_of(pod, mappings=() if status is None else status.request_mappings).from_plugin
 
 
 def _obstacle(contest: Contest | None) -> RoomObstacle | None:

@@ -16,7 +16,7 @@ from dra_scheduling.devices.pool_validity import Pool
 from dra_scheduling.devices.product_names import attribute_text, device_model, model_label
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
-from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import Device
 from dra_scheduling.state.node_state import NodeState
@@ -238,6 +238,34 @@ def plugin_gpus(cluster: Cluster, node: NodeState, book: ChargeBook | None = Non
             holders=tuple(holders),
             faults=tuple(sorted({f"{one.name}: {one.cause}" for some in faults.values() for one in some})),
         )
+
+
+def counted_once(cluster: Cluster, node: NodeState, entries: Sequence[DeviceEntry]) -> list[DeviceEntry]:
+    """Return the entries of a node that announces GPUs twice: DRA's, unless pods have some from the device plugin."""
+    plugins = [one for one in entries if one.driver in node.twice and not one.published]
+    if not any(node.from_plugin(one.driver) for one in plugins):
+        return [one for one in entries if one not in plugins]
+    pools = frozenset[PoolKey]().union(*(node.twice[one.driver] for one in plugins))
+    kept = [one for one in entries if one.used or (one.driver, one.pool) not in pools]
+    if not cluster.two_ways.taken(pools):
+        return kept
+    # Both ways are in use, or one is promised the node: nothing is free.
+    of_dra = sum((one.driver, one.pool) in pools for one in kept)
+    return [_without_free(one, max(one.total - of_dra, one.used)) if one in plugins else one for one in kept]
+
+
+def _without_free(entry: DeviceEntry, total: int) -> DeviceEntry:
+    return entry._replace(total=total, free=0, held=total - entry.used)
+
+
+def counted_twice(cluster: Cluster) -> int:
+    """Return how many of the GPUs of device plugins are among the published devices too."""
+    count = 0
+    for node in (one for one in cluster.nodes.values() if one.twice):
+        pools = filter(None, map(cluster.pools.find, frozenset[PoolKey]().union(*node.twice.values())))
+        offered = sum(node.allocatable[name] for name in node.twice if cluster.charges.gpu.lists(name))
+        count += min(offered, sum(len(pool.current.homes) for pool in pools))
+    return count
 
 
 def plugin_totals(cluster: Cluster) -> tuple[int, int]:

@@ -1,7 +1,8 @@
 """The capacity of nodes and of the cluster, in the resources that queues share.
 
 A node has its device plugin's `allocatable` where that is above 0, and otherwise the untainted devices that it
-reaches. A device, or a partitioned card, counts once however many nodes reach it.
+reaches. It has both only if it is annotated as having separate devices. A device, or a partitioned card,
+counts once however many nodes reach it.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -49,6 +50,7 @@ class _NodeCapacity(NamedTuple):
     views: tuple[ResourceView, ...] = ()
     barrier: NodeBarrier = OPEN
     uncounted: tuple[ResourceView, ...] = ()
+    """Of a node that is down, or whose device plugin announces these devices too."""
 
 
 class Capacity:
@@ -108,7 +110,7 @@ class Capacity:
         return [view for view, cards in self._cards_in.items() if cards]
 
     def views(self, resource: DeviceResource) -> Iterator[PoolOnNode]:
-        """Yield the pools with devices of the resource, each once. Without any, those of nodes that are down."""
+        """Yield the pools with devices of the resource, each once. Without any, those that are not counted."""
         down = (view for own, view in self._uncounted if own is resource and any(self._cards_of(own, view)))
         return iter([view for own, view in self.all_views() if own is resource] or down)
 
@@ -123,11 +125,13 @@ class Capacity:
             return None
         models = self._measure.models_on(state.node.metadata.labels)
         own, pools = self._measure.of_requests(state.allocatable.items(), models), self.pools.on_node(state.place)
-        served = (one for one in self._all_criteria if one.name not in own and (one.name in models or not one.is_model))
-        views = tuple((one, view) for one in served for view in pools)
+        served = [one for one in self._all_criteria if one.name in models or not one.is_model]
+        of_plugin = () if state.has_separate_devices else own
+        views = tuple((one, view) for one in served if one.name not in of_plugin for view in pools)
         if is_down(state.node):
             return _NodeCapacity(uncounted=views)
-        return _NodeCapacity(own, views, barrier_of(state.node, self._maintenance))
+        twins = tuple((one, view) for one in served if one.name in own for view in pools) if state.twice else ()
+        return _NodeCapacity(own, views, barrier_of(state.node, self._maintenance), twins)
 
     def _count(self, node: _NodeCapacity, step: int) -> None:
         self._add(node.barrier, node.own, step)

@@ -35,6 +35,7 @@ from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm
 from dra_scheduling.model.slices import Device
 from dra_scheduling.queues.amounts import GPU, INFINITE, DeviceResource
+from dra_scheduling.state.node_state import TwinPools
 from kube_cel import CompileError, DeviceView, compile_selector
 from kube_cel.reads import Read
 
@@ -63,7 +64,8 @@ class _Offer(NamedTuple):
     barrier: NodeBarrier
     allocatable: Mapping[str, int]
     pools: tuple[PoolOnNode, ...]
-    window: str = ""
+    window: str
+    twice: TwinPools
 
 
 class _NodeCards:
@@ -100,6 +102,15 @@ class _NodeCards:
         if pool.profile is not NO_PROFILE:
             self.uncounted |= (devices & mask_of(bool(one.consumes_counters) for one in _devices_in(pool))) << first
 
+    def use_twins(self, plugin: str, count: int) -> None:
+        """Let a plugin's cards be those that DRA announces too, and new ones only where these are too few."""
+        if plugin not in self._by_key:
+            twins = reduce(or_, (self.of_driver.get(key.driver, 0) for key in self.offer.twice[plugin]), 0)
+            numbers = list(members(twins & ~reduce(or_, self.of_plugin.values(), 0)))[:count]
+            more = count - len(numbers)
+            self._by_key[plugin] = sum(1 << number for number in numbers) | ((1 << more) - 1) << self.width
+            self.width += more
+
     def add(self, resource: str, key: Hashable, count: int | None) -> Cards:
         if (cards := self._by_key.get(key)) is None:
             cards = self._by_key[key] = ((1 << (count or 1)) - 1) << self.width
@@ -134,7 +145,9 @@ class CardIndex:
             pools = self._sources.pools.on_node(state.place)
             if pools or state.offers_devices:
                 barrier = barrier_of(node, self._sources.maintenance)
-                now = _Offer(node.metadata.labels, barrier, state.allocatable, pools, str(state.window or ""))
+                now = _Offer(
+                    node.metadata.labels, barrier, state.allocatable, pools, str(state.window or ""), state.twice
+                )
         if is_changed := exchange(self._offers, name, now) != now:
             self.revision += 1
             self._answers.clear()
@@ -328,14 +341,16 @@ class CardIndex:
         for resource, criteria in self._criteria:
             if not has_labels(resource, offer.labels):
                 continue
-            for plugin, count in offer.allocatable.items():
-                if "/" in plugin and count > 0 and not resource.selectors and counts_for(resource, plugin):
-                    node.of_plugin[plugin] = node.add(
-                        resource.name, plugin, count if count <= MOST_PLUGIN_CARDS else None
-                    )
             for pool in offer.pools:
                 if usable := reduce(or_, (pool.verdict(one).matching for one in criteria), 0):
                     self._add_devices(node, resource, pool, usable)
+            for plugin, count in offer.allocatable.items():
+                if "/" in plugin and count > 0 and not resource.selectors and counts_for(resource, plugin):
+                    if plugin in offer.twice and count <= MOST_PLUGIN_CARDS:
+                        node.use_twins(plugin, count)
+                    node.of_plugin[plugin] = node.add(
+                        resource.name, plugin, count if count <= MOST_PLUGIN_CARDS else None
+                    )
         return node
 
     def _add_devices(self, node: _NodeCards, resource: DeviceResource, pool: PoolOnNode, devices: int) -> None:

@@ -52,6 +52,7 @@ from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import PACK, Profile
+from dra_scheduling.fit.two_ways import TwoWays
 from dra_scheduling.inbound.inbound_pods import InboundPods
 from dra_scheduling.inventory import Inventory, nominees_of
 from dra_scheduling.inventory.replacements import without_our_cordon
@@ -239,7 +240,8 @@ class Cluster:
         self.inbound = InboundPods(names, yield_seconds, self.pools, self.classes) if yield_seconds else None
         """The unbound pods of other schedulers, where we yield to them."""
         view = view._replace(rejections=self.rejections, contested=self.contested, services=self.jobs.services)
-        self._rulebook = Rulebook(rules, view._replace(maintenance=self.maintenance), profile)
+        self.two_ways = TwoWays(self.nodes, self.pools, self.ledger, self.classes, gpu)
+        self._rulebook = Rulebook(rules, view._replace(maintenance=self.maintenance, two_ways=self.two_ways), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.node_signatures = self._new_node_signatures()
         self.runs = Runs(self.node_signatures)
@@ -485,6 +487,7 @@ class Cluster:
             state.update(node)
         add_count(self.offers, state.offered, 1)
         self.pools.forget_node(node.name)
+        self.two_ways.follow_node(node.name)
         self.changes.changed(node.name)
         change = ClusterEvent.NODE | self.volumes.set_node(node.name, node.metadata.labels)
         return change | stuck | self.topology.observe_node(node.name, node)
@@ -502,6 +505,7 @@ class Cluster:
             self.rejections.forget_node(key.name)
             self.node_signatures.forget_node(key.name)
             self.pools.forget_node(key.name)
+            self.two_ways.follow_node(key.name)
             self.changes.changed(key.name)
             return self.volumes.set_node(key.name, None) | self.topology.observe_node(key.name, None)
         return ClusterEvent.NOTHING
@@ -616,6 +620,10 @@ class Cluster:
         before = self.claims.get(key)
         change = self.claims.remove(key) if claim is None else self.claims.apply(claim)
         self.faults.claim_changed(before, claim)
+        if not self.journal.is_open and (nodes := self.two_ways.unpublished_on((before, claim))):
+            # The ledger names no node for the devices of such a pool.
+            self.changes.reach_changed(Reach(nodes))
+            self._follow_two_ways(Reach(nodes))
         return change
 
     def _set_storage(self, kind: type[StorageObject], key: ObjectKey, value: StorageObject | None) -> ClusterEvent:
@@ -642,11 +650,19 @@ class Cluster:
             self.classes.remove(key.name)
         else:
             self.classes.apply(value)
-        is_same = revision == self.classes.revision
-        return ClusterEvent.NOTHING if is_same else ClusterEvent.CLASSES | self._update_served(EVERY_NODE)
+        if revision == self.classes.revision:
+            return ClusterEvent.NOTHING
+        self._follow_two_ways(EVERY_NODE)
+        return ClusterEvent.CLASSES | self._update_served(EVERY_NODE)
+
+    def _follow_two_ways(self, reach: Reach) -> None:
+        if nodes := self.two_ways.follow_devices(reach):
+            self.changes.reach_changed(changed := Reach(frozenset(nodes)))
+            self.charges.touch_nodes(changed)
 
     def _reach_changed(self, reach: Reach) -> ClusterEvent:
         self.changes.reach_changed(reach)
+        self._follow_two_ways(reach)
         self.charges.touch_nodes(reach)
         self.blocked.touch_devices(reach)
         self.gpu_sharing.forget()

@@ -143,8 +143,8 @@ class Evaluator:
         host = self._host.visit(state)
         refusal = first_resource_refusal(self._pod_class.room_checks, host)
         need = host.need if refusal is None else Refused(refusal)
-        # What a migrating node says depends on its slices too, which may change while its signature stays.
-        if len(self._needs) < KEPT_SIGNATURES and not state.migrating:
+        # What these nodes say depends on their devices too, which may change while their signature stays.
+        if len(self._needs) < KEPT_SIGNATURES and not (state.migrating or state.twice):
             self._needs[signature] = need
         return need
 

@@ -8,10 +8,12 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from typing import ClassVar, NamedTuple, Protocol
 
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.charges.device_measure import CounterLookup, DeviceMeasure
 from dra_scheduling.devices import PoolOnNode
+from dra_scheduling.devices.ledger import Holder
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLookup
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed
@@ -42,6 +44,18 @@ class MachineDevices(NamedTuple):
     uses: Sequence[ClaimUse] | Refusal
     device_of: DeviceLookup
     counters_of: CounterLookup
+
+
+class PlannedUse(NamedTuple):
+    """What the pods of a plan take of a host: `amounts` of its own resources, and devices for the `queries`.
+
+    The devices of the `leaving` holders count as free.
+    """
+
+    amounts: Mapping[str, int]
+    queries: Sequence[ClaimQuery]
+    leaving: frozenset[Holder]
+    has_separate_devices: bool
 
 
 class ResourceHost(ABC):
@@ -112,6 +126,15 @@ class ResourceHost(ABC):
     @abstractmethod
     def require_machines(self, classes: Sequence[str]) -> bool:
         """Keep these classes of machines, as `all_devices` names them; return whether there are any."""
+
+    @property
+    def node_name(self) -> str:
+        """The name of the node; empty if it does not exist yet."""
+        return self.place.node.name
+
+    def planned_use(self) -> PlannedUse | None:
+        """Return what a plan takes of the host; None for a node as it is now."""
+        return None
 
     def published_pools(self) -> Sequence[PoolOnNode]:
         """Return the pools that the node reaches; none if it does not exist yet."""

@@ -24,6 +24,7 @@ from dra_scheduling.fit.pod_needs import PodNeeds
 from dra_scheduling.fit.ranking.node_ranking import OnlyNodes
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import RuleScore
+from dra_scheduling.fit.two_ways import TwoWays
 from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.jobs.ready_backoff import FailedStarts
 from dra_scheduling.jobs.services import ServiceIndex
@@ -87,6 +88,7 @@ class RuleView(NamedTuple):
     contested: ContestedRoom | None = None
     services: ServiceIndex | None = None
     maintenance: PlannedMaintenance | None = None
+    two_ways: TwoWays | None = None
 
 
 class OnlyRequests:

@@ -3,6 +3,7 @@
 The search for victims adds to what is free. The placement of gangs tightens the result (`node_room`).
 """
 
+from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
@@ -16,6 +17,12 @@ from dra_scheduling.state.node_state import NodeState
 
 DEVICES = "devices"
 """Stands beside the names of resources for the number of DRA devices."""
+PLUGIN_GONE, DRA_GONE = "the way of DRA", "the way of the device plugin"
+"""On a node that announces its devices twice, what a pod lacks while pods of the other way are there.
+
+Each device that those have makes it `WAY_PER_DEVICE` less, so that there is room only when the last one is given back.
+"""
+WAY_PER_DEVICE = 1 << 10
 Alternatives = Sequence[FlatRequest]
 
 
@@ -65,7 +72,20 @@ class NodeCounter:
         if least is None:
             return None
         free = {name: state.free.get(name, 0) for name in least.resources}
-        return self._with_devices(least, free, state) if least.devices else NodeCounts(least, least.resources, free)
+        counts = self._with_devices(least, free, state) if least.devices else NodeCounts(least, least.resources, free)
+        return self._with_ways(counts, state) if state.twice else counts
+
+    def _with_ways(self, counts: NodeCounts, state: NodeState) -> NodeCounts:
+        ways, least, closing = self._cluster.two_ways, counts.least, Counter[str]()
+        for name, pools in state.twice.items():
+            if name in least.resources:
+                closing[DRA_GONE] = max(closing[DRA_GONE], ways.taken(pools))
+            elif all(ways.may_take(query, pools, state.place) for query in least.queries.values()):
+                closing[PLUGIN_GONE] += sum(
+                    [one.amounts.get(name, 0) for one in state.charges.values() if name not in one.from_dra]
+                )
+        free = {way: WAY_PER_DEVICE * (1 - count) for way, count in closing.items() if count}
+        return counts._replace(need={**counts.need, **dict.fromkeys(free, 1)}, free={**counts.free, **free})
 
     def _least_need(self, offered: frozenset[str]) -> LeastNeed | None:
         needs = {one: one.needs.on(offered, self._cluster.classes) for one in self._classes}

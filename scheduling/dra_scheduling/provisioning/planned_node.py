@@ -9,6 +9,7 @@ from typing import Self
 
 import msgspec
 
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.journal import Journal
@@ -108,6 +109,7 @@ class PlannedNode:
         "_amounts",
         "_daemons",
         "_has_devices",
+        "_queries",
         "denied",
         "is_full",
         "is_plain",
@@ -136,6 +138,7 @@ class PlannedNode:
         self.of_node: dict[str, Mapping[str, int]] = {}
         """What devices take of each kind of machine."""
         self._amounts: dict[str, dict[str, int]] = {}
+        self._queries: dict[str, ClaimQuery] = {}
         self._daemons: Reserved | None = None
         self._has_devices = False
 
@@ -143,6 +146,11 @@ class PlannedNode:
     def labels(self) -> HostLabels:
         """The labels that it can still get."""
         return HostLabels(self.spec, self.requirements, self.types)
+
+    @property
+    def queries(self) -> list[ClaimQuery]:
+        """What the claims of its planned pods ask for."""
+        return [query for uid, query in self._queries.items() if uid in self._amounts]
 
     def under(self, requirements: Requirements) -> PlannedHost:
         """Return what rules see of the host if its labels are like this."""
@@ -164,6 +172,7 @@ class PlannedNode:
         self._note_state(context, asked.pod.metadata.uid)
         add_amounts(self.used, need.node.items())
         self._amounts[asked.pod.metadata.uid] = need.node.amounts
+        exchange(self._queries, asked.pod.metadata.uid, need.query)
         self.ports += asked.pod_class.ports
         self.pods.append(asked.pod)
 

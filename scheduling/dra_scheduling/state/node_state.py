@@ -13,12 +13,17 @@ from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.devices.indexed_slice import NodePlace
 from dra_scheduling.extended_resources.resource_names import is_explicit_name, is_extended_name
 from dra_scheduling.model.expiry import on_expiry
+from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Node, NodeAllocatableResourceClaimStatus, Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
 from dra_scheduling.state.maintenance_window import window_of
 
 DAEMON_SET = "DaemonSet"
+SEPARATE_DEVICES = "dra-scheduler.dev/separate-devices"
+"""With "true" on a Node, its device plugin and its DRA driver announce different devices."""
+TwinPools = Mapping[str, frozenset[PoolKey]]
+"""By a device plugin's resource, the pools in which a DRA driver publishes the same devices."""
 
 
 class PodCharge(msgspec.Struct, frozen=True, gc=False):
@@ -105,6 +110,11 @@ def migrating_resources(charges: Iterable[PodCharge], offered: frozenset[str]) -
     return tuple(sorted(names))
 
 
+def has_separate_devices(annotations: Mapping[str, str]) -> bool:
+    """Whether the annotations of a node say that none of its devices is announced twice."""
+    return annotations.get(SEPARATE_DEVICES) == "true"
+
+
 class NodeState:
     """Room left on one node. Charged are only the resources that the node offers: others are devices of DRA.
 
@@ -118,6 +128,7 @@ class NodeState:
         "allocatable",
         "charges",
         "free",
+        "has_separate_devices",
         "is_guarded",
         "migrating",
         "node",
@@ -125,6 +136,7 @@ class NodeState:
         "offers_devices",
         "place",
         "surplus",
+        "twice",
         "window",
     )
 
@@ -132,6 +144,8 @@ class NodeState:
         self.charges = charges
         """By pod uid. The dictionary may be older than the node: pods can be seen before the node they are on."""
         self._held: dict[str, PodCharge] = {}
+        self.twice: TwinPools = {}
+        """What the node announces twice; `fit/two_ways` keeps it up to date."""
         self.update(node)
 
     def update(self, node: Node) -> None:
@@ -141,6 +155,7 @@ class NodeState:
         self.is_guarded = bool(node.spec.unschedulable or node.spec.taints or node.is_being_set_up)
         """Whether the node keeps some pods off, or would rather not have them."""
         self.window = window_of(node)
+        self.has_separate_devices = has_separate_devices(node.metadata.annotations)
         amounts = in_base_units(node.status.allocatable.items())
         # A resource with the amount 0 is the same as one that is absent.
         self._offer = offer = _offer_of(tuple([(name, amount) for name, amount in amounts.items() if amount > 0]))
@@ -160,9 +175,19 @@ class NodeState:
             or known.metadata.labels != node.metadata.labels
             or known.spec != node.spec
             or self.window != window_of(node)
+            or self.has_separate_devices != has_separate_devices(node.metadata.annotations)
             or known.status.allocatable != node.status.allocatable
             or known.status.declared_features != node.status.declared_features
         )
+
+    def set_twice(self, twice: TwinPools) -> None:
+        """Take over what the node announces twice."""
+        self.twice, self._signature = twice, None
+
+    def from_plugin(self, name: str) -> int:
+        """Return how much of a resource that the node offers is taken from its device plugin, promised or held."""
+        charges = (*self.charges.values(), *self._held.values())
+        return sum([one.amounts.get(name, 0) for one in charges if name not in one.from_dra])
 
     def take(self, charge: PodCharge) -> None:
         """Let a pod that was added to `charges` take its room."""
@@ -193,11 +218,11 @@ class NodeState:
     def signature(self) -> NodeSignature:
         """What the node offers and has left, as one object for all nodes of which the same is true.
 
-        A node with `migrating` resources is equivalent to no other.
+        A node with `migrating` resources, or with some that it announces `twice`, is equivalent to no other.
         """
         if self._signature is None:
             key, new = (self._offer, (*self.free.values(), *self.surplus)), NodeSignature()
-            self._signature = new if self.migrating else _signatures.setdefault(key, new)
+            self._signature = new if self.migrating or self.twice else _signatures.setdefault(key, new)
         return self._signature
 
     @property

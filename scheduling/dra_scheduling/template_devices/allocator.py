@@ -68,7 +68,7 @@ class TemplateAllocator:
         self._journal = Journal() if journal is None else journal
         self._published = published
         self._bindings = bindings if bindings is not None else AttributeBindings()
-        self._replanning = replanning
+        self.replanning = replanning
         self._tracker = AllocationTracker(ledger, replanning.holders, self._journal)
         self._records: Records = {}
         self._recorded: dict[str, set[ObjectKey]] = {}
@@ -85,7 +85,7 @@ class TemplateAllocator:
         self, pod: PodClaims, candidate: DeviceHost, budget: SearchBudget = DEFAULT_POD_BUDGET
     ) -> CandidateAnswer:
         """Return which instance types can serve the pod and with what, or why none can; nothing is reserved."""
-        settled = settle(pod.claims, candidate, GivenDevices(records=self._records, replanning=self._replanning))
+        settled = settle(pod.claims, candidate, GivenDevices(records=self._records, replanning=self.replanning))
         if isinstance(settled, Refusal):
             return Denied(refusal=settled)
         types = tuple(one.name for one in candidate.types if one.name in settled.types)

@@ -19,7 +19,7 @@ from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.devices.pool_shares import ONE, PARENT, part_of_resource, part_of_result
 from dra_scheduling.extended_resources.resource_names import is_extended_name
-from dra_scheduling.gangs.node_counts import DEVICES
+from dra_scheduling.gangs.node_counts import DEVICES, DRA_GONE, PLUGIN_GONE, WAY_PER_DEVICE
 from dra_scheduling.jobs.job import LONE_POD, NON_PREEMPTIBLE_PRIORITY, DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
@@ -138,6 +138,7 @@ class Occupant:
         self._claim_keys: tuple[ObjectKey, ...] | None = None
         self._read_claims: list[ResourceClaim] | None = None
         self._promised: int | None = None
+        self._twice = state_of_node.twice if (state_of_node := cluster.nodes.get(node)) else {}
         self.least_cost: tuple[Hashable, Any] = (None, None)
         """What `LeastCosts` has found last, behind all that it depends on."""
 
@@ -168,7 +169,12 @@ class Occupant:
 
     def stands_for(self, pod: Pod, node: str) -> bool:
         """Whether all that was read is still true of this pod, so that only its neighbours have changed."""
-        if self.is_outdated or self.pod is not pod or self.node != node:
+        if (
+            self.is_outdated
+            or self.pod is not pod
+            or self.node != node
+            or self._twice != self._cluster.nodes[node].twice
+        ):
             return False
         if self.attributes.state is not _state_of(self._cluster, pod):
             return False
@@ -252,11 +258,18 @@ class Occupant:
         """The most that its eviction frees, by resource. A device that is promised counts for the nominated pod."""
         cluster, count = self._cluster, len(self.devices)
         if self.hold is not None:
-            return {**charge_of(self.pod, self.hold.of_node).amounts, DEVICES: count}
-        if self.is_leaving:
-            self._promised = self._promised_devices()
-            count -= self._promised
-        return {**cluster.placements.charges_on(self.node)[self.pod.metadata.uid].amounts, DEVICES: count}
+            amounts = charge_of(self.pod, self.hold.of_node).amounts
+        else:
+            amounts = cluster.placements.charges_on(self.node)[self.pod.metadata.uid].amounts
+            if self.is_leaving:
+                self._promised = self._promised_devices()
+                count -= self._promised
+        gain = {**amounts, DEVICES: count}
+        if twice := self._twice:
+            pools = frozenset[PoolKey]().union(*twice.values())
+            gain[PLUGIN_GONE] = WAY_PER_DEVICE * sum([amounts.get(name, 0) for name in twice])
+            gain[DRA_GONE] = WAY_PER_DEVICE * sum([one.pool_key in pools for one in self.devices])
+        return gain
 
     def _noted_claims(self) -> list[ResourceClaim]:
         """Return its claims for an answer that is kept."""

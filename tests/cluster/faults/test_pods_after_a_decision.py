@@ -104,3 +104,33 @@ def test_the_binding_of_a_plain_pod_is_not_repeated_into_contested_room(world, p
 
     world.pending("ours", "Insufficient")
     assert world.bound_pods() == ["theirs"]
+
+
+def test_a_claim_is_not_bound_beside_a_pod_that_has_just_got_the_same_gpus_from_the_device_plugin(world, proxy):
+    node, hold = world.gpu_node("n", 2, resources={world.resource: "2"}), held(proxy, REQUEST_WRITE)
+    world.pod("ours", manifests.from_template("gpu", world.gpu_template(world.gpu_class(extended=world.resource))))
+    hold.reached()
+    theirs(world, limits={world.resource: 1})
+    bind_theirs(world, node)
+    world.mirror.catch_up(world.namespace)
+    hold.release()
+
+    assert "pods use the device plugin" in world.failed("ours")["status"]["reason"]
+    world.pending("ours", "both announce")
+
+
+def test_a_pod_is_not_bound_to_the_device_plugin_beside_one_that_has_just_got_the_same_gpus_from_dra(world, proxy):
+    node, hold = world.gpu_node("n", 2, resources={world.resource: "2"}), held(proxy, Match(path="/binding"))
+    world.gpu_claim("theirs", world.gpu_class(extended=world.resource))
+    world.pod("ours", limits={world.resource: 1})
+    hold.reached()
+    pod = theirs(world, {"name": "gpu", "resourceClaimName": "theirs"})
+    result = manifests.result("gpu", driver=world.driver, pool_name=node, device_name="gpu-0")
+    world.allocate("theirs", manifests.allocation(node, result), pod)
+    bind_theirs(world, node)
+    # The Binding that is under way fails, and the next attempt looks again.
+    world.api.patch(path_of(PODS, "ours", namespace=world.namespace), {"metadata": {"annotations": {"seen": "yes"}}})
+    world.mirror.catch_up(world.namespace)
+    hold.release()
+
+    world.pending("ours", "pods use DRA")

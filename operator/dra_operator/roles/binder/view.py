@@ -16,6 +16,7 @@ from dra_operator.watch.inverted_index import InvertedIndex, T
 from dra_operator.watch.shared_room import SharedRoom
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.requirements import matches
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.devices import INCOMPLETE, NodePlace, PoolIndex, PoolProblem
 from dra_scheduling.devices.accounts import Accounts
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
@@ -25,6 +26,7 @@ from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.volumes.in_tree import may_access
 from dra_scheduling.wire import KubernetesObject
 
@@ -36,7 +38,7 @@ _Indexed = TypeVar("_Indexed", BindRequest, ResourceClaim)
 class ClusterView:
     """Implements `dra_binder.ports.View` over the cache. `progress` returns how far the watch of claims got."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - independent settings with defaults
         self,
         cache: Cache,
         *,
@@ -45,6 +47,7 @@ class ClusterView:
         clock: Callable[[], float],
         features: Features = DEFAULT_FEATURES,
         yield_seconds: float = 0.0,
+        gpu: DeviceResource = DEFAULT_GPU,
     ) -> None:
         self._cache = cache
         self.scheduler_names = scheduler_names
@@ -63,7 +66,9 @@ class ClusterView:
         # Pods of ours that went: their claims outlive them for a while, and are no sign of another scheduler.
         self._gone: OrderedDict[str, None] = OrderedDict()
         self._rivals = Rivals(cache, scheduler_names)
-        self.room = SharedRoom(cache, self._pools, scheduler_names, yield_seconds, clock) if yield_seconds else None
+        self.room = (
+            SharedRoom(cache, self._pools, scheduler_names, yield_seconds, clock, gpu) if yield_seconds else None
+        )
 
     def changed(self, value: KubernetesObject) -> None:
         """Take note of an object that is in the cache."""

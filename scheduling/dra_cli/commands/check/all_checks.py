@@ -2,7 +2,7 @@
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 
-from dra_cli.commands.check.device_classes import class_remarks, uncharged_remarks
+from dra_cli.commands.check.device_classes import class_remarks, uncharged_remarks, uncounted_gpu_remarks
 from dra_cli.commands.check.device_taints import devices_of, fault_remarks, rule_remarks
 from dra_cli.commands.check.empty_cluster import EmptyCluster
 from dra_cli.commands.check.failure_policies import counting_jobs, job_set_remarks, ungrouped_jobs
@@ -25,6 +25,7 @@ from dra_cli.commands.check.resource_claims import ClaimContext, claim_remarks
 from dra_cli.commands.check.resource_slices import pool_remarks, sharing_remarks, slice_remarks
 from dra_cli.commands.check.storage import StorageChecks
 from dra_cli.commands.check.topology_terms import TopologyChecks
+from dra_cli.commands.check.two_ways import two_way_remarks
 from dra_cli.commands.check.unservable_claims import Fitting
 from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
 from dra_cli.emulation.workload_pods import Workload
@@ -170,7 +171,8 @@ class _Checks:
             case DeviceClass():
                 yield from class_remarks(value, self._index, self._given.offer)
                 offered = frozenset().union(*self._around.offers)
-                yield from uncharged_remarks(value, self._empty.cluster, offered, self._unlisted)
+                uncharged = list(uncharged_remarks(value, self._empty.cluster, offered, self._unlisted))
+                yield from uncharged or uncounted_gpu_remarks(value, self._empty.cluster)
             case ResourceClaim():
                 wanting = value.metadata.name if value.status.allocation is None else ""
                 yield from self._of_claim(wanting, value.spec, "$.spec")
@@ -184,6 +186,7 @@ class _Checks:
                 yield from rule_remarks(value, self._published)
             case Node():
                 yield from (error(f"$.metadata.annotations['{key}']", text) for key, text in window_problems(value))
+                yield from two_way_remarks(value, self._empty.cluster)
             case InstanceType():
                 yield from self._of_type(value)
             case NodePool():

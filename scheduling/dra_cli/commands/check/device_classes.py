@@ -1,15 +1,18 @@
 """DeviceClasses: selectors, the extended resource name, and devices that no queue is charged for."""
 
+import re
 from collections.abc import Container, Mapping
 
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_cli.commands.check.offered_devices import NamedSelection, OfferedDevices, match_remarks
 from dra_cli.manifests.api_validation.claim_fields import EXTENDED_NAME, extended_name_problem
 from dra_scheduling.charges.device_measure import counts_for
+from dra_scheduling.charges.model_match import expressions_of, selects
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.cel_views import device_view
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.resource_names import implicit_name
-from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.model.slices import Device, DeviceClass
 from dra_scheduling.queues.amounts import GPU
 from dra_scheduling.queues.queue_warnings import listing_advice
 
@@ -49,3 +52,29 @@ def uncharged_remarks(
             advice = "add it to DRA_GPU (--gpu)" if one.name == GPU else "give the device resource that name"
             message = f"this class counts as {one.name}, but {name} from a device plugin is free: {advice}"
             yield warning(EXTENDED_NAME, message)
+
+
+def uncounted_gpu_remarks(device_class: DeviceClass, cluster: Cluster) -> Remarks:
+    """Yield a warning for a class of GPUs that no queue counts."""
+    if drivers := uncounted_gpu_drivers(device_class, cluster):
+        yield warning(SELECTORS, f"no queue counts these GPUs of driver {', '.join(drivers)}: {listing_advice(GPU)}")
+
+
+def uncounted_gpu_drivers(device_class: DeviceClass, cluster: Cluster) -> list[str]:
+    """Return the drivers whose GPUs a class hands out, if there are queues and none of their resources lists it."""
+    name, measure = device_class.metadata.name, cluster.charges.measure()
+    if not cluster.queues or measure.counting(name) or measure.models_listing(name):
+        return []
+    expressions, found = expressions_of(device_class.spec.selectors), set[str]()
+    for spec in (one.spec for one in cluster.pools.slices()):
+        gpus = (one for one in spec.devices if spec.driver not in found and _is_gpu(spec.driver, one))
+        if any(selects(expressions, device_view(spec.driver, one)) for one in gpus):
+            found.add(spec.driver)
+    return sorted(found)
+
+
+def _is_gpu(driver: str, device: Device) -> bool:
+    """Whether its type, or without one its driver, has the word "gpu", as HAMi's have, or it runs CUDA."""
+    kind = device.attributes.get("type")
+    words = re.split(r"[-._]", ((kind and kind.string) or driver).lower())
+    return "gpu" in words or "cudaComputeCapability" in device.attributes

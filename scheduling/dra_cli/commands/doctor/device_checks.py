@@ -2,9 +2,11 @@
 
 from collections.abc import Iterator, Sequence
 
+from dra_cli.commands.check.device_classes import uncounted_gpu_drivers
 from dra_cli.commands.check.offered_devices import OfferedDevices, selected
 from dra_cli.commands.check.partition_sizes import UNEQUAL_PARTITIONS, counter_advice
 from dra_cli.commands.check.resource_slices import SHARED_BY_DEFAULT, WHOLE_BY_DEFAULT, sharing_remarks
+from dra_cli.commands.check.two_ways import ONE_WAY, announcers
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
@@ -16,11 +18,13 @@ from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import INCOMPLETE, PoolIndex
+from dra_scheduling.fit.two_ways import REMEDY
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.queues.amounts import GPU
 from dra_scheduling.queues.queue_spec import terms_of
-from dra_scheduling.queues.queue_warnings import model_warnings, unlisted_warnings
+from dra_scheduling.queues.queue_warnings import listing_advice, model_warnings, unlisted_warnings
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -35,10 +39,11 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
     found = [*unread, *diagnoses_of(objects, settings.feature_gates)]
     queues = [one for one in cluster.objects(Queue) if isinstance(one, Queue)]
     defined = {resource.name for one in queues for resource in terms_of(one).defined}
+    state = Cluster(features=settings.feature_gates, gpu=gpu_named(settings.gpu))
+    for value in (*objects, *cluster.objects(Node), *queues):
+        state.apply(value)
+    found += (*two_way_findings(state), *uncounted_gpu_findings(state))
     if defined or any(isinstance(one, ResourceSlice) and one.spec.shared_counters for one in objects):
-        state = Cluster(features=settings.feature_gates, gpu=gpu_named(settings.gpu))
-        for value in (*objects, *cluster.objects(Node), *queues):
-            state.apply(value)
         if advice := counter_advice(state):
             found.append(Diagnosis(Health.WARNING, UNEQUAL_PARTITIONS, advice))
         gaps = state.charges.model_gaps()
@@ -54,6 +59,23 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
                 Diagnosis(Health.WARNING, f"Queue {name}: {one}", f"kubectl edit queue {name}") for one in problems
             )
     return found
+
+
+def two_way_findings(state: Cluster) -> Iterator[Diagnosis]:
+    """Yield the nodes whose device plugin and DRA driver announce the same devices."""
+    twice = (one for _, one in sorted(state.nodes.items()) if one.twice)
+    for who, nodes in grouped_by(twice, announcers).items():
+        names = tuple(one.node.name for one in nodes)
+        message = f"on node {some_of(names)}, {who} announce the same devices, {ONE_WAY}"
+        yield Diagnosis(Health.WARNING, message, REMEDY, names)
+
+
+def uncounted_gpu_findings(state: Cluster) -> Iterator[Diagnosis]:
+    """Yield the classes of GPUs that no queue counts."""
+    for name, one in sorted(state.classes.classes.items()):
+        if drivers := uncounted_gpu_drivers(one, state):
+            message = f"no queue counts the GPUs of driver {some_of(drivers)} that claims get by DeviceClass {name}"
+            yield Diagnosis(Health.WARNING, message, listing_advice(GPU))
 
 
 def diagnoses_of(objects: Sequence[KubernetesObject], features: Features) -> list[Diagnosis]:

@@ -1,7 +1,7 @@
 """A simulation as tables for people."""
 
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.reports.device_census import plugin_totals
+from dra_cli.reports.device_census import counted_twice, plugin_totals
 from dra_cli.reports.eviction_rows import evictions_table, spared_table
 from dra_cli.reports.fault_rows import fault_records, faults_table
 from dra_cli.reports.gang_tables import gang_tables
@@ -30,6 +30,7 @@ def simulation_blocks(simulation: Simulation, *, is_wide: bool = False, with_hin
     evicted = f"{counted(len(simulation.evictions), 'eviction')}, " if simulation.evictions else ""
     steps = f", {counted(simulation.steps, 'search step')}" if is_wide else ""
     total, used = plugin_totals(simulation.cluster)
+    total -= counted_twice(simulation.cluster)
     figures = (
         f"{len(placed)} of {counted(len(placed) + len(waiting) + len(simulation.pending), 'pod')} placed, {evicted}"
         f"{counted(simulation.nodes, 'node')}, {made}"

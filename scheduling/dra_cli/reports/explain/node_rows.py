@@ -124,7 +124,7 @@ def node_groups(kept: ExplainCache, pod_class: PodClass) -> tuple[NodeGroup, ...
     for name in sorted(cluster.nodes):
         state = cluster.nodes[name]
         obstacles = tuple(refusals(pod_class.checks, state))
-        devices = None if states is None or state.migrating or name in held else states.of(state.place)
+        devices = None if states is None or state.migrating or state.twice or name in held else states.of(state.place)
         key = (obstacles, state.signature, devices) if is_by_state and devices else name
         if key not in found:
             found[key] = asker.view(state, obstacles, devices), []

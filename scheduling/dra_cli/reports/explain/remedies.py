@@ -41,6 +41,7 @@ REMEDIES = {
     "NodeSelectorMismatch": "the node gets the labels of the pod's node selector",
     "NodeAffinityMismatch": "the node meets the pod's required node affinity",
     "HostPortTaken": "the host ports of the pod become free on the node",
+    "AnnouncedTwice": "the node's pods of the other way end, or it is annotated as having separate devices",
     "TooManyPods": "another pod leaves the node",
     "InsufficientResource": "that much becomes free on it, or it gets larger",
     "FeatureNotDeclared": "its kubelet has the feature, by an upgrade or a feature gate",

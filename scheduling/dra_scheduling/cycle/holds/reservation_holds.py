@@ -12,7 +12,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.holds.reservation_record import NO_NODES, ReservationRecord, ReservationState, RoomToReserve
-from dra_scheduling.fit.plugins.reservation import amount_left_over
+from dra_scheduling.fit.plugins.reservation import amount_left_over, is_other_way
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.priority_classes import has_default_class
@@ -164,6 +164,8 @@ def is_in_the_way(placed: Assignment, room: ReservedRoom, node: NodeState) -> bo
     """Whether a pod that the node counts already may have taken some of the reserved room."""
     taken = _taken_by((placed,), room.terms)
     if room.is_emptied or (room.has_ports and taken.has_ports) or not set(room.pools).isdisjoint(taken.pools):
+        return True
+    if is_other_way(taken.amounts, taken.pools, room, node):
         return True
     return any(amount_left_over(name, room, node) < 0 for name in taken.amounts)
 

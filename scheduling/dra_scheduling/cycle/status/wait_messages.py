@@ -26,6 +26,7 @@ from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.status.partial_jobs import MissingGang, partial_job
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_ON_NODE, NOT_SERVED, extended_names
+from dra_scheduling.fit.plugins.device_plugin_migration import ANNOUNCED_TWICE
 from dra_scheduling.fit.plugins.node_unschedulable import stored_maintenance_reason
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.empty_nodes import KnownRoom, TooLarge, demands_of, too_large
@@ -60,7 +61,8 @@ OtherShardOf = Callable[[str], QueueInOtherShard | None]
 _OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
 _OF_ROOM = dict.fromkeys((*_OF_DEVICES, NODE_RESERVED), 2) | {"InsufficientResource": 1, "TooManyPods": 1}
 NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch")
-_NEARNESS = _OF_ROOM | {OVER_LIMIT: 3, OVER_QUOTA: 3, "UntoleratedTaint": -1} | dict.fromkeys(NOT_WANTED, -2)
+_WITH_ROOM = dict.fromkeys((OVER_LIMIT, OVER_QUOTA, ANNOUNCED_TWICE), 3)
+_NEARNESS = _OF_ROOM | _WITH_ROOM | {"UntoleratedTaint": -1} | dict.fromkeys(NOT_WANTED, -2)
 """Nodes where only a limit or room is short say more about a wait than any number that are not for the pod."""
 
 

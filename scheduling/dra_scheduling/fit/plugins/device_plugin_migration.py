@@ -1,7 +1,9 @@
 """A device plugin and a DRA driver for the same hardware do not know which devices the other one has given out.
 
 Neither does the API: it has only a number for a device plugin. When a node changes from one to the other, the new one
-must therefore not be used until all pods that were served by the old one have ended.
+must therefore not be used until all pods that were served by the old one have ended. While it has both, it
+serves one way at a time: that of the pods which are there, or else of the first that comes. A pod that asks for the
+plugin's resource gets it from the plugin, as kube-scheduler would decide.
 
 `extendedResourceClaimStatus` cannot be cleared. A pod that went to a plugin after a failed attempt with DRA is
 therefore recognized only by its BindRequest. Without that, it keeps new pods from the node's plugin until it ends.
@@ -10,35 +12,104 @@ therefore recognized only by its BindRequest. Without that, it keeps new pods fr
 from collections.abc import Sequence
 
 from dra_scheduling.allocation.claims.validation import class_selector_texts
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.devices.device_criteria import selection
-from dra_scheduling.fit.host import ResourceHost
+from dra_scheduling.fit.host import PlannedUse, ResourceHost
 from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, RuleView, Wanted
+from dra_scheduling.fit.two_ways import TwoWays
+from dra_scheduling.state.node_state import NodeState
 from kube_cel import CompileError
 
 WAKE = ClusterEvent.ROOM | ClusterEvent.NODE | ClusterEvent.CLASSES | ClusterEvent.SLICES
+ANNOUNCED_TWICE = "AnnouncedTwice"
+PLUGIN, DRA = "the device plugin", "DRA"
 
 
-class DevicePluginMigration(OnlyRequests, ResourceRule[bool]):
+class DevicePluginMigration(OnlyRequests, ResourceRule[RuleView]):
     """Keeps pods from devices that may be in use through the other mechanism. kube-scheduler has no such plugin."""
 
     name = "DevicePluginMigration"
     holds_for_group = True  # It refuses only nodes that are a group of their own.
-    # It reads more only of a migrating node, and such a node shares its signature with no other.
+    # It reads more only of a node that migrates or announces twice, which shares its signature with no other.
     reads_only_room = True
 
-    def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
-        """Return True if the pods may need devices, else None."""
-        return wanted.has_devices or None
+    def prepare(self, wanted: Wanted, view: RuleView) -> RuleView | None:
+        """Return the view if the pods may need devices, else None."""
+        return view if wanted.has_devices else None
 
-    def fit(self, _: object, host: ResourceHost) -> Sequence[Refusal]:
-        """Refuse if the pod could get a device behind a resource that the host is migrating."""
-        for name in host.migrating:
-            if host.need.node.get(name):
-                return (_refusal(name, "DRA", "the device plugin"),)
-            if not host.offers(name) and _may_allocate(name, host):
-                return (_refusal(name, "the device plugin", "DRA"),)
-        return ()
+    def fit(self, prepared: RuleView, host: ResourceHost) -> Sequence[Refusal]:
+        """Refuse if the pod could get a device that a pod of the host may have through the other mechanism."""
+        ways = prepared.two_ways
+        state = None if ways is None else ways.nodes.get(host.node_name)
+        if state is not None and state.has_separate_devices:
+            return ()
+        refusal = _of_migration(host, ways, state) if host.migrating else None
+        if refusal is None and ways is not None:
+            if state is not None and state.twice:
+                refusal = _of_node(host, ways, state)
+            elif (state is None or state.node.is_being_set_up) and (plan := host.planned_use()) is not None:
+                refusal = _of_new_node(host, ways, plan)
+        return () if refusal is None else (refusal,)
+
+
+def _of_migration(host: ResourceHost, ways: TwoWays | None, state: NodeState | None) -> Refusal | None:
+    for name in host.migrating:
+        if host.need.node.get(name):
+            return _refusal(name, DRA, PLUGIN)
+        if not host.offers(name) and (
+            _may_allocate(name, host)
+            or (ways and state and ways.may_take(host.need.query, ways.pools_for(name, state.place), state.place))
+        ):
+            return _refusal(name, PLUGIN, DRA)
+    return None
+
+
+def _of_node(host: ResourceHost, ways: TwoWays, state: NodeState) -> Refusal | None:
+    need, plan, node = host.need, host.planned_use(), state.place
+    asked = {pool: name for name, pools in state.twice.items() if need.node.get(name) for pool in pools}
+    for name, pools in state.twice.items():
+        if ways.may_take(need.query, pools, node):
+            if need.node.get(name):
+                return _asks_both_ways(name, node.name)
+            if plan.amounts.get(name) if plan else state.from_plugin(name):
+                return _closed_by(PLUGIN, name, node.name)
+    if not asked:
+        return None
+    is_planned = plan is not None and any(ways.may_take(query, asked, node) for query in plan.queries)
+    is_taken = is_planned or ways.taken(asked, plan.leaving if plan else frozenset())
+    return _closed_by(DRA, min(asked.values()), node.name) if is_taken else None
+
+
+def _of_new_node(host: ResourceHost, ways: TwoWays, plan: PlannedUse) -> Refusal | None:
+    need = host.need
+    for name in () if plan.has_separate_devices else (*need.node.amounts, *plan.amounts):
+        if "/" not in name or not ways.classes_for(name):
+            continue
+        if not need.node.get(name):
+            if plan.amounts.get(name) and ways.may_take_later(need.query, name):
+                return _closed_by(PLUGIN, name)
+        elif ways.may_take_later(need.query, name):
+            return _asks_both_ways(name)
+        elif any(ways.may_take_later(query, name) for query in plan.queries):
+            return _closed_by(DRA, name)
+    return None
+
+
+def _closed_by(way: str, name: str, node: str = "") -> Refusal:
+    message = f"a device plugin and DRA both announce {name}, and pods use {way}"
+    return _announced_twice(message, node, WAKE | ClusterEvent.DEVICES | ClusterEvent.CLAIMS)
+
+
+def _asks_both_ways(name: str, node: str = "") -> Refusal:
+    message = f"a device plugin and DRA both announce {name}, and the pod asks of both"
+    return _announced_twice(message, node, WAKE & ~ClusterEvent.ROOM | ClusterEvent.SUPPLY)
+
+
+def _announced_twice(message: str, node: str, wake: ClusterEvent) -> Refusal:
+    remedy = f"stop one of the two on node {node}" if node else "run only one of the two"
+    return Refusal(
+        reason=ANNOUNCED_TWICE, message=message, wake=wake, details=(remedy,), facts=ReasonFacts(cause=remedy)
+    )
 
 
 def _may_allocate(name: str, host: ResourceHost) -> bool:

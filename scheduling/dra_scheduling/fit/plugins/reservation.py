@@ -4,7 +4,7 @@ A reservation takes no room, since lending a held place would change nodes in ev
 answers. A pod's class has only the numbers of the reservations that are closed or lent to it, whatever its run time.
 """
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Mapping
 from math import inf
 from typing import NamedTuple
 
@@ -82,12 +82,29 @@ def _conflict(prepared: _Prepared, numbers: list[int], node: str) -> Refusal | N
     need = state and prepared.wanted.needs.on(state.offered, nodes.sources.classes)
     if state is None or not isinstance(need, ExtendedNeed):
         return None
-    if room.is_emptied or (room.has_ports and prepared.wanted.ports):
+    is_closed = room.is_emptied or (room.has_ports and prepared.wanted.ports)
+    if is_closed or (state.twice and _would_close(nodes, need, room, state)):
         return reserved_refusal(hold, room, MAY_PASS)
     if _shares_pool(nodes, need, room, state) and not _has_devices_left(nodes, need, room, state):
         return reserved_refusal(hold, room, MAY_PASS | ClusterEvent.DEVICES)
     fits = all(amount <= amount_left_over(name, room, state) for name, amount in need.node.items() if amount)
     return None if fits else reserved_refusal(hold, room, MAY_PASS | ClusterEvent.ROOM)
+
+
+def _would_close(nodes: ReservedNodes, need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:
+    criteria = need.query.all_criteria if need.query else ()
+    pools = nodes.sources.pools.on_node(state.place)
+    wanted = [str(pool.key) for pool in pools if any(pool.verdict(one).usable for one in criteria)]
+    return is_other_way(need.node.amounts, wanted, room, state)
+
+
+def is_other_way(amounts: Mapping[str, int], pools: Collection[str], room: ReservedRoom, state: NodeState) -> bool:
+    """Whether to take these amounts, or devices of these pools, closes the node to the way of the reserving job."""
+    return any(
+        (amounts.get(name) and str(key) in room.pools) or (room.amounts.get(name) and str(key) in pools)
+        for name, twins in state.twice.items()
+        for key in twins
+    )
 
 
 def _shares_pool(nodes: ReservedNodes, need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:

@@ -199,7 +199,8 @@ class SignatureIndex:
             self._restamp(group)
 
     def _devices_of(self, state: NodeState) -> DeviceState | None:
-        return None if state.migrating or state.place.name in self._holds.nodes else self._states.of(state.place)
+        is_special = state.migrating or state.twice or state.place.name in self._holds.nodes
+        return None if is_special else self._states.of(state.place)
 
     def _key_of(self, state: NodeState, devices: DeviceState) -> Hashable:
         node = state.node

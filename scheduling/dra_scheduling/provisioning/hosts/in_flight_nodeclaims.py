@@ -22,7 +22,7 @@ from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.nodeclaim_builder import is_custom_label
 from dra_scheduling.provisioning.planned_node import PlannedNode
-from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.state.node_state import NodeState, has_separate_devices
 from dra_scheduling.template_devices import DeviceHostType
 
 ENDED = (LAUNCHED, INITIALIZED)
@@ -147,6 +147,7 @@ def _host(cluster: Cluster, claim: NodeClaim, template: PoolTemplate, state: Nod
         min_values=least,
         unattached=_unattached(claim),
         unlabelled=_unlabelled(claim, requirements),
+        has_separate_devices=has_separate_devices(claim.metadata.annotations),
     )
     return PlannedNode(spec, requirements, types, {})
 
@@ -171,6 +172,7 @@ def _of_one_type(
         node=None if state is None else state.place,
         is_cordoned=state is not None and state.node.spec.unschedulable,
         unattached=_unattached(claim),
+        has_separate_devices=has_separate_devices(claim.metadata.annotations),
     )
     if state is None:
         return PlannedNode(spec, _promised(claim), 1, {})

@@ -14,7 +14,7 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed, in_sho
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.charges.device_measure import DeviceMeasure
-from dra_scheduling.fit.host import Host, MachineDevices, ResourceHost
+from dra_scheduling.fit.host import Host, MachineDevices, PlannedUse, ResourceHost
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.rules import refusals
@@ -68,6 +68,16 @@ class InstanceTypesHost(ResourceHost):
     def migrating(self) -> tuple[str, ...]:
         """The resources that are changing between device plugin and DRA."""
         return self._node.spec.migrating
+
+    @property
+    def node_name(self) -> str:
+        """The name of the node; empty if it does not exist yet."""
+        return "" if (node := self._node.spec.node) is None else node.name
+
+    def planned_use(self) -> PlannedUse:
+        """Return what the plan takes of the host."""
+        node, leaving = self._node, self._context.allocator.replanning.holders
+        return PlannedUse(node.used, node.queries, leaving, node.spec.has_separate_devices)
 
     def offers(self, name: str) -> bool:
         """Return whether the host offers the resource itself."""

@@ -24,6 +24,7 @@ from dra_scheduling.provisioning.pod_requirements import Variant
 from dra_scheduling.provisioning.reserved_capacity import LeftOffers, ReservedCapacity
 from dra_scheduling.provisioning.reserved_limits import ReservedLimits
 from dra_scheduling.provisioning.who_provisions import may_plan_in
+from dra_scheduling.state.node_state import has_separate_devices
 
 NO_INSTANCE_TYPE = Refusal(
     reason="NoInstanceType", message="it has no instance types", wake=ClusterEvent.SUPPLY | ClusterEvent.NODE
@@ -149,6 +150,7 @@ class NewHosts:
             min_values=template.min_values,
             backoffs=self._hosts.backoffs(self._cluster.inventory.table(template)),
             used_up=used_up,
+            has_separate_devices=has_separate_devices(template.pool.spec.template.metadata.annotations),
         )
         kept = self.reserved_limits.kept_from(asked.pod, template)
         types = self._limits.within(template, table, kept) if table.everything else 0

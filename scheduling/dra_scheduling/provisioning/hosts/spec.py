@@ -47,6 +47,8 @@ class HostSpec(msgspec.Struct, frozen=True, kw_only=True):
     migrating: tuple[str, ...] = ()
     unattached: frozenset[str] = frozenset()
     unlabelled: frozenset[str] = frozenset()
+    has_separate_devices: bool = False
+    """Whether its node will be annotated as announcing no device twice."""
 
     @property
     def is_guarded(self) -> bool:

@@ -15,13 +15,16 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.rules import refusals
-from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter, NodeCounts, pods_within
+from dra_scheduling.gangs.node_counts import DEVICES, DRA_GONE, PLUGIN_GONE, NodeCounter, NodeCounts, pods_within
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.search.device_gaps import DeviceGaps
 
 NOT_HELPFUL = Refusal(
     reason="PreemptionNotHelpful", message="Preemption is not helpful for scheduling", wake=ClusterEvent.NODE
+)
+OTHER_WAY_STAYS = Refusal(
+    reason="TooFewVictims", message="pods that got its devices the other way would stay", wake=ClusterEvent.ROOM
 )
 
 
@@ -190,6 +193,8 @@ class RoomBound:
             found = int(self.gaps[node].served(self._freed[node]))
             return _too_few(DEVICES, f"at most {{found}} of {room.least.devices} can be freed", found)
         name, free = next((name, free) for name, free in self._free[node].items() if free < room.need[name])
+        if name in {PLUGIN_GONE, DRA_GONE}:
+            return OTHER_WAY_STAYS
         if name == DEVICES or is_extended_name(name):
             return _too_few(name, f"at most {{found}} of {room.need[name]} can be freed", max(free, 0))
         return insufficient(name, room.need[name], max(free, 0), ClusterEvent.ROOM)
