@@ -1,3 +1,5 @@
+import pytest
+
 from dra_builders import manifests
 from dra_cluster.mirror import PODS
 from dra_cluster.operators import RunningOperator
@@ -110,6 +112,7 @@ def submit(world: World, name: str, pod: Json, completions: int) -> None:
     world.create({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": name}, "spec": spec})
 
 
+@pytest.mark.controlplane
 def test_a_migration_under_load_gives_no_card_twice_and_finishes_all_jobs(
     world: World, scheduler: RunningOperator
 ) -> None:
