@@ -117,6 +117,9 @@ spec:
                   description: How long the group may run below its minimum before it is evicted. Negative is for ever.
                   type: string
                   pattern: '^-?(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|ms|s|m|h))+)$'
+                safeToDisrupt:
+                  description: If false, its pods are not moved, and their nodes not consolidated. They can still be preempted.
+                  type: boolean
                 markUnschedulable:
                   description: If false, refused pods do not get the reason Unschedulable, to which autoscalers react.
                   type: boolean

@@ -9,6 +9,8 @@
     selectedGPUGroups: [7f6c1b1a-group], extendedResourceClaimAllocation: null}}
 - name: NUMA zones, as KAI writes them
   patch: {spec: {predictedNUMAZones: [{zone: node-0, amount: {cpu: 500m, memory: 1Gi, nvidia.com/gpu: 1}}]}}
+- name: NUMA memory groups, as KAI writes them
+  patch: {spec: {predictedNUMAMemoryGroups: [{memoryNodes: [node-0, node-1], amount: {memory: 120Gi}}]}}
 - name: a claim that asks for nothing gets nothing
   patch: {spec: {resourceClaimAllocations: [{name: nothing, allocation: {}}]}}
 - name: a device of the network, for an alternative, with everything that a result can say

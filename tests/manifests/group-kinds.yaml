@@ -1,7 +1,7 @@
 # Specs by kind. `refused` is a part of the message of both the API server and `dra check`.
 PodGroup:
   empty: {spec: {}}
-  elastic: {spec: {minMember: 0, stalenessGracePeriod: -1s, preemptionDelay: 1m30s, schedulingBackoff: -1}}
+  elastic: {spec: {minMember: 0, stalenessGracePeriod: -1s, preemptionDelay: 1m30s, schedulingBackoff: -1, safeToDisrupt: false}}
   minMember beside subgroups: {spec: {minMember: 2, subGroups: [{name: a, minMember: 2}]}}
   a tree: {spec: {minSubGroup: 1, subGroups: [{name: a, minSubGroup: 1}, {name: b, parent: a, minMember: 2}]}}
   two minimums: {spec: {minMember: 1, minSubGroup: 1}, refused: exclude each other}

@@ -1,9 +1,10 @@
-"""What keeps pods where they are: `karpenter.sh/do-not-disrupt`, exhausted PodDisruptionBudgets, and gangs."""
+"""What keeps pods where they are: `karpenter.sh/do-not-disrupt`, KAI's terms, PodDisruptionBudgets, and gangs."""
 
 from collections.abc import Iterable, Mapping
 from math import inf
 
 from dra_scheduling.basics.times import duration_of, seconds_of
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.jobs.job import DisruptionMode
 from dra_scheduling.jobs.job_index import JobIndex
@@ -56,6 +57,24 @@ def gang_protection(jobs: JobIndex, moved: Iterable[Pod]) -> str:
         if job is not None and (job.is_gang or job.disruption is DisruptionMode.ALL):
             return f"pod {pod.key} is a member of a running gang, {job.key}"
     return ""
+
+
+def unmovable_until(cluster: Cluster, pod: Pod) -> tuple[float, str]:
+    """Return until when KAI's terms forbid to evict a pod only so that it runs elsewhere, and which term does."""
+    if not cluster.jobs.is_safe_to_disrupt(pod):
+        return inf, "marked as not safe to disrupt"
+    is_charged = cluster.queues and pod.spec.node_name and pod.spec.scheduler_name in cluster.scheduler_names
+    queue = cluster.jobs.job_of(pod).charged_queue if is_charged else ""
+    if not (seconds := queue and cluster.queues.consolidation_min_runtime(queue)):
+        return -inf, ""
+    started = seconds_of(pod.status.start_time or pod.bound_at or pod.metadata.creation_timestamp)
+    return started + seconds, f"within the consolidationMinRuntime of {seconds:g}s"
+
+
+def consolidation_protection(cluster: Cluster, moved: Iterable[Pod], now: float) -> str:
+    """Return in words which pod keeps its node from being consolidated, though not from drifting; empty if none."""
+    ends = ((pod, *unmovable_until(cluster, pod)) for pod in moved)
+    return next((f"pod {pod.key} is {why}" for pod, end, why in ends if now < end), "")
 
 
 def asks_to_stay(pod: Pod, now: float) -> bool:

@@ -12,7 +12,7 @@ from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import awaited_use, cannot_be_moved, is_being_bound_to, still_replaced
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, DecisionRecord, as_replacement, record_of
-from dra_scheduling.disruption.do_not_disrupt import asks_to_stay
+from dra_scheduling.disruption.do_not_disrupt import asks_to_stay, consolidation_protection
 from dra_scheduling.disruption.excess_nodes import excess_nodes, is_kept
 from dra_scheduling.disruption.methods import DRIFTED, EMPTY, Decision
 from dra_scheduling.disruption.next_decision import expired
@@ -219,7 +219,8 @@ def _objection(
     if protection and not (record.reason == DRIFTED and claim.spec.termination_grace_period):
         return protection
     together = [name for name in (_staying_node(view, one) for one in record.node_claims) if name]
-    if record.reason != DRIFTED and (why := view.reserved_against(together) or _serving(view, together)):
+    pin = consolidation_protection(view.cluster, view.moving_from(node.name), seconds_of(options.now))
+    if record.reason != DRIFTED and (why := pin or view.reserved_against(together) or _serving(view, together)):
         return why
     with simulation(view, together, options) as scenario:
         if scenario.is_possible and scenario.opened:

@@ -18,6 +18,7 @@ from dra_deprecated.old_members import old_arguments
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, consolidate_after
+from dra_scheduling.disruption.do_not_disrupt import consolidation_protection
 from dra_scheduling.disruption.drift import Difference
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed
 from dra_scheduling.disruption.pool_excess import PoolExcess
@@ -109,6 +110,16 @@ class Search(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     def whole_allowance(self, reason: str) -> Allowance:
         """Return what budgets allow once no node is going or down any more."""
         return Allowance({name: Tally(tally.nodes) for name, tally in self.tallies.items()}, reason, self.now)
+
+    def pin(self, candidate: Candidate) -> str:
+        """Return in words which pod may not move yet. It is asked only of nodes that are about to be simulated."""
+        if (name := candidate.node.name) not in self._pins:
+            self._pins[name] = consolidation_protection(self.view.cluster, candidate.moved, self.now)
+        return self._pins[name]
+
+    @cached_property
+    def _pins(self) -> dict[str, str]:
+        return {}
 
     @cached_property
     def forbidden_merges(self) -> dict[tuple[object, ...], str]:
@@ -202,6 +213,7 @@ def _best_merge(search: Search, order: Sequence[Candidate]) -> Decision | None:
     Savings rise and fall with the number of nodes, but the price of their pods' new places only rises. So each trial
     bounds the savings of all larger numbers, and only those that may beat the best are tried.
     """
+    order = [one for one in order if not search.pin(one)]
     later = search.view.outages.against_drains({one.node.name: one.moved for one in order})
     allowance, free = search.allowance(UNDERUTILIZED), [one for one in order if one.node.name not in later]
     allowed_now = {one.node.name for one in free if allowance.take(one)}
@@ -246,7 +258,7 @@ def single_node(search: Search) -> Decision | None:
     allowance = search.allowance(UNDERUTILIZED)
     for one in _next_slice(search, search.underutilized):
         if allowance.left(one) and not search.is_late:
-            decision = consolidation(search.view, [one], search.options, search.idle)
+            decision = search.pin(one) or consolidation(search.view, [one], search.options, search.idle)
             if isinstance(decision, Decision):
                 return decision
             # What a search says that ran out of time need not be so.

@@ -180,6 +180,8 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     """None for the default, negative for never."""
     marks_unschedulable: bool = True
     """Whether its pending pods get the reason Unschedulable, to which autoscalers react."""
+    is_safe_to_disrupt: bool = True
+    """What its PodGroup says. `JobLookup.is_safe_to_disrupt` also asks a pod and its workload."""
     may_grow: bool = False
     """Whether its workload can be scaled while it runs, so that being below the minimum need not mean a loss."""
     replicated: frozenset[str] = frozenset()

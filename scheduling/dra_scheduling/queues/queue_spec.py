@@ -35,6 +35,7 @@ ANNOTATION_PATH = f"$.metadata.annotations['{DEVICE_QUOTAS_ANNOTATION}']"
 POLICY_FIELDS = {
     "preemptMinRuntime": "preempt_min_runtime",
     "reclaimMinRuntime": "reclaim_min_runtime",
+    "consolidationMinRuntime": "consolidation_min_runtime",
     "stopPolicy": "stop_policy",
     "fairSharing": "fair_sharing",
     "defaultRunTime": "default_run_time",
@@ -90,6 +91,7 @@ class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
     fair_sharing: FairSharing | None = None
     default_run_time: float | None = None
     max_run_time: float | None = None
+    consolidation_min_runtime: float | None = None
     errors: tuple[QueueProblem, ...] = ()
     unmatched: tuple[str, ...] = ()
     """Of an earlier spec: the models whose definition stays in force."""
@@ -136,6 +138,7 @@ def terms_of(queue: Queue) -> QueueTerms:
         defined=tuple(defined),
         preempt_min_runtime=duration_of(spec.preempt_min_runtime),
         reclaim_min_runtime=duration_of(spec.reclaim_min_runtime),
+        consolidation_min_runtime=duration_of(spec.consolidation_min_runtime),
         stop_policy=spec.stop_policy if spec.stop_policy in STOP_POLICIES else NO_STOP,
         fair_sharing=spec.fair_sharing if _is_valid_sharing(spec.fair_sharing) else None,
         default_run_time=_run_time(spec.default_run_time),
@@ -218,8 +221,8 @@ def _number_errors(path: str, written: QueueResource | DeviceQuota) -> Iterator[
 
 
 def _runtime_errors(queue: Queue) -> Iterator[QueueProblem]:
-    written = {"preemptMinRuntime": queue.spec.preempt_min_runtime, "reclaimMinRuntime": queue.spec.reclaim_min_runtime}
-    for field, text in written.items():
+    for field in ("preemptMinRuntime", "reclaimMinRuntime", "consolidationMinRuntime"):
+        text = getattr(queue.spec, POLICY_FIELDS[field])
         seconds = duration_of(text)
         if text and (seconds is None or seconds < 0):
             yield _invalid(f"$.spec.{field}", f"expected a duration such as 90s or 1h30m, got {text!r}")

@@ -335,6 +335,11 @@ class QueueTree:
             found = [self.terms(name).reclaim_min_runtime for name in path]
         return next((seconds for seconds in found if seconds is not None), 0.0)
 
+    def consolidation_min_runtime(self, queue: str) -> float | None:
+        """Return for how many seconds after its start a pod of the queue is not moved; None if no queue says it."""
+        found = (self.terms(name).consolidation_min_runtime for name in self.path(queue))
+        return next((seconds for seconds in found if seconds is not None), None)
+
     @cached_property
     def paused(self) -> Mapping[str, QueueTerms]:
         """By paused queue, the terms with the strictest `stopPolicy` on its path; of equal ones the nearest."""

@@ -6,7 +6,7 @@ from math import inf
 from typing import Any
 
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.disruption.do_not_disrupt import stays_until
+from dra_scheduling.disruption.do_not_disrupt import stays_until, unmovable_until
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.bindrequests import EVICTION_REFUSED
@@ -151,9 +151,11 @@ class Protections:
         return "of the same service" if own and any(one.service == own.service for one in others) else ""
 
     def pin(self, unit: Unit) -> str:
-        """Return the annotation that forbids moving the unit, as a reason; empty if there is none."""
-        is_pinned = self._lasts(max(stays_until(one.pod) for one in unit.occupants))
-        return f"annotated with {DO_NOT_DISRUPT}" if is_pinned else ""
+        """Return the term that forbids moving the unit, as a reason; empty if there is none."""
+        if self._lasts(max(stays_until(one.pod) for one in unit.occupants)):
+            return f"annotated with {DO_NOT_DISRUPT}"
+        end, why = max(unmovable_until(self._cluster, one.pod) for one in unit.occupants)
+        return why if self._lasts(end) else ""
 
     def _spared(self, unit: Unit) -> str:
         until = self._backoff.spared_until(one.pod for one in unit.occupants) if self._backoff else 0.0
@@ -180,6 +182,8 @@ class Protections:
         if job.queue not in self._min_runtimes:
             self._min_runtimes[job.queue] = queues.min_runtime(self._preemptor.job.queue, job.queue)
         if not (seconds := self._min_runtimes[job.queue]):
+            return ""
+        if self._rights.must_move(unit) and queues.consolidation_min_runtime(job.queue) is not None:
             return ""
         if job.key not in self._started:
             # Until kubelet reports the start, the Binding stands for it.

@@ -199,12 +199,13 @@ def test_a_replacement_that_takes_too_long_is_given_up() -> None:
     assert api.taken[3:] == ["remove pool/new", "give up pool/a", "reopen a"]
 
 
-def test_a_node_that_got_a_protected_pod_meanwhile_stays() -> None:
+@pytest.mark.parametrize("notes", [{"karpenter.sh/do-not-disrupt": "true"}, {"kai.scheduler/safe-to-disrupt": "false"}])
+def test_a_node_that_got_a_protected_pod_meanwhile_stays(notes) -> None:
     api = oversized()
     api.take(api.begin())
     api.settle()
     bring_up(api)
-    api.fleet.pod("late", "a", notes={"karpenter.sh/do-not-disrupt": "true"})
+    api.fleet.pod("late", "a", notes=notes)
 
     api.settle()
 

@@ -135,6 +135,10 @@
   nodes: *nodes
   quotas: {<<: *quotas, q: {quota: 4, spec: {reclaimMinRuntime: 1h}}}
   pods: *full
+- name: no borrower goes if the other pod is within its minimum runtime for moves
+  nodes: *nodes
+  quotas: {<<: *quotas, q: {quota: 4, spec: {consolidationMinRuntime: 1h}}}
+  pods: *full
 - name: no borrower goes if one budget has to cover both
   nodes: *nodes
   quotas: *quotas

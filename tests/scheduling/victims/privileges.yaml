@@ -66,6 +66,11 @@
     bare: &p {runs: a, gpus: 1, queue: p}
     l: {<<: *p, runs: b, moves: true, metadata: {annotations: {karpenter.sh/do-not-disrupt: "true"}}}
     h: &large {gpus: 2, queue: p}
+- name: a pod that may not be moved can still be preempted
+  nodes: *one
+  quotas: {default-queue: {spec: {consolidationMinRuntime: 1h}}}
+  pods: {l: {runs: a, metadata: {annotations: {kai.scheduler/safe-to-disrupt: "false"}}}, h: {priority: 9}}
+  victims: [l]
 - name: consolidation moves no pod of a higher priority
   nodes: *halves
   quotas: {p: 4}

@@ -45,6 +45,15 @@ do-not-disrupt is lifted:
     nodes: {a: {gpus: 2}, b: {gpus: 1}}
     pods: {l: {<<: *l, moves: true, metadata: {annotations: {karpenter.sh/do-not-disrupt: "true"}}}, h: {gpus: 2}}
   then: {pods: {l: {metadata: {annotations: {karpenter.sh/do-not-disrupt: "false"}}}}}
+a pod becomes safe to disrupt:
+  first: {<<: *fragmented, pods: {l: {<<: *l, moves: true, metadata: {annotations: {kai.scheduler/safe-to-disrupt: "false"}}}, h: {gpus: 2}}}
+  then: {pods: {l: {metadata: {annotations: {kai.scheduler/safe-to-disrupt: "true"}}}}}
+a group becomes safe to disrupt:
+  first: {<<: *fragmented, groups: {g: {min: 1, spec: {safeToDisrupt: false}}}, pods: {l: {<<: *member, moves: true}, h: {gpus: 2}}}
+  then: {groups: {g: {spec: {safeToDisrupt: true}}}}
+the minimum runtime for moves is lifted:
+  first: {<<: *fragmented, quotas: {default-queue: {quota: 8, spec: {consolidationMinRuntime: 1h}}}, pods: {l: {<<: *l, moves: true}, h: {gpus: 2}}}
+  then: {quotas: {default-queue: {spec: {consolidationMinRuntime: 0s}}}}
 a pod gets a controller:
   first: {<<: *fragmented, pods: {l: *l, h: {gpus: 2}}}
   then: {pods: {l: {moves: true}}}

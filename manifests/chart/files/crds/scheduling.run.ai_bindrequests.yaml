@@ -915,6 +915,29 @@ spec:
                             - {type: string}
                           x-kubernetes-int-or-string: true
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                predictedNUMAMemoryGroups:
+                  description: Guess of the pod's groups in kubelet's memory manager. Only KAI writes and reads it.
+                  type: array
+                  maxItems: 128
+                  items:
+                    type: object
+                    required: [memoryNodes, amount]
+                    properties:
+                      memoryNodes:
+                        description: The names of the group's NUMA zones.
+                        type: array
+                        maxItems: 128
+                        items: {type: string, maxLength: 253}
+                      amount:
+                        description: By name of the resource.
+                        type: object
+                        maxProperties: 32
+                        additionalProperties:
+                          anyOf:
+                            - {type: integer}
+                            - {type: string}
+                          x-kubernetes-int-or-string: true
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 backoffLimit:
                   description: How often the binder tries again before it gives up.
                   type: integer

@@ -69,6 +69,12 @@ spec:
                   description: How long a job is safe from this queue's siblings, such as 10m. Inherited if omitted.
                   type: string
                   pattern: *duration
+                consolidationMinRuntime:
+                  description: >-
+                    How long after its start a pod is not moved, and keeps its node from being consolidated. For moves it
+                    replaces the other two minimum runtimes, also if it is 0s. Inherited if omitted.
+                  type: string
+                  pattern: *duration
                 stopPolicy:
                   description: Hold starts no new job here or in the queues below. HoldAndDrain also evicts what runs.
                   type: string

@@ -49,7 +49,7 @@ surplus, and other members could be evicted in their place.
 REVIEW_SECONDS = 0.004
 """A new leader reconciles the groups that exist so far apart: thousands at once would hold up its first binds."""
 WARNING = "PodGrouperWarning"
-LEFT_TO_USERS = ("queue", "markUnschedulable", "schedulingBackoff", UNKNOWN_FIELDS)
+LEFT_TO_USERS = ("queue", "markUnschedulable", "schedulingBackoff", "safeToDisrupt", UNKNOWN_FIELDS)
 """As in KAI, these fields of an existing group are not overwritten, but for the queue of a relabelled gang."""
 NO_POD = "no pod yet"
 ANNOTATIONS = (*DERIVED_ANNOTATIONS, CONFIRMED_ANNOTATION, SURGE_ANNOTATION)

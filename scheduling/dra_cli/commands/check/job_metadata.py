@@ -14,6 +14,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT
+from dra_scheduling.jobs.owners.job_labels import BOOLEANS
 from dra_scheduling.jobs.remedies import UNCOUNTED_FRACTION
 from dra_scheduling.jobs.run_time_annotations import time_problems
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
@@ -83,6 +84,8 @@ def _value_remarks(field: str, value: str, path: str, classes: Collection[str]) 
         case "preemptibility" if value not in podgroups.PREEMPTIBILITIES:
             yield warning(path, f'"{value}" is ignored: expected {" or ".join(podgroups.PREEMPTIBILITIES)}')
         case "serves" if value not in {"true", "false"}:
+            yield warning(path, f'"{value}" is ignored: expected "true" or "false"')
+        case "safe_to_disrupt" if value not in BOOLEANS:
             yield warning(path, f'"{value}" is ignored: expected "true" or "false"')
         case "preemption_delay" | "staleness_grace" if duration_of(value) is None:
             yield warning(path, f'"{value}" is ignored: expected a duration with a unit, such as 5m')

@@ -30,6 +30,7 @@ from dra_scheduling.jobs.members.membership import (
 )
 from dra_scheduling.jobs.members.raised_minimums import RaisedMinimums
 from dra_scheduling.jobs.members.remainder_terms import RemainderTerms
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex
 from dra_scheduling.jobs.sources.kai_podgroups import INVALID_GROUP
 from dra_scheduling.jobs.sources.kueue_workloads import KUEUE, KueueWorkloads, managed
@@ -98,6 +99,11 @@ class JobLookup:
         if not (pod.spec.node_name and self._has_queues):
             return job
         return as_bound(self.remainder.applied_to(job, pod) if job.borrows_by_default else job, pod)
+
+    def is_safe_to_disrupt(self, pod: Pod) -> bool:
+        """Whether the pod may be evicted only to run elsewhere. Its workload's word wins over its own."""
+        terms, job = self._owners.lineage(pod).terms.over(OwnerTerms.of(pod.metadata)), self.group_of(pod)
+        return terms.safe_to_disrupt != "false" and (job is None or job.is_safe_to_disrupt)
 
     def membership(self, pod: Pod) -> Membership | None:
         """Return the group that the pod belongs to, whether or not it exists."""

@@ -15,6 +15,12 @@ MIN_MEMBER_ANNOTATION = "kai.scheduler/batch-min-member"
 MIN_SCALE_ANNOTATION = "autoscaling.knative.dev/min-scale"
 SKIP_KEY = "kai.scheduler/skip-podgrouper"
 SERVES_LABEL = "dra-scheduler.dev/serves"
+SAFE_TO_DISRUPT_ANNOTATION = "kai.scheduler/safe-to-disrupt"
+BOOLEANS = {
+    **dict.fromkeys(("true", "True", "TRUE", "t", "T", "1"), "true"),
+    **dict.fromkeys(("false", "False", "FALSE", "f", "F", "0"), "false"),
+}
+"""What Go reads as true and as false."""
 # The field that each key sets. Of two keys for one field the later one wins.
 LABEL_FIELDS = {
     QUEUE_LABEL: "queue",
@@ -37,6 +43,7 @@ ANNOTATION_FIELDS = {
     "kai.scheduler/segment-topology-preferred-placement": "segment_preferred_level",
     "kai.scheduler/preemption-delay": "preemption_delay",
     "kai.scheduler/staleness-grace-period": "staleness_grace",
+    SAFE_TO_DISRUPT_ANNOTATION: "safe_to_disrupt",
     SKIP_KEY: "skip",
 }
 RELAYED_LABELS = (QUEUE_LABEL, "project", "priorityClassName", PREEMPTIBILITY_LABEL, SERVES_LABEL)
@@ -63,6 +70,7 @@ class OwnerTerms(msgspec.Struct, frozen=True):
     staleness_grace: str = ""
     skip: str = ""
     serves: str = ""
+    safe_to_disrupt: str = ""
 
     @staticmethod
     def of(meta: ObjectMeta) -> "OwnerTerms":
@@ -138,6 +146,7 @@ def _terms_of(*values: str | None) -> OwnerTerms:
         found.pop("preemptibility", None)
     if found.get("serves") not in {"true", "false"}:
         found.pop("serves", None)
+    found["safe_to_disrupt"] = BOOLEANS.get(found.get("safe_to_disrupt", ""), "")
     # A label passes no admission, so it must not grant the priority of the control plane.
     if found.get("priority_class", "").startswith("system-"):
         del found["priority_class"]

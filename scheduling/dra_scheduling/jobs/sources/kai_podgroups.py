@@ -38,8 +38,8 @@ def job_of_group(group: PodGroup) -> Job:
     problem = next((f"{path}: {why}" for path, why in format_problems(meta.annotations)), problem)
     grace = duration_of(spec.staleness_grace_period)
     # The owner or KAI may have written the group, and older CRDs have no field for the period.
-    serves = OwnerTerms.of(meta).serves
-    is_left_to_owner = grace is None and any(is_never_stale(one, serves) for one in meta.owner_references)
+    terms = OwnerTerms.of(meta)
+    is_left_to_owner = grace is None and any(is_never_stale(one, terms.serves) for one in meta.owner_references)
     return Job(
         key=key,
         uid=meta.uid,
@@ -53,6 +53,7 @@ def job_of_group(group: PodGroup) -> Job:
         last_start=meta.annotations.get(podgroups.LAST_START_ANNOTATION, ""),
         preemption_delay=duration_of(spec.preemption_delay) or 0.0,
         staleness_grace=-1.0 if is_left_to_owner else grace,
+        is_safe_to_disrupt=spec.safe_to_disrupt is not False and terms.safe_to_disrupt != "false",
         may_grow=meta.generation > 1,
         marks_unschedulable=spec.mark_unschedulable is not False,
         fault=None if problem is None else invalid_group(key, problem),

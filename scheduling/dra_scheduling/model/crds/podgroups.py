@@ -70,6 +70,7 @@ class PodGroupSpec(StrictValue, frozen=True):
     preemption_delay: str = ""
     staleness_grace_period: str = ""
     unknown_fields: tuple[str, ...] = ()
+    safe_to_disrupt: bool | None = None
 
 
 class QueueDetails(Value, frozen=True):

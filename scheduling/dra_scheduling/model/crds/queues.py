@@ -79,6 +79,7 @@ class QueueSpec(Value, frozen=True):
     fair_sharing: FairSharing | None = None
     default_run_time: str = ""
     max_run_time: str = ""
+    consolidation_min_runtime: str = ""
 
 
 class ShownGPUs(Value, frozen=True):
