@@ -160,3 +160,63 @@ def test_unusable_queues_are_refused_and_nothing_is_printed(objects, said):
 
     assert (ended.code, ended.out) == (2, "")
     assert said in ended.err
+
+
+MIG = "nvidia.com/mig-1g.10gb"
+
+
+def of_kueue(name, resource, quota, **terms):
+    flavors = [{"name": "any", "resources": [{"name": resource, "nominalQuota": quota, **terms}]}]
+    return kueue_queue("ClusterQueue", name, cohortName="all", resourceGroups=[{"flavors": flavors}])
+
+
+def kinds_of(ended, queue):
+    (spec,) = (one["spec"] for one in yaml.safe_load_all(ended.out) if one["metadata"]["name"] == queue)
+    return {one["name"]: (one["quota"], one["limit"]) for one in spec.get("deviceResources", ())}
+
+
+@pytest.mark.parametrize(
+    ("queues", "kinds"),
+    [
+        ([of_kueue("students", MIG, 14)], {GPU: (0, 0), MIG: (14, -1)}),
+        ([of_kueue("students", MIG, 7, borrowingLimit=1), of_kueue("b", MIG, 7)], {GPU: (0, 0), MIG: (7, 8)}),
+        ([of_kueue("students", "amd.com/gpu", 2), of_kueue("b", GPU, 7)], {GPU: (0, 0), "amd.com/gpu": (2, -1)}),
+        ([of_kueue("students", GPU, 2), of_kueue("b", GPU, 7)], {}),
+        ([volcano("students", deserved={MIG: 7}, capability={MIG: 14})], {GPU: (0, -1), MIG: (7, 14)}),
+        (
+            [volcano("students"), volcano("b", parent="students", deserved={"deviceclass/mig.nvidia.com": 7})],
+            {"gpu.nvidia.com": (0, -1), "mig.nvidia.com": (7, -1)},
+        ),
+    ],
+)
+def test_each_kind_of_gpus_keeps_its_own_quota_and_limit(queues, kinds):
+    ended = imported(*queues)
+
+    assert kinds_of(ended, "students") == kinds
+    assert ("a partition counts 1" in ended.err) == bool(kinds)
+
+
+@pytest.mark.parametrize(
+    "queues",
+    [
+        [of_kueue("students", MIG, 14), of_kueue("research", GPU, 8)],
+        [volcano("students", deserved={MIG: 14}), volcano("research", deserved={GPU: 8})],
+    ],
+    ids=["kueue", "volcano"],
+)
+def test_a_quota_of_partitions_keeps_no_whole_card_from_its_owner(tmp_path, queues):
+    def pod(name, **spec):
+        value = manifests.pod(name, containers=[manifests.container("main", limits={GPU: 8})], **spec)
+        return value | {"metadata": {"name": name, "labels": {"kai.scheduler/queue": name}}}
+
+    node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n"}}
+    node["status"] = {"allocatable": {"cpu": "8", "pods": "9", GPU: "8", MIG: "14"}}
+    (file := tmp_path / "queues.yaml").write_text(imported(*queues).out)
+    pods = [
+        pod("students", nodeName="n", schedulerName="dra-scheduler"),
+        pod("research", schedulerName="dra-scheduler"),
+    ]
+
+    ended = dra("simulate", str(file), "-", "--for", "45m", "-o", "table", text=as_list([node, *pods]))
+
+    assert ["default/students", "n", "Reclaim"] in [line.split()[:3] for line in ended.out.splitlines()]

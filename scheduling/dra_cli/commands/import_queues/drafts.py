@@ -23,7 +23,7 @@ from dra_scheduling.queues.queue_spec import SPEC_UNITS
 from kube_cel.quantity import NANO_PER_UNIT
 
 SHOWN = 6
-_CLASS = "deviceclass/"
+CLASS_PREFIX = _CLASS = "deviceclass/"
 """Volcano counts the devices of a DeviceClass under this prefix, and a capacity of theirs under `NAME.deviceclass/`."""
 USUAL_PRIORITY = QueueSpec().priority
 
@@ -42,6 +42,8 @@ class QueueDraft:
     limit: dict[str, float] = field(default_factory=dict)
     annotations: dict[str, str] = field(default_factory=dict)
     flavors: tuple[FlavorQuota, ...] = ()
+    kinds: tuple[FlavorQuota, ...] = ()
+    """Like the `flavors` of GPUs, but by the other system's resource, such as `nvidia.com/mig-1g.10gb`."""
     models: list[DeviceQuota] = field(default_factory=list)
     stop_policy: str = ""
     fair_sharing: FairSharing | None = None
@@ -82,10 +84,10 @@ class ImportLosses:
         """Return our resource for one of theirs; empty, with a loss, if there is none."""
         if name in SPEC_UNITS:
             return name
-        entry = name.removeprefix(_CLASS)
+        entry = name.removeprefix(CLASS_PREFIX)
         if counts_for(self._gpu, name) or (entry != name and entry in self._gpu.device_classes):
             return GPU
-        advice = f"; if these are your GPUs, pass --gpu {entry}" if "/" in name and _CLASS not in entry else ""
+        advice = f"; if these are your GPUs, pass --gpu {entry}" if "/" in name and CLASS_PREFIX not in entry else ""
         self.add(subject, f"the amounts of {name} are left out{advice}")
         return ""
 

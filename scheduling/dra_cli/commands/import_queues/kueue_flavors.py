@@ -6,6 +6,7 @@ from math import inf
 from typing import NamedTuple
 
 from dra_cli.commands.import_queues.drafts import ImportLosses, QueueDraft, with_ancestors
+from dra_cli.commands.import_queues.gpu_kinds import kind_entry, kinds_apart
 from dra_cli.simulation.job_replay.kueue_terms import FlavorQuota
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.model.crds.queues import NO_LIMIT, DeviceQuota
@@ -55,6 +56,18 @@ def add_models(drafts: Mapping[str, QueueDraft], labels: Mapping[str, dict[str, 
     return True
 
 
+def add_kinds(drafts: Mapping[str, QueueDraft], losses: ImportLosses) -> bool:
+    """Give each draft an entry for each of Kueue's resources of GPUs; return whether they are kept apart."""
+    listed = {(one.flavor, one.resource) for draft in drafts.values() for one in draft.kinds}
+    kinds = kinds_apart({kind for _, kind in listed}, drafts.values(), losses)
+    for kind in kinds:
+        bounds = [_bounds(drafts, flavor, kind) for flavor, name in sorted(listed) if name == kind]
+        for draft in drafts.values():
+            quota = sum(one[draft.name].quota for one in bounds)
+            draft.models.append(kind_entry(kind, quota, _limit(draft, bounds), draft.weight))
+    return bool(kinds)
+
+
 def _limit(draft: QueueDraft, flavors: Sequence[Mapping[str, _Bounds]]) -> float:
     """Return the limit in these flavors together; none where that of the parent is enough."""
     most = sum(one[draft.name].most for one in flavors)
@@ -62,12 +75,13 @@ def _limit(draft: QueueDraft, flavors: Sequence[Mapping[str, _Bounds]]) -> float
     return NO_LIMIT if is_inherited else most
 
 
-def _bounds(drafts: Mapping[str, QueueDraft], flavor: str) -> dict[str, _Bounds]:
+def _bounds(drafts: Mapping[str, QueueDraft], flavor: str, resource: str = GPU) -> dict[str, _Bounds]:
     """Return the bounds by queue. What a `lendingLimit` keeps back is missing from the limits of all others."""
     tree, parents = [draft for draft, _ in with_ancestors(drafts)], {one.parent for one in drafts.values()}
     # Kueue gives a ClusterQueue nothing of a flavor that it does not list.
-    terms = {name: FlavorQuota(flavor, GPU, 0, None if name in parents else 0) for name in drafts}
-    terms |= {draft.name: one for draft in tree for one in draft.flavors if (one.flavor, one.resource) == (flavor, GPU)}
+    terms = {name: FlavorQuota(flavor, resource, 0, None if name in parents else 0) for name in drafts}
+    listed = ((draft.name, one) for draft in tree for one in (*draft.flavors, *draft.kinds))
+    terms |= {name: one for name, one in listed if (one.flavor, one.resource) == (flavor, resource)}
     quotas, kept, kept_below = (defaultdict[str, float](float) for _ in range(3))
     for draft in reversed(tree):
         name, lent = draft.name, terms[draft.name].lending_limit

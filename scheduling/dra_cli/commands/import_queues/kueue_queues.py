@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 
 from dra_cli.commands.import_queues.drafts import ImportLosses, QueueDraft, with_ancestors
-from dra_cli.commands.import_queues.kueue_flavors import add_models
+from dra_cli.commands.import_queues.kueue_flavors import add_kinds, add_models
 from dra_cli.simulation.job_replay.kueue_terms import FlavorQuota, KueueTerms
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.model.base import ClusterScopedObject, ObjectMeta, Value
@@ -114,12 +114,15 @@ def kueue_drafts(objects: Sequence[KueueObject], losses: ImportLosses) -> list[Q
         losses.add("all ClusterQueues", "no quota is one of GPUs, so each queue may use any number of them")
     summed = _summed(drafts)
     has_models = add_models(drafts, flavors, losses)
+    has_kinds = add_kinds(drafts, losses)
     for name, draft in drafts.items():
-        _note_sums(sources[name], draft.subject, losses, has_models=has_models)
+        _note_sums(sources[name], draft.subject, losses, has_models=has_models, has_kinds=has_kinds)
     return summed
 
 
-def _note_sums(source: KueueObject, subject: str, losses: ImportLosses, *, has_models: bool) -> None:
+def _note_sums(
+    source: KueueObject, subject: str, losses: ImportLosses, *, has_models: bool, has_kinds: bool = False
+) -> None:
     """Note the quotas that are added up."""
     flavors = (one for group in source.spec.resource_groups for one in group.flavors)
     parts = [
@@ -127,7 +130,8 @@ def _note_sums(source: KueueObject, subject: str, losses: ImportLosses, *, has_m
     ]
     sums = grouped_by(parts, lambda one: (one[0], one[1] if has_models and one[0] == GPU else ""))
     for (resource, model), summed in sums.items():
-        if resource and summed[1:]:
+        is_kept_apart = has_kinds and resource == GPU and not model and len({one[2] for one in summed}) == len(summed)
+        if resource and summed[1:] and not is_kept_apart:
             names = " and ".join(f"{name} of {flavor}" for _, flavor, name in summed)
             losses.add(subject, f"the quotas for {names} become one of {model or f'{resource}, for any node'}")
     if sum(bool(model) for _, model in sums) > 1:
@@ -152,6 +156,7 @@ def _draft(
                 draft.quota[resource] = draft.quota.get(resource, 0) + quota.nominal_quota.nano
                 draft.limit[resource] = draft.limit.get(resource, 0) + more
                 by_flavor[flavor.name, resource].append(quota)
+                draft.kinds += (_flavor_quota(flavor.name, quota.name, [quota]),) * (resource == GPU)
             if quota.lending_limit is not None:
                 losses.add(subject, "lendingLimit: the others together may borrow more, until it is reclaimed")
     draft.flavors = tuple(_flavor_quota(*key, quotas) for key, quotas in by_flavor.items())

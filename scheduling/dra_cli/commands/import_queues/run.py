@@ -121,10 +121,14 @@ def _manifest(queue: Queue) -> dict[str, object]:
     named = {"gpu": resources.gpu, "cpu": resources.cpu, "memory": resources.memory} if resources else {}
     spec = write_value(queue.spec) | {"resources": {name: _numbers(one) for name, one in named.items() if one}}
     if models := queue.spec.device_resources:
-        spec["deviceResources"] = [
-            {"name": one.name, "nodeSelector": dict(one.node_selector), **_numbers(one)} for one in models
-        ]
+        spec["deviceResources"] = [{"name": one.name, **_definition(one), **_numbers(one)} for one in models]
     return write(queue) | {"spec": spec}
+
+
+def _definition(entry: DeviceQuota) -> dict[str, object]:
+    if entry.device_classes:
+        return {"deviceClasses": list(entry.device_classes)}
+    return {"nodeSelector": dict(entry.node_selector)}
 
 
 def _numbers(terms: QueueResource | DeviceQuota) -> dict[str, float]:

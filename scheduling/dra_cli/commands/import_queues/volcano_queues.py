@@ -4,9 +4,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 
 from dra_cli.commands.import_queues.drafts import USUAL_PRIORITY, ImportLosses, QueueDraft, with_ancestors
+from dra_cli.commands.import_queues.gpu_kinds import kind_entry, kinds_apart
 from dra_scheduling.model.base import ClusterScopedObject, Value
-from dra_scheduling.model.crds.queues import HOLD
-from kube_cel.quantity import Quantity
+from dra_scheduling.model.crds.queues import HOLD, NO_LIMIT, DeviceQuota
+from dra_scheduling.queues.amounts import GPU
+from kube_cel.quantity import NANO_PER_UNIT, Quantity
 
 _CLOSED = ("Closed", "Closing")
 _ROOT = "root"
@@ -51,13 +53,33 @@ def volcano_drafts(queues: Sequence[VolcanoQueue], losses: ImportLosses) -> list
     if any(one.name == _ROOT and one.spec.capability for one in queues):
         losses.add(f"Queue {_ROOT}", "capability: the top queues share the whole cluster")
     tree = with_ancestors(drafts)
+    specs = {one.name: one.spec for one in queues if one.name in drafts}
+    amounts = {name: (one.guarantee.resource | one.deserved, one.capability) for name, one in specs.items()}
+    named = {(drafts[name].subject, kind) for name, both in amounts.items() for some in both for kind in some}
+    kinds = kinds_apart(
+        {kind for subject, kind in named if losses.resource(subject, kind) == GPU}, drafts.values(), losses
+    )
+    for name, (quotas, limits) in amounts.items() if kinds else ():
+        drafts[name].quota |= {kind: quotas[kind].nano if kind in quotas else 0 for kind in kinds}
+        drafts[name].limit |= {kind: limits[kind].nano for kind in kinds if kind in limits}
+        if not limits.keys() >= set(kinds):
+            # Volcano does not restrict a resource that the capability leaves out.
+            drafts[name].limit.pop(GPU, None)
     below: dict[str, dict[str, float]] = {name: {} for name in ("", *drafts)}
     for draft, _ in reversed(tree):
         for resource in {*draft.quota, *below[draft.name]}:
             amount = max(draft.quota.get(resource, 0), below[draft.name].get(resource, 0))
             draft.quota[resource] = amount = min(amount, draft.limit.get(resource, inf))
             below[draft.parent][resource] = below[draft.parent].get(resource, 0) + amount
+    for draft in drafts.values():
+        draft.models += [_entry(draft, kind) for kind in kinds]
     return [draft for draft, _ in tree]
+
+
+def _entry(draft: QueueDraft, kind: str) -> DeviceQuota:
+    """Take the amounts of one kind of GPUs out of the draft, and return them as an entry."""
+    quota, limit = draft.quota.pop(kind), draft.limit.pop(kind, inf)
+    return kind_entry(kind, quota / NANO_PER_UNIT, NO_LIMIT if limit == inf else limit / NANO_PER_UNIT, draft.weight)
 
 
 def _draft(queue: VolcanoQueue, losses: ImportLosses) -> QueueDraft:
@@ -66,9 +88,7 @@ def _draft(queue: VolcanoQueue, losses: ImportLosses) -> QueueDraft:
     def ours(amounts: Mapping[str, Quantity]) -> dict[str, float]:
         sums: dict[str, float] = {}
         for name, amount in amounts.items():
-            if (resource := losses.resource(subject, name)) in sums:
-                losses.add(subject, "the amounts for several kinds of GPUs become one")
-            if resource:
+            if resource := losses.resource(subject, name):
                 sums[resource] = sums.get(resource, 0) + amount.nano
         return sums
 
