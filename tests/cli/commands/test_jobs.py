@@ -12,6 +12,8 @@ from dra_cases.web_sites import site_of_files
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_cli.sources.snapshots import time_now
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.model.crds.kueue import POD_SET_LABEL, WORKLOAD_ANNOTATION
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
 from dra_scheduling.model.shards import SHARD_LABEL
 
 
@@ -228,3 +230,21 @@ def test_the_list_of_devices_follows_that_setting_too(world, tmp_path):
 
     with HttpFront(world.objects) as server:
         assert "example.com/card" in dra("devices", "--kubeconfig", str(server.kubeconfig(tmp_path))).out
+
+
+@pytest.mark.parametrize("has_queues", [True, False])
+@pytest.mark.parametrize("manager", ["kueue", "guest"])
+def test_a_waiting_job_of_another_manager_shows_what_it_asks_for(has_queues, manager):
+    containers = [{"name": "main", "image": "x", "resources": {"limits": {"nvidia.com/gpu": 2}}}]
+    marks = {"labels": {POD_SET_LABEL: "main"}, "annotations": {WORKLOAD_ANNOTATION: "w"}}
+    spec = {"containers": containers, "restartPolicy": "Never", "schedulerName": "dra-scheduler"}
+    template = {
+        "metadata": marks if manager == "kueue" else {"annotations": {GUEST_ANNOTATION: "true"}},
+        "spec": spec,
+    }
+    objects = [manifest("batch/v1", "Job", "job", spec={"parallelism": 2, "template": template})]
+    objects += [queue("team")] * has_queues
+
+    listed = json.loads(dra("jobs", "-f", "-", text=as_list(objects)).out)
+
+    assert [one["devices"] for one in listed] == [{"gpu": "4"}]
