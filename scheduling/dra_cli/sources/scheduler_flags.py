@@ -2,19 +2,25 @@
 
 import argparse
 import sys
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
+from contextlib import suppress
 from enum import Enum
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from dra_cli.emulation.simulated_settings import FOR_FILES, FOR_JOBS
 from dra_scheduling.basics.times import seconds_named
-from dra_scheduling.charges.gpu_setting import gpu_named
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.shards import SHARD_LABEL
+from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.settings.setting import Setting
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS
 from dra_scheduling.victims.settings import EvictionMode
+from dra_scheduling.wire import InvalidObjectError, UnknownKindError, read
+
+if TYPE_CHECKING:
+    from dra_cli.manifests.load import RawManifests
 
 REPLAY_SETTINGS = frozenset({"disruption", "disruption_interval_seconds"})
 """Only a replay of jobs removes nodes."""
@@ -80,6 +86,20 @@ def with_written_gpu(arguments: argparse.Namespace, objects: Iterable[object]) -
         # A watch comes here after every change.
         return argparse.Namespace(**{**vars(arguments), "gpu_problem": problem})
     return argparse.Namespace(**{**vars(arguments), "gpu": written[0]})
+
+
+def written_gpu(objects: Iterable[object]) -> DeviceResource:
+    """Return what the scheduler of these Queues counts as GPUs, or else the default."""
+    return gpu_named(vars(with_written_gpu(argparse.Namespace(), objects)).get("gpu", DEFAULT_GPU_TEXT))
+
+
+def queues_in(loaded: "RawManifests") -> Iterator[Queue]:
+    """Yield the Queues of files that have a status, as those of a dump do. Others report what is wrong with them."""
+    yield from (one for one in loaded.stored if isinstance(one, Queue))
+    for one in (one for one in loaded.manifests if one.raw.get("kind") == "Queue" and one.raw.get("status")):
+        with suppress(InvalidObjectError, UnknownKindError):
+            if isinstance(queue := read(one.raw), Queue):
+                yield queue
 
 
 def _setting_problem(written: Sequence[str]) -> str:

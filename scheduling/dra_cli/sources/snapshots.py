@@ -278,6 +278,7 @@ def _of_files(arguments: argparse.Namespace) -> Snapshot:
         mention_ignored(manifests)
     snapshot.now, snapshot.problems, snapshot.workloads = manifests.now, manifests.problems, manifests.workloads
     snapshot.add(manifests.objects)
+    snapshot.set_written_gpu()
     return snapshot
 
 

@@ -70,7 +70,8 @@ def test_a_job_keeps_its_start_when_its_pods_are_gone(table):
         recorder.take([gone(first), pod("train-1", 20, **owned_by("train"))], T + 20)
         recorder.take([job("train", end=25), gone(job("train"))], T + 28)
 
-    assert [one["state"] for one in csv.DictReader(table.read_text().splitlines())] == ["queued", "running", "finished"]
+    states = [one["state"] for one in csv.DictReader(table.read_text().splitlines())]
+    assert states == ["queued", "running", "running", "finished"]
     assert runs(table) == {"a/train": (10, 15)}
 
 
@@ -135,7 +136,7 @@ def test_a_restart_mends_the_last_line_and_ends_what_ended_meanwhile(table):
 
     for _ in range(2):
         with recording(table, stays, job("train", end=500), now=1_000):
-            assert len(table.read_text().splitlines()) == 7
+            assert len(table.read_text().splitlines()) == 8
 
     assert runs(table) == {"a/stays": (1, 999), "a/train": (2, 498), "a/vanishes": (3, 397)}
     assert any("1 job vanished during a gap" in note for note in read_job_table(str(table)).notes)

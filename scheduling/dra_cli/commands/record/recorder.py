@@ -1,19 +1,23 @@
 """From the changes of a cluster to the rows that a table lacks. It remembers only jobs whose objects still exist."""
 
 from collections.abc import Callable, Iterable, Iterator
-from itertools import islice
+from itertools import chain, islice
 
 from msgspec.structs import replace
 
+from dra_cli.commands.record.holding_book import HoldingBook
 from dra_cli.commands.record.table_file import RecordedTable, cells_of
-from dra_cli.simulation.job_tables.job_parts import JobName, JobParts
+from dra_cli.simulation.job_tables.holdings import GpuHolding, HoldingDoubt
+from dra_cli.simulation.job_tables.job_parts import JobName, JobParts, Kind
 from dra_cli.simulation.job_tables.observed_jobs import ObservedJob, ObservedState, observed_job
+from dra_cli.simulation.job_tables.pod_holdings import DEVICE_KINDS, PodHoldings
 from dra_cli.simulation.job_tables.rows import amounts_of, broken_limit
 from dra_cli.sources.live_cluster import Change
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.kueue import LocalQueue
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.queues.amounts import DeviceResource
-from dra_scheduling.wire import InvalidObjectError
+from dra_scheduling.wire import InvalidObjectError, KubernetesObject
 
 HEARTBEAT_SECONDS = 300
 """So often a row is repeated while nothing changes, so that the table shows how long its jobs have run."""
@@ -28,6 +32,7 @@ class JobRecorder:
     def __init__(self, table: RecordedTable, gpu: DeviceResource, warn: Callable[[str], None]) -> None:
         self._table, self._gpu, self._warn = table, gpu, warn
         self._parts = JobParts()
+        self._held = HoldingBook(PodHoldings(self._parts, gpu), self._job_of)
         self._written: dict[JobName, ObservedJob] = {}
         self._incomplete: dict[JobName, None] = {}
         """The jobs whose claim template, claim or LocalQueue may yet arrive."""
@@ -37,12 +42,15 @@ class JobRecorder:
     def resume(self, listed: Iterable[Change], now: float) -> int:
         """Take in a whole cluster, append what has changed since the last row, and return the number of open jobs."""
         for change in listed:
-            self._parts.change(*change)
+            self._change(*change)
         jobs = {name: self._observed(name) for name in self._parts.names()}
         names = {job.uid or str(name): name for name, job in jobs.items() if job}
         gone: dict[str, ObservedJob] = {}
-        for job, time in self._table.rows():
+        last: list[ObservedJob] = []
+        for row, time in self._table.rows():
             self._began, self._seen_at = self._began or time, time
+            self._held.restore(row)
+            last = [job := replace(row, held=())]
             if job.uid in names:
                 self._written[names[job.uid]] = job
             elif job.has_ended:
@@ -50,8 +58,17 @@ class JobRecorder:
             else:
                 gone[job.uid] = job
         self._began = self._began or now
+        if not self._table.has_holdings:
+            self._warn(
+                "warning: this table is of an earlier release, and lacks gpus_held: name a new one for exact bills"
+            )
         rows = [replace(one, state=ObservedState.VANISHED, end=one.end or self._seen_at) for one in gone.values()]
-        self._append([*rows, *(row for name, job in jobs.items() for row in self._news(name, job, now))], now)
+        rows += (row for name, job in jobs.items() for row in self._news(name, job, now))
+        self._held.resume(self._seen_at)
+        self._follow_holdings(rows, now)
+        gap = (GpuHolding("", self._seen_at, 0, now, doubt=HoldingDoubt.GAP),)
+        has_gap = self._table.has_holdings and now - self._seen_at > GAP_SECONDS
+        self._append([*(replace(one, held=gap) for one in last if has_gap), *self._held.with_news(rows)], now)
         self._seen_at = now
         return sum(not one.has_ended for one in self._written.values())
 
@@ -63,17 +80,29 @@ class JobRecorder:
             if value is None:
                 # The last state of an object may come together with its deletion.
                 rows += self._settled(names, now)
-            names |= dict.fromkeys(self._parts.change(kind, key, value))
+            names |= dict.fromkeys(self._change(kind, key, value))
             if value and (kind in _AWAITED or (kind is ResourceClaim and not value.metadata.owner_references)):
                 names |= self._incomplete
-        self._append([*rows, *self._settled(names, now)], now)
+        self._append(list(self._held.with_news([*rows, *self._settled(names, now)])), now)
 
     def confirm(self, now: float, *, is_last: bool = False) -> None:
         """Note that the table is up to date."""
         self._seen_at = now
         if is_last or now - self._written_at >= HEARTBEAT_SECONDS:
             self._written_at = now
-            self._append(list(islice((one for one in self._written.values() if not one.has_ended), 1)), now)
+            still_open = (one for one in self._written.values() if not one.has_ended)
+            self._append(list(islice(chain(still_open, self._held.rows.values()), 1)), now)
+
+    def _change(self, kind: Kind, key: ObjectKey, value: KubernetesObject | None) -> list[JobName]:
+        self._held.change(kind, key, value)
+        return [] if kind in DEVICE_KINDS else self._parts.change(kind, key, value)
+
+    def _follow_holdings(self, rows: list[ObservedJob], now: float) -> None:
+        self._held.settle(rows, now, self._seen_at if now - self._seen_at > GAP_SECONDS else None)
+
+    def _job_of(self, pod: ObjectKey) -> ObservedJob | None:
+        jobs = filter(None, map(self._written.get, self._parts.jobs_with(pod) if self._table.has_holdings else ()))
+        return min(jobs, key=lambda one: one.has_ended, default=None)
 
     def _append(self, rows: list[ObservedJob], now: float) -> None:
         if rows:
@@ -83,6 +112,7 @@ class JobRecorder:
     def _settled(self, names: dict[JobName, None], now: float) -> list[ObservedJob]:
         rows = [row for name in names for row in self._news(name, self._observed(name), now)]
         names.clear()
+        self._follow_holdings(rows, now)
         return rows
 
     def _observed(self, name: JobName) -> ObservedJob | None:

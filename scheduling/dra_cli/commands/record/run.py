@@ -16,6 +16,7 @@ from dra_cli.commands.record.recorder import JobRecorder
 from dra_cli.commands.record.table_file import recorded_table
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.simulation.job_tables.job_parts import JOB_KINDS, MAIN_KINDS, whole_job
+from dra_cli.simulation.job_tables.pod_holdings import DEVICE_KINDS
 from dra_cli.sources.live_cluster import PAUSE_SECONDS, Change
 from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
 from dra_cli.sources.scheduler_flags import given_settings, with_written_gpu
@@ -49,7 +50,7 @@ def run_record(arguments: argparse.Namespace) -> int:
     # Unlike other commands, this one runs for long enough to need its garbage collected.
     gc.enable()
     with closing(_JobCluster(arguments.context, arguments.kubeconfig, arguments.namespace)) as live:
-        changes = live.follow(*JOB_KINDS, namespace=arguments.namespace, partial=True)
+        changes = live.follow(*JOB_KINDS, *DEVICE_KINDS, namespace=arguments.namespace, partial=True)
         listed = next(changes)
         _check_rights(live)
         arguments = with_written_gpu(arguments, (value for _, _, value in listed))
@@ -66,13 +67,20 @@ def run_record(arguments: argparse.Namespace) -> int:
 
 
 def _check_rights(live: _JobCluster) -> None:
-    if not (refused := live.refused()):
-        return
-    names = ", ".join(".".join(filter(None, (kind.plural, kind.group))) for kind in refused)
+    all_refused = live.refused()
+    refused = [kind for kind in all_refused if kind.model not in DEVICE_KINDS]
+    names = _names_of(refused)
     if any(kind.model in MAIN_KINDS for kind in refused):
         message = f"expected the rights to list and watch {names}: ask for them, or record one namespace with -n"
         raise UnusableInputError(InputProblem("cluster", "", "", message))
-    _say(f"warning: you may not list {names}: jobs that use them lack their queue or priority, or are passed over")
+    if names:
+        _say(f"warning: you may not list {names}: jobs that use them lack their queue or priority, or are passed over")
+    if names := _names_of([kind for kind in all_refused if kind.model in DEVICE_KINDS]):
+        _say(f"warning: you may not list {names}: a bill may lack the models of GPUs, and count their parts as whole")
+
+
+def _names_of(kinds: list[ApiKind]) -> str:
+    return ", ".join(".".join(filter(None, (kind.plural, kind.group))) for kind in kinds)
 
 
 def _record(live: _JobCluster, changes: Iterator[list[Change]], recorder: JobRecorder, stop: threading.Event) -> None:

@@ -1,4 +1,4 @@
-"""The file of a recording. Rows are only appended, and the last one of a job counts."""
+"""The file of a recording. Rows are only appended, and the last one of a job counts, but for `gpus_held`."""
 
 import csv
 import io
@@ -7,6 +7,7 @@ import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
+from dra_cli.simulation.job_tables.holdings import holdings_in, holdings_text
 from dra_cli.simulation.job_tables.observed_jobs import ObservedJob, ObservedState
 from dra_cli.simulation.job_tables.pod_sets import pod_sets_in, pod_sets_text
 from dra_cli.simulation.job_tables.workload_flavors import flavors_in
@@ -14,10 +15,11 @@ from dra_cli.terminal.output import write_rows
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.times import seconds_of, time_of
 
-HEADER = (
+_EARLIER_HEADER = (
     b"job_uid,name,queue,state,submit,start,end,duration_s,time_limit_s,priority,preemptibility,device_class,"
     b"pod_sets,flavors,node_selector,as_of\n"
 )
+HEADER = _EARLIER_HEADER.replace(b"\n", b",gpus_held\n")
 
 
 class RecordedTable:
@@ -25,6 +27,8 @@ class RecordedTable:
 
     def __init__(self, path: str, file: io.FileIO) -> None:
         self._path, self._file = path, file
+        self.has_holdings = True
+        """False once `rows` has found the columns of a release before 0.23.0. The table keeps them."""
 
     def rows(self) -> Iterator[tuple[ObservedJob, float]]:
         """Yield each row with its time. At the end, a line that a crash has cut off is removed."""
@@ -32,7 +36,9 @@ class RecordedTable:
             lines.seek(0)
             size = 0
             for number, line in enumerate(lines, 1):
-                if number == 1 and not HEADER.startswith(line):
+                if number == 1 and line == _EARLIER_HEADER:
+                    self.has_holdings = False
+                elif number == 1 and not HEADER.startswith(line):
                     raise self._refusal(1, "expected a table that dra record has written: name a new file")
                 if not line.endswith(b"\n"):
                     break
@@ -46,7 +52,7 @@ class RecordedTable:
     def append(self, jobs: Iterable[ObservedJob], now: float) -> None:
         """Add a row for each job, and return when they are on the disk."""
         text = io.StringIO()
-        write_rows((cells_of(job, now) for job in jobs), text)
+        write_rows((cells_of(job, now)[: None if self.has_holdings else -1] for job in jobs), text)
         self._write(text.getvalue().encode(errors="backslashreplace"))
 
     def _write(self, data: bytes) -> None:
@@ -58,7 +64,7 @@ class RecordedTable:
     def _parsed(self, number: int, line: bytes) -> tuple[ObservedJob, float]:
         try:
             uid, name, queue, state, submit, start, end, duration, limit, *terms = next(csv.reader([line.decode()]))
-            priority, preemptibility, kind, sets, flavors, selector, time = terms
+            priority, preemptibility, kind, sets, flavors, selector, time, held = terms + [""] * (not self.has_holdings)
             job = ObservedJob(
                 uid=uid,
                 name=name,
@@ -75,6 +81,7 @@ class RecordedTable:
                 pod_sets=pod_sets_in(sets),
                 flavors=flavors_in(flavors),
                 node_selector=selector,
+                held=holdings_in(held),
             )
         except (ValueError, csv.Error) as error:
             raise self._refusal(number, "expected a row as dra record writes it: mend or remove the line") from error
@@ -93,7 +100,8 @@ def cells_of(job: ObservedJob, now: float) -> list[str | float]:
     spans = (f"{one:.0f}" if one else "" for one in (job.duration, job.limit(now)))
     terms = (job.preemptibility, job.device_class, pod_sets_text(job.pod_sets))
     nodes = ("|".join(job.flavors), job.node_selector)
-    return [job.uid, job.name, job.queue, job.state, *times, *spans, job.priority, *terms, *nodes, time_of(now)]
+    ending = (time_of(now), holdings_text(job.held))
+    return [job.uid, job.name, job.queue, job.state, *times, *spans, job.priority, *terms, *nodes, *ending]
 
 
 @contextmanager

@@ -4,13 +4,16 @@ import argparse
 import re
 import sys
 from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
 from datetime import date, timedelta
+from math import inf
 from typing import NamedTuple
 
 from dra_cli.commands.command import DONE
 from dra_cli.reports.device_usage import UsagePeriod, hours_of, subtree_filter, today_of
+from dra_cli.simulation.job_tables.holdings import GpuHolding, HoldingDoubt
 from dra_cli.simulation.job_tables.read_table import read_job_table
-from dra_cli.simulation.job_tables.rows import JobRow, ReplayNote
+from dra_cli.simulation.job_tables.rows import JobHolding, JobRow, JobTable, ReplayNote
 from dra_cli.sources.snapshots import snapshots
 from dra_cli.terminal.label_selectors import parse_selector
 from dra_cli.terminal.output import Table, chosen_format, emit, some_of, write_csv
@@ -29,6 +32,18 @@ NOT_COUNTED = (
 )
 _OTHER_MAKES = "By default only NVIDIA's and AMD's devices are GPUs. To count others from now on, give {}."
 _ASKED = "Each job counts with all its GPUs for its whole run time. Partitions count as whole GPUs."
+_HELD = (
+    "Each pod counts while it had its GPUs. A fraction counts as its part, and a partition as a whole GPU unless "
+    "DRA_GPU has counter=."
+)
+_WITHOUT_PODS = "No pods with GPUs are known of these jobs, so they count as they asked, for their whole run time: {}."
+_BEFORE_WINDOW = "sacct lists no job that had ended by its --starttime, which may be as late as about {}."
+_BEFORE_RECORDING = "The recording begins at {}. Jobs that had ended by then are missing, and so are deleted pods."
+_DOUBTS = {
+    HoldingDoubt.SIZE: "Parts of GPUs count as whole ones where their ResourceSlices were not known",
+    HoldingDoubt.ASKED: "Where the allocation was gone, a pod counts in whole GPUs as it asked, under its DeviceClass",
+    HoldingDoubt.END: "The end of a pod is not known, so the hours of these jobs may be wrong",
+}
 _MODEL_ASKED = "The model is the one that a job asked for: its GPU type, node selector, flavors or DeviceClass."
 _MODEL_KEY = re.compile(r"(?<!cpu-)\b(product(-name)?|model|accelerator|gpu-(name|type))$")
 """Finds the node labels of NVIDIA, AMD and the clouds that name a model, and the likes of them."""
@@ -55,6 +70,15 @@ def _model_of(job: JobRow) -> str:
     return job.gpu_type or "|".join(selected or job.flavors) or job.device_class or UNKNOWN
 
 
+def _holdings_of(table: JobTable, rows: Iterable[JobRow]) -> Iterator[JobHolding]:
+    """Yield what pods held, and for these rows their one run."""
+    yield from table.held
+    for one in rows:
+        start = one.submit if one.start is None else one.start
+        run = GpuHolding(one.name, start, one.gpus, start + one.duration, _model_of(one), queue=one.queue)
+        yield JobHolding(one.name, one.user, one.place, run)
+
+
 def _of_jobs(arguments: argparse.Namespace) -> _Bill:
     table = read_job_table(
         arguments.jobs,
@@ -62,26 +86,53 @@ def _of_jobs(arguments: argparse.Namespace) -> _Bill:
         arguments.decimal or "",
         columns=arguments.column,
         shares=arguments.gres_per_gpu,
+        for_bill=True,
     )
-    runs = [(one, one.submit if one.start is None else one.start) for one in table.rows]
-    now = seconds_of(arguments.now or "") or max(table.end, *(start + one.duration for one, start in runs))
-    first, last = _days(arguments, date.fromisoformat(date_of(now)))
-    since, until = ((one - date(1970, 1, 1)).total_seconds() for one in (first, last))
+    covered = {one.place for one in table.held if one.holding.gpus}
+    rows = [one for one in table.rows if one.place not in covered]
+    held = list(_holdings_of(table, rows))
+    end = max((table.end, *(one.holding.until for one in held if one.holding.until < inf)))
+    first, last = _days(arguments, date.fromisoformat(date_of(seconds_of(arguments.now or "") or end)))
+    since, until = ((one - date(1970, 1, 1)).total_seconds() + more for one, more in ((first, 0), (last, DAY)))
     sums = defaultdict[tuple[str, ...], float](float)
-    for one, start in runs:
-        queue = one.queue or DEFAULT_QUEUE
-        names = {"queue": queue, "user": one.user_or_namespace, "job": one.name, "model": _model_of(one)}
-        seconds = min(start + one.duration, until + DAY) - max(start, since)
+    for name, user, _, one in held:
+        names = {"queue": one.queue or DEFAULT_QUEUE, "user": user or name.rpartition("/")[0], "job": name}
+        names["model"] = one.model or UNKNOWN
+        seconds = min(one.until, end, until) - max(one.since, since)
         sums[tuple(names[field] for field in arguments.by)] += one.gpus * max(seconds, 0)
-    notes = [_ASKED, *(one for one in table.notes if not isinstance(one, ReplayNote))]
-    if "model" in arguments.by:
-        notes.append(_MODEL_ASKED)
-    if not any(one.gpus for one in table.rows):
+    notes = list(_notes_on_rows(table, rows, arguments.by))
+    notes += _doubts([one for one in table.held if one.holding.since < until and one.holding.until >= since])
+    if not any(one.holding.gpus for one in held):
         notes.append(_OTHER_MAKES.format("`dra record` their DeviceClass by --gpu"))
-    if table.running and table.end < until + DAY:
-        end = time_of(table.end)
-        notes.append(f"Counted only until {end}, where the table ends. Still running then: {some_of(table.running)}.")
+    if table.begin is not None and since < table.begin:
+        notes.append((_BEFORE_WINDOW if table.is_of_sacct else _BEFORE_RECORDING).format(time_of(table.begin)))
+    running = list(dict.fromkeys((*table.running, *(one.name for one in held if one.holding.until == inf))))
+    if running and table.end < until:
+        time = time_of(table.end)
+        notes.append(f"Counted only until {time}, where the table ends. Still running then: {some_of(running)}.")
     return _Bill(first, last, hours_of(sums), notes)
+
+
+def _notes_on_rows(table: JobTable, rows: Sequence[JobRow], by: Sequence[str]) -> Iterator[str]:
+    """Yield how the jobs count. Of the `rows` it is not known what their pods held."""
+    asked = [one.name for one in rows if one.gpus]
+    if table.held:
+        yield _HELD
+    if asked or not table.held:
+        yield _WITHOUT_PODS.format(some_of(asked)) if table.held else _ASKED
+        if "model" in by:
+            yield _MODEL_ASKED
+    yield from table.bill_notes
+    yield from (one for one in table.notes if not isinstance(one, ReplayNote))
+
+
+def _doubts(held: Sequence[JobHolding]) -> Iterator[str]:
+    for doubt, note in _DOUBTS.items():
+        if names := list(dict.fromkeys(one.name for one in held if one.holding.doubt is doubt)):
+            yield f"{note}: {some_of(names)}."
+    gaps = (one.holding for one in held if one.holding.doubt is HoldingDoubt.GAP)
+    if times := [f"from {time_of(one.since)} until {time_of(one.until)}" for one in gaps]:
+        yield f"Nothing was recorded {some_of(times)}. Pods that came and went meanwhile are missing."
 
 
 def _of_days(arguments: argparse.Namespace) -> _Bill:

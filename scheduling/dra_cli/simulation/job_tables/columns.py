@@ -39,6 +39,7 @@ class JobField(StrEnum):
     FLAVORS = "flavors"
     SELECTOR = "node_selector"
     STATE = "state"
+    HELD = "gpus_held"
 
 
 def _units(*groups: tuple[str, float]) -> dict[str, float]:
@@ -103,6 +104,7 @@ _NAMES: Mapping[JobField, tuple[str, Mapping[str, float]]] = {
     JobField.USER: ("user, username, namespace", {}),
     JobField.FLAVORS: ("flavors, flavor resourceflavor", {}),
     JobField.SELECTOR: ("nodeselector", {}),
+    JobField.HELD: ("gpusheld", {}),
     JobField.STATE: ("state, status, podphase", {}),
 }
 """The names of each field without spaces or punctuation, better ones before a comma, and the units that may follow."""

@@ -11,14 +11,17 @@ from msgspec.structs import replace
 
 from dra_cli.manifests.input_limits import MOST_DAYS
 from dra_cli.simulation.job_tables.columns import CPU_UNITS, MEMORY_UNITS, JobField, letters_of
+from dra_cli.simulation.job_tables.holdings import holdings_in
 from dra_cli.simulation.job_tables.number_cells import CellError, NumberReader, expected
 from dra_cli.simulation.job_tables.pod_sets import pod_sets_in
 from dra_cli.simulation.job_tables.rows import (
     DAY,
     MOST_PROBLEMS,
+    JobHolding,
     JobPodSet,
     JobRow,
     JobTable,
+    ReplayNote,
     TresAmounts,
     amounts_of,
     broken_limit,
@@ -26,6 +29,7 @@ from dra_cli.simulation.job_tables.rows import (
 )
 from dra_cli.simulation.job_tables.sheet import NOTHING, JobSheet, SheetRow
 from dra_cli.simulation.job_tables.time_cells import DateReader, is_date, seconds_in
+from dra_cli.simulation.job_tables.time_window import window_start
 from dra_cli.simulation.job_tables.workload_flavors import flavors_in
 from dra_cli.terminal.label_selectors import parse_selector
 from dra_cli.terminal.output import counted
@@ -52,6 +56,11 @@ _SERIAL_DAYS = range(40_000, 60_000)
 _DIGIT_DATE = re.compile(r"20[0-9]{2}(?:0[1-9]|1[0-2])[0-3][0-9](?:[0-9]{4,6})?")
 _LATEST_SECOND = 10**11
 _NEVER_RAN, _NO_END, _NO_ARRIVAL = "that never ran", "without an end or a run time", "without an arrival or a start"
+_EARLIER = (
+    "The table lacks the column gpus_held, as those of dra record before 0.23.0 do, so the hours may be wrong: "
+    "the runs of an interrupted job are moved up to its last one, a job has one size and counts only once all its "
+    "pods have started, and a part of a GPU counts as a whole one."
+)
 _WAITING = frozenset({"pending", "queued", "waiting"})
 _RUNNING = frozenset({"running", "suspended", "admitted"})
 _TRES_AMOUNT = re.compile(r"([0-9]{1,15}(?:\.[0-9]+)?)([kmgtp]?)")
@@ -86,9 +95,34 @@ def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str, shares
                 break
     if problems:
         raise UnusableInputError(*problems.values())
+    held = tuple(_holdings(file, sheet))
     rows, notes = tuple(map(reader.closed, jobs)), (*sheet.notes, *reader.notes())
     backlog, running = tuple(reader.backlog), tuple(one.name for one in rows if one.place in reader.open)
-    return JobTable(file=file, rows=rows, notes=notes, backlog=backlog, end=reader.latest, running=running)
+    table = JobTable(file=file, rows=rows, notes=notes, backlog=backlog, end=reader.latest, running=running, held=held)
+    if sheet.is_sacct:
+        return replace(table, begin=window_start(rows), is_of_sacct=True)
+    if JobField.UPDATED not in sheet.columns or JobField.POD_SETS not in sheet.columns:
+        return table
+    return replace(table, begin=reader.begin(), bill_notes=() if JobField.HELD in sheet.columns else (_EARLIER,))
+
+
+def _holdings(file: str, sheet: JobSheet) -> Iterator[JobHolding]:
+    """Yield each holding once, with its end if a row has that, whichever order the rows are in."""
+    found: dict[object, JobHolding] = {}
+    for row, key in sheet.with_holdings:
+        last = sheet.last_rows.get(key, row)
+        name, user = (_plain(last.cells.get(field, "")) for field in (JobField.NAME, JobField.USER))
+        try:
+            holdings = holdings_in(_plain(row.cells[JobField.HELD]))
+        except CellError as error:
+            column = str(sheet.columns[JobField.HELD])
+            raise UnusableInputError(InputProblem(file, f"line {row.line}", column, str(error))) from error
+        for one in holdings:
+            known = found.get((key, one.identity))
+            if known is None or known.holding.until == inf:
+                named = one._replace(queue=one.queue or _plain(last.cells.get(JobField.QUEUE, "")).lower())
+                found[key, one.identity] = JobHolding(name, user, f"line {last.line}", named)
+    yield from found.values()
 
 
 class _RowReader:
@@ -185,6 +219,11 @@ class _RowReader:
             raise _RowError(self._source_of(broken[0]), broken[1])
         return job
 
+    def begin(self) -> float | None:
+        """Return when the first row was written."""
+        self._row = SheetRow(0, {JobField.UPDATED: self._sheet.first_time})
+        return self._known(JobField.UPDATED)
+
     def closed(self, job: JobRow) -> JobRow:
         """Return the job, with its run time until the last time of the table if it had not ended by then."""
         if job.place not in self.open:
@@ -199,7 +238,10 @@ class _RowReader:
 
     def _notes_on_jobs(self) -> Iterator[str]:
         sheet = self._sheet
-        yield from (f"left out: {counted(count, 'job')} {why}" for why, count in self._left_out.items())
+        for why, count in self._left_out.items():
+            # What some pods of such a job held is on a bill.
+            as_note = ReplayNote if why == _NEVER_RAN and sheet.with_holdings else str
+            yield as_note(f"left out: {counted(count, 'job')} {why}")
         if self._running:
             yield f"{counted(self._running, 'job')} had not ended: the run time so far is used"
         yield from (f"{counted(count, 'job')} {what}" for what, count in self._assumed.items())

@@ -164,6 +164,11 @@ class JobParts:
         """Whether a Job is only a part of a job."""
         return job in self._parents and self.is_gang(self._parents[job])
 
+    def jobs_with(self, pod: ObjectKey) -> list[JobName]:
+        """Return the names under which the job of a pod may be, the likeliest first."""
+        names = list(_names(pod, self._objects[Pod].get(pod)))
+        return [*(self._parents[one] for one in names if self.is_in_gang(one)), *names]
+
     def jobs_of(self, parent: JobName) -> list[tuple[WholeJob, list[Pod]]]:
         """Return the Jobs of a JobSet or a PodGroup, each with its pods."""
         return [

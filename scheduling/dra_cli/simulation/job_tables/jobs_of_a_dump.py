@@ -3,11 +3,16 @@
 from collections import Counter
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from dra_cli.manifests.input_limits import MOST_JOBS
 from dra_cli.manifests.load import RawManifests
+from dra_cli.simulation.job_tables.holdings import HoldingDoubt
 from dra_cli.simulation.job_tables.job_parts import JOB_KINDS, JobName, JobParts, read_part
 from dra_cli.simulation.job_tables.observed_jobs import ObservedJob, observed_job
-from dra_cli.simulation.job_tables.rows import MOST_PROBLEMS, JobRow, JobTable, broken_limit
+from dra_cli.simulation.job_tables.pod_holdings import DEVICE_KINDS, PodHoldings
+from dra_cli.simulation.job_tables.rows import MOST_PROBLEMS, JobHolding, JobRow, JobTable, ReplayNote, broken_limit
+from dra_cli.sources.scheduler_flags import queues_in, written_gpu
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of
@@ -17,15 +22,21 @@ from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.wire import InvalidObjectError, UnknownKindError
 
 _READ = frozenset(KIND_OF[kind].name for kind in JOB_KINDS)
+_OF_DEVICES = frozenset(KIND_OF[kind].name for kind in DEVICE_KINDS)
 _NAMESPACE = "default"
+_NEVER_RAN = "that never ran"
+_ONLY_EXISTING = "A dump has only the pods that still exist, so the runs of evicted and deleted ones are missing."
 
 
-def finished_jobs(file: str, loaded: RawManifests, gpu: DeviceResource) -> JobTable:
-    """Return a row for each job that has started, and the backlog. Raises `UnusableInputError`."""
+def finished_jobs(file: str, loaded: RawManifests, gpu: DeviceResource | None) -> JobTable:
+    """Return a row for each job that has started, the backlog and the holdings. Raises `UnusableInputError`."""
     if sum(one.raw.get("kind") == "Job" for one in loaded.manifests) > MOST_JOBS:
         raise UnusableInputError(InputProblem(file, "", "", f"expected at most {MOST_JOBS:,} Jobs"))
     problems = list(loaded.problems)
-    jobs = dict(_jobs(file, loaded, gpu, problems))
+    gpu, parts = gpu or written_gpu(queues_in(loaded)), JobParts()
+    pods = PodHoldings(parts, gpu)
+    _read(loaded, parts, pods, problems)
+    jobs = dict(_jobs(file, parts, gpu, problems))
     now = max((seconds_of(loaded.now), *(max(one.submit, one.start, one.end) for one in jobs.values())))
     rows: list[JobRow] = []
     backlog: list[JobRow] = []
@@ -41,26 +52,47 @@ def finished_jobs(file: str, loaded: RawManifests, gpu: DeviceResource) -> JobTa
         (rows if job.start or job.has_ended else backlog).append(row)
         assumed.update(_assumptions(job))
     raise_if_any(problems[:MOST_PROBLEMS])
-    notes = [f"left out: {counted(count, 'job')} {why}" for why, count in left_out.items()]
+    # What some pods of a job that never ran have held is on a bill.
+    kinds: dict[str, type[str]] = {_NEVER_RAN: ReplayNote}
+    notes = [kinds.get(why, str)(f"left out: {counted(count, 'job')} {why}") for why, count in left_out.items()]
     notes += (f"{counted(count, 'job')} {what}" for what, count in assumed.items())
-    return JobTable(file=file, rows=tuple(rows), notes=tuple(notes), backlog=tuple(backlog), end=now)
+    held = tuple(_holdings(parts, pods, jobs))
+    table = JobTable(file=file, rows=tuple(rows), notes=tuple(notes), backlog=tuple(backlog), end=now)
+    return replace(table, held=held, bill_notes=(_ONLY_EXISTING,))
 
 
-def _jobs(
-    file: str, loaded: RawManifests, gpu: DeviceResource, problems: list[InputProblem]
-) -> Iterator[tuple[JobName, ObservedJob]]:
-    parts = JobParts()
-    for manifest in (one for one in loaded.manifests if str(one.raw.get("kind")) in _READ):
+def _holdings(parts: JobParts, pods: PodHoldings, jobs: dict[JobName, ObservedJob]) -> Iterator[JobHolding]:
+    """Yield the holdings of all pods. One that is of no job, as that of a DaemonSet, has its own name."""
+    for key, pod in pods.pods.items():
+        name = next((one for one in parts.jobs_with(key) if one in jobs), None)
+        job = jobs[name] if name else None
+        for one in pods.of(key):
+            is_ended_by_job = one.doubt is HoldingDoubt.END and pod.status.phase == "Succeeded"
+            until = max(job.end, one.until) if job and is_ended_by_job else one.until
+            queue = one.queue or (job.queue if job else "")
+            yield JobHolding(job.name if job else str(key), "", str(name), one._replace(until=until, queue=queue))
+
+
+def _read(loaded: RawManifests, parts: JobParts, pods: PodHoldings, problems: list[InputProblem]) -> None:
+    for manifest in (one for one in loaded.manifests if str(one.raw.get("kind")) in _READ | _OF_DEVICES):
         try:
             value = read_part(manifest.raw)
         except InvalidObjectError as error:
-            problems.append(InputProblem(manifest.file, error.subject, error.path, error.problem))
+            if manifest.raw["kind"] in _READ:
+                problems.append(InputProblem(manifest.file, error.subject, error.path, error.problem))
         except UnknownKindError:
             continue
         else:
-            for kind in (one for one in JOB_KINDS if isinstance(value, one)):
+            for kind in (one for one in (*JOB_KINDS, *DEVICE_KINDS) if isinstance(value, one)):
                 namespace = (value.metadata.namespace or _NAMESPACE) if KIND_OF[kind].is_namespaced else ""
-                parts.change(kind, ObjectKey(namespace, value.metadata.name), value)
+                pods.change(kind, key := ObjectKey(namespace, value.metadata.name), value)
+                if kind in JOB_KINDS:
+                    parts.change(kind, key, value)
+
+
+def _jobs(
+    file: str, parts: JobParts, gpu: DeviceResource, problems: list[InputProblem]
+) -> Iterator[tuple[JobName, ObservedJob]]:
     for name in parts.names():
         try:
             if (job := observed_job(parts, name, gpu)) is not None:
@@ -74,7 +106,7 @@ def _why_left_out(job: ObservedJob) -> str:
         return "without a creationTimestamp"
     if not job.pod_sets:
         return job.remark
-    return "that never ran" if job.has_ended and not (job.start or job.duration) else ""
+    return _NEVER_RAN if job.has_ended and not (job.start or job.duration) else ""
 
 
 def _assumptions(job: ObservedJob) -> Iterator[str]:

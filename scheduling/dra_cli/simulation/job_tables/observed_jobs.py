@@ -14,6 +14,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_cli.manifests.load import EXPECTED_TIME
+from dra_cli.simulation.job_tables.holdings import GpuHolding
 from dra_cli.simulation.job_tables.job_parts import JobName, JobParts, WholeJob, is_marked_by_kueue, owner_uid
 from dra_cli.simulation.job_tables.job_terms import observed_terms
 from dra_cli.simulation.job_tables.rows import HIGHEST_PRIORITY, JobPodSet, JobRow, amounts_of
@@ -36,6 +37,7 @@ from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.wire import InvalidObjectError
 
 _ENDS = ("Complete", "Failed")
+_PARTITION = "nvidia.com/mig-"
 
 
 class ObservedState(StrEnum):
@@ -83,6 +85,8 @@ class ObservedJob(msgspec.Struct, frozen=True, kw_only=True):
     """Whether it has work left, and no pod on a node."""
     last_start: float = 0.0
     """When its latest run began."""
+    held: tuple[GpuHolding, ...] = ()
+    """Only of a recorded row: the holdings that have begun or ended since the job's row before."""
 
     @property
     def losses(self) -> list[str]:
@@ -309,7 +313,8 @@ class _JobReader:
         }
         for name, count in pod_requests(pod).items():
             if name in served or counts_for(self._gpu, name):
-                yield name if name in served else "", count, ""
+                # Replayed as a whole card, a partition would be held against the wrong quota.
+                yield name if name in served or name.startswith(_PARTITION) else "", count, ""
         for entry in pod.spec.resource_claims:
             claim = self._parts.find(ResourceClaim, self._namespace, claim_names(pod).get(entry.name, ""))
             template = self._parts.find(ResourceClaimTemplate, self._namespace, entry.resource_claim_template_name)
@@ -321,7 +326,7 @@ class _JobReader:
                 if asked.device_class_name not in self._gpu.device_classes:
                     self._remark = f"with devices of {asked.device_class_name}, which --gpu does not list"
                 elif asked.mode == "All":
-                    raise _NoShapeError("asking for all devices of a node")
+                    yield asked.device_class_name, _allocated(claim, request.name), entry.resource_claim_name
                 else:
                     yield asked.device_class_name, asked.count or 1, entry.resource_claim_name
 
@@ -336,6 +341,13 @@ class _JobReader:
 
     def _seconds(self, path: str, time: str) -> float:
         return _seconds(str(self._name), path, time)
+
+
+def _allocated(claim: ResourceClaim | None, request: str) -> int:
+    """Return how many devices a request for all of them has got."""
+    if claim is None or claim.status.allocation is None:
+        raise _NoShapeError("asking for all devices of a node")
+    return sum(one.request.partition("/")[0] == request for one in claim.status.allocation.devices.results)
 
 
 def _progress(
@@ -405,6 +417,15 @@ def _attempt(job: WholeJob) -> int:
 def _bound_at(pod: Pod) -> float:
     bound = seconds_of(pod.bound_at) if pod.spec.node_name else 0.0
     return bound or _seconds(f"Pod {pod.key}", "$.status.startTime", pod.status.start_time)
+
+
+def pod_times(pod: Pod) -> tuple[float, float]:
+    """Return from when until when a pod had its node; 0 if it never had one. An end that is not known is the start."""
+    if not (pod.spec.node_name or pod.status.start_time):
+        return 0.0, 0.0
+    bound = (seconds_of(pod.bound_at) if pod.spec.node_name else 0.0) or seconds_of(pod.status.start_time)
+    since = max(bound, seconds_of(pod.metadata.creation_timestamp))
+    return since, max(_stopped_at(pod), since) if pod.is_finished else inf
 
 
 def _runs(pod: Pod) -> bool:

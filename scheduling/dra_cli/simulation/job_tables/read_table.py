@@ -3,7 +3,7 @@
 import os
 import re
 from collections.abc import Iterator, Sequence
-from math import ceil
+from math import ceil, inf
 from operator import attrgetter
 
 from msgspec.structs import replace
@@ -19,10 +19,10 @@ from dra_cli.simulation.job_tables.number_cells import DECIMALS
 from dra_cli.simulation.job_tables.public_traces import PHILLY_LOG, philly_jobs
 from dra_cli.simulation.job_tables.rows import DAY, JobRow, JobTable, ReplayNote
 from dra_cli.simulation.job_tables.sheet import SACCT, JobSheet
+from dra_cli.simulation.job_tables.time_window import from_time, from_window_start
 from dra_cli.simulation.job_tables.workbooks import workbook_sheet
 from dra_cli.terminal.output import counted, span_text
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.queues.amounts import DeviceResource
 
 WORKBOOKS = (".xlsx", ".xlsm", ".xls", ".ods", ".numbers")
@@ -39,23 +39,30 @@ def read_job_table(  # noqa: PLR0913  one for each flag
     file: str,
     date_order: str = "",
     decimal: str = "",
-    gpu: DeviceResource = DEFAULT_GPU,
+    gpu: DeviceResource | None = None,
     columns: GivenColumns = (),
     *,
     backlog: float | None = None,
     shares: SharesPerGpu = (),
     gpu_jobs_only: bool = False,
+    since: float | None = -inf,
+    for_bill: bool = False,
 ) -> JobTable:
     """Return the jobs of a CSV, a workbook, the output of `sacct --parsable2` or a dump; `-` is standard input.
 
     `date_order` (`dmy`, `mdy`), `decimal` (`point`, `comma`) and `columns` settle what the table itself leaves open.
-    `gpu` says which devices of a dump are GPUs. `backlog` is the run time of the jobs that still wait, which are
-    otherwise left out. Raises `UnusableInputError`.
+    `gpu` says which devices of a dump are GPUs, if not its Queues. `backlog` is the run time of the jobs that still
+    wait, which are otherwise left out. What was over by `since` is left out too; None is the start of the window of
+    `sacct`. A table `for_bill` may have holdings and no row. Raises `UnusableInputError`.
     """
     try:
         table = _table_of(file, date_order, DECIMALS.get(decimal, ""), gpu, columns, shares=shares)
     except BrokenTextError as error:
         raise UnusableInputError(InputProblem(file, error.place.strip("-"), "", error.message)) from error
+    if for_bill and table.held and not table.rows:
+        return table
+    if since is None or since > -inf:
+        table = from_window_start(table) if since is None else from_time(table, since)
     table = _with_backlog(_with_gpus(table) if gpu_jobs_only else table, backlog)
     if not table.rows:
         raise UnusableInputError(InputProblem(file, "", "", "; ".join(("expected a job that has run", *table.notes))))
@@ -99,11 +106,12 @@ def _notes(rows: Sequence[JobRow]) -> Iterator[str]:
         yield ReplayNote(f"{counted(count, 'job')} without GPUs may fill the CPUs and memory of GPU nodes: {advice}")
     rest = rows[max(len(rows) // _EARLY_PART, 1) :]
     if rest[1:] and (early := rest[0].submit - rows[0].submit) > max(rest[-1].submit - rest[0].submit, DAY):
-        yield f"{rows[0].place} arrives {early / DAY:,.1f} days before most jobs: the time between lowers the use"
+        days = f"{early / DAY:,.1f} days"
+        yield ReplayNote(f"{rows[0].place} arrives {days} before most jobs: the time between lowers the use")
 
 
 def _table_of(
-    file: str, date_order: str, decimal: str, gpu: DeviceResource, columns: GivenColumns, *, shares: SharesPerGpu
+    file: str, date_order: str, decimal: str, gpu: DeviceResource | None, columns: GivenColumns, *, shares: SharesPerGpu
 ) -> JobTable:
     if os.path.isdir(file):  # noqa: PTH112  never raises
         _refuse_columns(columns)

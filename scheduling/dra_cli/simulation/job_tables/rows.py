@@ -7,6 +7,7 @@ import msgspec
 
 from dra_cli.manifests.input_limits import MOST_DAYS, MOST_JOB_GPUS, MOST_PODS
 from dra_cli.simulation.job_tables.columns import JobField
+from dra_cli.simulation.job_tables.holdings import GpuHolding
 
 MOST_PROBLEMS = 20
 DAY = 86_400
@@ -84,6 +85,15 @@ class ReplayNote(str):
     __slots__ = ()
 
 
+class JobHolding(NamedTuple):
+    """A holding with the name, user and place of its job."""
+
+    name: str
+    user: str
+    place: str
+    holding: GpuHolding
+
+
 class JobTable(msgspec.Struct, frozen=True, kw_only=True):
     """The jobs of one file, in the order of their arrival. `notes` say what was left out or assumed."""
 
@@ -95,6 +105,13 @@ class JobTable(msgspec.Struct, frozen=True, kw_only=True):
     end: float = 0.0
     running: tuple[str, ...] = ()
     """The names of the jobs of a sheet that have neither an end nor a duration, and so count until its `end`."""
+    held: tuple[JobHolding, ...] = ()
+    """What pods held, as far as the file says. It covers the rows at the same `place`, and jobs that have no row."""
+    begin: float | None = None
+    """Before this time, the table lacks jobs or pods that were gone by then."""
+    is_of_sacct: bool = False
+    bill_notes: tuple[str, ...] = ()
+    """What matters only to a bill."""
 
 
 def gpu_amount(value: float) -> float:

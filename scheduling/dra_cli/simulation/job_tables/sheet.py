@@ -106,6 +106,11 @@ class JobSheet:
         self._day = next(days, self.columns[JobField.SUBMIT].position)
         self._read = {self._day, *(column.position for column in self.columns.values())}
         self._width = 1 + max(self._read)
+        self.with_holdings: list[tuple[SheetRow, object]] = []
+        """Each row that lists holdings, with the key of its job. Unlike the other cells, all of these count."""
+        self.last_rows: dict[object, SheetRow] = {}
+        self.first_time = ""
+        """When the first row was written, if the table says so."""
         self.rows = self._rows_of(record for some in (below, records) for record in some)
 
     @property
@@ -134,18 +139,22 @@ class JobSheet:
         self.columns = _columns_of(titles, line, self._given)
 
     def _rows_of(self, records: Iterator[tuple[int, list[str]]]) -> list[SheetRow]:
-        rows: dict[object, SheetRow] = {}
+        rows = self.last_rows
         last: list[str] = []
         read = steps = 0
         for line, cells in records:
             if cells == self._titles or self._is_step(cells):
                 steps += cells != self._titles
                 continue
+            self._note_time(cells)
             fault, last, read = self._fault(cells), cells, read + 1
             row = SheetRow(line, {} if fault else self._by_field(cells), fault)
             key = self._job_key(row)
             # Jobs that arrive together keep the order of their first rows.
             rows[key] = row
+            # Elsewhere a column of this name may have numbers.
+            if (held := row.cells.get(JobField.HELD, "")) and ("=" in held or JobField.UID in self.columns):
+                self.with_holdings.append((SheetRow(line, {JobField.HELD: held}), key))
             if len(rows) > MOST_JOBS:
                 raise BrokenTextError(f"line {line}", f"expected at most {MOST_JOBS:,} jobs: split the table")
         if steps and not rows:
@@ -159,6 +168,10 @@ class JobSheet:
         if letters_of(next(filter(None, last), "")) in _TOTALS:
             self.notes.append(f"line {rows.popitem()[1].line} is left out as a row of totals")
         return list(rows.values())
+
+    def _note_time(self, cells: Sequence[str]) -> None:
+        if not self.first_time and (column := self.columns.get(JobField.UPDATED)):
+            self.first_time = "".join(cells[column.position : column.position + 1])
 
     def _job_key(self, row: SheetRow) -> object:
         """Return what the rows of one job share. Slurm uses an id again, and gives a requeued job a new Submit."""

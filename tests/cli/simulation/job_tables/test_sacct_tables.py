@@ -2,9 +2,11 @@
 
 import pytest
 
+from dra_cases.command import dra
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.sheet import SACCT
 from dra_cli.terminal.problems import UnusableInputError
+from dra_scheduling.basics.times import seconds_of
 
 DAY = "2026-03-14T"
 OUTPUT = f"""\
@@ -202,3 +204,51 @@ def test_steps_alone_are_refused_as_such(write):
 
     with pytest.raises(UnusableInputError, match=r"got only 2 steps.*--allocations"):
         read_job_table(write("week.txt", "\n".join((header, *steps))))
+
+
+def week(tmp_path, *jobs):
+    """Write jobs with 4 GPUs, each given by the days of March of its arrival and start, and its hours."""
+    rows = (
+        f"{at}|2026-03-{submit:02}T00:00:00|2026-03-{start:02}T00:00:00|{hours}:00:00|20-00:00:00|gres/gpu=4\n"
+        for at, (submit, start, hours) in enumerate(jobs)
+    )
+    (file := tmp_path / "week.txt").write_text("".join(("JobID|Submit|Start|Elapsed|Timelimit|AllocTRES\n", *rows)))
+    return str(file)
+
+
+SURVIVORS = [(2, 10, 24), (1, 1, 24 * 11), (11, 11, 24)]
+
+
+@pytest.mark.parametrize(("flags", "use"), [((), 100.0), (("--since", "2026-03-08"), 75.0), (("--since", "all"), 59.1)])
+def test_a_replay_begins_where_the_window_of_sacct_does(tmp_path, flags, use):
+    ended = dra(
+        "simulate", "--jobs", week(tmp_path, *SURVIVORS), "--nodes", "1:8xH100", "--no-baseline", "-o", "table", *flags
+    )
+
+    assert f"{use}% of the GPU time is used" in ended.out
+    assert ("measured from" in ended.err) == ("all" not in flags)
+
+
+def test_the_jobs_that_ran_at_the_start_of_the_window_come_first_with_the_rest_of_their_time(tmp_path):
+    rows = read_job_table(week(tmp_path, *SURVIVORS), since=seconds_of("2026-03-08T00:00:00Z")).rows
+
+    assert [(one.name, (one.start - one.submit) / 86_400, one.duration / 86_400) for one in rows[:2]] == [
+        ("1", 0, 4),
+        ("0", 2, 1),
+    ]
+    assert rows[0].time_limit == 13 * 86_400
+
+
+def test_a_window_whose_start_cannot_be_told_has_a_note(tmp_path):
+    table = read_job_table(week(tmp_path, (1, 1, 24 * 9), (11, 11, 24)), since=None)
+
+    assert table.rows[0].duration == 9 * 86_400
+    assert any("no job ends in the first 9" in one and "--since" in one for one in table.notes)
+
+
+@pytest.mark.parametrize(("since", "hours"), [("2026-03-01", 4 * 24 * 13), ("2026-03-10", 4 * 24 * 4)])
+def test_a_bill_keeps_the_days_before_the_window_and_says_that_they_lack_jobs(tmp_path, since, hours):
+    ended = dra("usage", "--jobs", week(tmp_path, *SURVIVORS), "--since", since, "-o", "table")
+
+    assert f"{hours:,}.000 GPU hours" in ended.out
+    assert ("--starttime" in ended.out) == (since == "2026-03-01")

@@ -4,10 +4,12 @@ import argparse
 import re
 import shlex
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from copy import copy
+from datetime import UTC, datetime
 from difflib import get_close_matches
 from functools import partial
-from math import isfinite
+from math import inf, isfinite
 from os.path import exists
 from typing import NoReturn
 
@@ -57,6 +59,10 @@ def add_replay_flags(command: argparse.ArgumentParser) -> None:
     add_table_flags(group)
     meaning = "play the jobs that still wait at the table's end with this run time (default: leave them out)"
     group.add_argument("--backlog", metavar="DURATION", type=_period, help=meaning)
+    meaning = (
+        "begin at this time, with what is left of earlier jobs (default: for sacct about its --starttime, else all)"
+    )
+    group.add_argument("--since", metavar="TIME|all", type=_since, help=meaning)
     group.add_argument("--gpu-jobs-only", action="store_true", help="leave out the jobs without GPUs")
     meaning = "for a table with starts, leave out what was observed and the kube-like replay"
     group.add_argument("--no-baseline", action="store_true", help=meaning)
@@ -229,6 +235,17 @@ def _device_class(text: str) -> tuple[str, str]:
     if not device_class:
         raise argparse.ArgumentTypeError(f"expected CLASS or NAME=CLASS, got {text!r}")
     return name, device_class
+
+
+def _since(text: str) -> float:
+    if text == "all":
+        return -inf
+    with suppress(ValueError, OverflowError):
+        # Like the times of a table, one without a zone is read as UTC.
+        time = datetime.fromisoformat(text)
+        if (seconds := time.replace(tzinfo=time.tzinfo or UTC).timestamp()) > 0:
+            return seconds
+    raise argparse.ArgumentTypeError(f"expected all, or a time such as 2026-03-01 or 2026-03-01T08:00, got {text!r}")
 
 
 def _interval(text: str) -> float:
