@@ -22,6 +22,7 @@ from dra_bench import (
     decision_rates,
     decisions,
     disruption,
+    fleet_costs,
     full_size,
     gate,
     growth,
@@ -88,6 +89,7 @@ SECTIONS: Mapping[str, Section] = {
     "candidates": Section(candidates.measure, candidates.table),
     "planning": Section(planning.measure, planning.table),
     "disruption": Section(disruption.measure, disruption.table),
+    "fleet-costs": Section(fleet_costs.measure, fleet_costs.table, ("size",)),
     "gate": Section(gate.measure, gate.table),
     "queues": Section(queue_shares.measure, queue_shares.table, ("size",)),
     "gang-decisions": Section(partial(job_decisions.measure, job_decisions.GANGS), job_decisions.table, SELECTABLE),
@@ -147,7 +149,10 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--only", type=names, default=(), help=f"comma list of {known}")
     parser.add_argument("--rows", type=row_patterns, help="of pod-rules, gangs or victims: plain,reclaim-*")
     parser.add_argument(
-        "--nodes", dest="size", type=int, help="scale to this many nodes (or queues), in the sections that can"
+        "--nodes",
+        dest="size",
+        type=int,
+        help="scale to this many nodes (or queues, or fleets), in the sections that can",
     )
     parser.add_argument("--minutes", type=int, help="how long the churn lasts; 60 by default")
     parser.add_argument(

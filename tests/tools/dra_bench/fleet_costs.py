@@ -34,6 +34,7 @@ QUIET_SECONDS = 1_200
 REST_SECONDS = QUIET_SECONDS + 8 * SEARCH_SECONDS
 ROUNDING = 1e-6
 TYPE_LABEL = "node.kubernetes.io/instance-type"
+COLUMNS = ("price of a GPU", "fleets", "ratio before", "ratio at rest", "worst", "with a merge left", "moves a pod")
 T = TypeVar("T")
 PRICE_LISTS = {"falls with size": (0.7, 1.0), "irregular": (0.6, 1.3)}
 """The range of the price of a GPU, as a part of its price in the next smaller type."""
@@ -220,17 +221,16 @@ def _others(items: Sequence[T], chosen: Sequence[int]) -> tuple[T, ...]:
 
 def table(results: Sequence[FleetCost]) -> Table:
     """Return one row for each sort of price list. Ratios are to the cheapest fleet."""
-    columns = ("price of a GPU", "fleets", "ratio before", "ratio at rest", "worst", "merge left", "moves a pod")
     groups = {prices: [one for one in results if one.prices == prices] for prices in PRICE_LISTS}
-    return Table(columns, tuple(_row(prices, some) for prices, some in groups.items() if some))
+    return Table(COLUMNS, tuple(_row(prices, some) for prices, some in groups.items() if some))
 
 
 def _row(prices: str, fleets: Sequence[FleetCost]) -> tuple[str, ...]:
     return (
         prices,
         str(len(fleets)),
-        f"{mean(one.before / one.cheapest for one in fleets):.3f}",
-        f"{mean(one.after / one.cheapest for one in fleets):.3f}",
+        f"{mean(one.before / one.cheapest for one in fleets):.2f}",
+        f"{mean(one.after / one.cheapest for one in fleets):.2f}",
         f"{max(one.after / one.cheapest for one in fleets):.2f}",
         str(sum(one.missed > 0 for one in fleets)),
         f"{sum(one.moves for one in fleets) / sum(one.pods for one in fleets):.2f}",
