@@ -161,7 +161,7 @@ def test_a_gap_in_the_recording_is_named_and_costs_only_the_pods_that_are_gone(t
         hours, notes = bill(table)
 
     assert hours == {"a/stays": 10, "a/ends": 6, "a/between": 4, "a/vanishes": 2, "a/done": 2}
-    assert f"Nothing was recorded from {at(1)} until {at(5)}." in notes
+    assert f"Nothing was recorded from {at(0)} until {at(1)}, from {at(1)} until {at(5)}." in notes
     assert "may be wrong: a/vanishes." in notes
     assert f"The recording begins at {at(0)}." in notes
 

@@ -136,7 +136,7 @@ def test_a_restart_mends_the_last_line_and_ends_what_ended_meanwhile(table):
 
     for _ in range(2):
         with recording(table, stays, job("train", end=500), now=1_000):
-            assert len(table.read_text().splitlines()) == 8
+            assert len(table.read_text().splitlines()) == 7
 
     assert runs(table) == {"a/stays": (1, 999), "a/train": (2, 498), "a/vanishes": (3, 397)}
     assert any("1 job vanished during a gap" in note for note in read_job_table(str(table)).notes)

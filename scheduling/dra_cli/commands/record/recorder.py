@@ -38,6 +38,8 @@ class JobRecorder:
         """The jobs whose claim template, claim or LocalQueue may yet arrive."""
         self._warned: set[str] = set()
         self._began = self._seen_at = self._written_at = 0.0
+        self._gaps: tuple[GpuHolding, ...] = ()
+        """The time without a view of the cluster, if any, which the next row is to name."""
 
     def resume(self, listed: Iterable[Change], now: float) -> int:
         """Take in a whole cluster, append what has changed since the last row, and return the number of open jobs."""
@@ -46,11 +48,10 @@ class JobRecorder:
         jobs = {name: self._observed(name) for name in self._parts.names()}
         names = {job.uid or str(name): name for name, job in jobs.items() if job}
         gone: dict[str, ObservedJob] = {}
-        last: list[ObservedJob] = []
         for row, time in self._table.rows():
             self._began, self._seen_at = self._began or time, time
             self._held.restore(row)
-            last = [job := replace(row, held=())]
+            job = replace(row, held=())
             if job.uid in names:
                 self._written[names[job.uid]] = job
             elif job.has_ended:
@@ -66,10 +67,8 @@ class JobRecorder:
         rows += (row for name, job in jobs.items() for row in self._news(name, job, now))
         self._held.resume(self._seen_at)
         self._follow_holdings(rows, now)
-        gap = (GpuHolding("", self._seen_at, 0, now, doubt=HoldingDoubt.GAP),)
-        has_gap = self._table.has_holdings and now - self._seen_at > GAP_SECONDS
-        self._append([*(replace(one, held=gap) for one in last if has_gap), *self._held.with_news(rows)], now)
-        self._seen_at = now
+        self._set_seen(now)
+        self._append(list(self._held.with_news(rows)), now)
         return sum(not one.has_ended for one in self._written.values())
 
     def take(self, changes: Iterable[Change], now: float) -> None:
@@ -87,11 +86,17 @@ class JobRecorder:
 
     def confirm(self, now: float, *, is_last: bool = False) -> None:
         """Note that the table is up to date."""
-        self._seen_at = now
+        self._set_seen(now)
         if is_last or now - self._written_at >= HEARTBEAT_SECONDS:
             self._written_at = now
             still_open = (one for one in self._written.values() if not one.has_ended)
             self._append(list(islice(chain(still_open, self._held.rows.values()), 1)), now)
+
+    def _set_seen(self, now: float) -> None:
+        if self._seen_at and now - self._seen_at > GAP_SECONDS:
+            since = self._gaps[0].since if self._gaps else self._seen_at
+            self._gaps = (GpuHolding("", since, 0, now, doubt=HoldingDoubt.GAP),)
+        self._seen_at = now
 
     def _change(self, kind: Kind, key: ObjectKey, value: KubernetesObject | None) -> list[JobName]:
         self._held.change(kind, key, value)
@@ -106,6 +111,7 @@ class JobRecorder:
 
     def _append(self, rows: list[ObservedJob], now: float) -> None:
         if rows:
+            rows[0], self._gaps = replace(rows[0], held=(*self._gaps, *rows[0].held)), ()
             self._table.append(rows, now)
             self._written_at = now
 
