@@ -17,7 +17,6 @@ from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.settings.setting import Setting
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS
 from dra_scheduling.victims.settings import EvictionMode
-from dra_scheduling.wire import InvalidObjectError, UnknownKindError, read
 
 if TYPE_CHECKING:
     from dra_cli.manifests.load import RawManifests
@@ -95,6 +94,8 @@ def written_gpu(objects: Iterable[object]) -> DeviceResource:
 
 def queues_in(loaded: "RawManifests") -> Iterator[Queue]:
     """Yield the Queues of files that have a status, as those of a dump do. Others report what is wrong with them."""
+    from dra_scheduling.wire import InvalidObjectError, UnknownKindError, read  # noqa: PLC0415  keeps --help fast
+
     yield from (one for one in loaded.stored if isinstance(one, Queue))
     for one in (one for one in loaded.manifests if one.raw.get("kind") == "Queue" and one.raw.get("status")):
         with suppress(InvalidObjectError, UnknownKindError):
