@@ -130,11 +130,11 @@ class ProtectedPods:
         """How far the book's touched queues were read; -1 if all count as touched."""
         self.on_rollout_charges: Callable[[Iterable[ObjectKey]], object] = lambda _keys: None
         """While any service is rolled out, it is called with the pods whose charges may have changed, in trials too."""
-        self._roles: dict[ServiceKey, dict[ObjectKey, RolloutRole]] = {}
-        self._rolled: set[ServiceKey] = set()
+        self._roles, self._rolled = dict[ServiceKey, dict[ObjectKey, RolloutRole]](), set[ServiceKey]()
         self._lent: Mapping[str, ChargeEntry] = {}
         """The charges of the non-preemptible places that are lent for an attempt, by the UID of their pod."""
         self._jobs.rollouts.watchers.append(self._touch_rollout)
+        self._jobs.ordinals.turn_watchers.append(self.touch)
 
     def __bool__(self) -> bool:
         return bool(self.readings or self._stale or (self._jobs.services and self._tree))
@@ -298,6 +298,7 @@ class ProtectedPods:
 
     def settle(self, book: ChargeBook | None) -> None:
         """Bring the answers up to date, and the book with them. No statement may be open."""
+        self._jobs.ordinals.settle()
         if self._rolled and book is not None:
             self._follow_rollouts()
             book.refresh()
@@ -603,8 +604,9 @@ class ProtectedPods:
             has_borrowed = is_firm and any((grant := grant_of(pod)) and grant.above for pod in pods)
             if first is None and not (has_borrowed or self._fits(job, needs(sum_of(charges.values())))):
                 return
-            is_unready = len(keys) > len(pods) or not self._are_ready(pods)
-            created = min(pod.metadata.creation_timestamp for pod in pods)
+            is_unready, created, name = self._age(subject, pods, has_holds=len(keys) > len(pods))
+            # Without a role, this is what puts a canary behind the revision that has the requests.
+            is_unready |= not is_surge and self._jobs.rollouts.is_canary(pods[0])
             if first is not None:
                 is_unready, created = is_unready or first.rank.is_unready, max(created, first.rank.created)
             role = max(map(self._jobs.rollouts.role_of, pods)) if is_surge else RolloutRole.NONE
@@ -614,7 +616,7 @@ class ProtectedPods:
                 is_unready=is_unready,
                 founded=(),
                 created=created,
-                job=subject,
+                job=first.rank.job if first else name,
                 part=number,
             )
             shared = {key: needs(one) for key, one in charges.items() if key and not self._is_paid(book, key)}
@@ -625,6 +627,17 @@ class ProtectedPods:
             top = self._tree.path(job.queue)[-1]
             yield (replica := PlacedReplica(rank, top, keys, own, shared, after, is_firm, started, has_borrowed))
             first = first or replica
+
+    def _age(self, subject: Subject, pods: Sequence[Pod], *, has_holds: bool) -> tuple[bool, str, tuple[str, ...]]:
+        """Return whether the pods count as not ready, when as created, and what breaks ties. See `Ordinals`."""
+        jobs, lead = self._jobs, pods[0]
+        is_unready = has_holds or not self._are_ready(pods)
+        turns = [turn for pod in pods if (turn := jobs.ordinals.turns.get(pod.key))]
+        if not turns:
+            return is_unready, min(pod.metadata.creation_timestamp for pod in pods), subject
+        is_unready &= not jobs.ordinals.holds_up_others(lead.key)
+        is_unready |= any(one.is_unready for one in turns)
+        return is_unready, min(one.created for one in turns), (lead.metadata.namespace, min(turns).name)
 
     def _are_ready(self, pods: Sequence[Pod]) -> bool:
         """Whether the pods are up, and are not the rest of a replica that has lost others."""

@@ -11,6 +11,8 @@ from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families import family
 from dra_scheduling.jobs.families.family import GangShape, GroupedBy, OwnerKind, UngroupableError
+from dra_scheduling.jobs.families.kserve import MODEL_WORKER
+from dra_scheduling.jobs.families.serving import MAIN_REVISION_ANNOTATION, main_revision
 from dra_scheduling.jobs.ignored_topology import ignored_levels, required_levels
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.leftover_names import LeftoverNames
@@ -25,7 +27,7 @@ from dra_scheduling.jobs.members.membership import (
     relay_key,
 )
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
-from dra_scheduling.jobs.owners.owner_index import LONGEST_LINEAGE, OwnerIndex
+from dra_scheduling.jobs.owners.owner_index import LONGEST_LINEAGE, Lineage, OwnerIndex
 from dra_scheduling.jobs.owners.owner_kinds import (
     WATCHED_OWNERS,
     default_class,
@@ -53,11 +55,17 @@ from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_scheduling.model.workload_specs import CustomWorkload
-from dra_scheduling.model.workloads import OwnerObject
+from dra_scheduling.model.workloads import Deployment, OwnerObject
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, key_of, read_as, write_value
 
 NEVER_STALE = "-1s"
-DERIVED_ANNOTATIONS = (SEGMENTS_ANNOTATION, DESCRIPTION_ANNOTATION, NAMED_CLASS_ANNOTATION, *RELAYED_TIMES)
+DERIVED_ANNOTATIONS = (
+    SEGMENTS_ANNOTATION,
+    DESCRIPTION_ANNOTATION,
+    NAMED_CLASS_ANNOTATION,
+    MAIN_REVISION_ANNOTATION,
+    *RELAYED_TIMES,
+)
 _EDITED = 2
 LONGEST_DESCRIPTION = 200_000
 """The annotations of an object may have 256 KiB together."""
@@ -110,6 +118,8 @@ class PodGrouper:
         self._stored: dict[JobKey, OwnerReference] = {}
         """The groups of custom workloads that exist, with or without pods."""
         self._managed: set[JobKey] = set()
+        self._workers: dict[JobKey, int] = {}
+        """The minimum of the subgroup of workers, in the groups that exist and have one."""
         self._leftovers = LeftoverNames(self._managed, self._owners)
 
     @property
@@ -124,7 +134,8 @@ class PodGrouper:
                 self._pods[value.key] = value
                 return self._regroup([value.key])
         elif isinstance(value, OwnerObject):
-            return self._regroup(self._owners.set_owner(type(value), key_of(value), value.metadata))
+            replicas = value.spec.replicas if isinstance(value, Deployment) else None
+            return self._regroup(self._owners.set_owner(type(value), key_of(value), value.metadata, replicas))
         elif isinstance(value, Namespace):
             return self._set_namespace(value.name, value.queue)
         return set()
@@ -165,6 +176,8 @@ class PodGrouper:
         """Note that a PodGroup exists, or with None that it is gone."""
         owners = group.metadata.owner_references[:1] if group and group.is_managed else ()
         owner = next((one for one in owners if owner_kind(one).grouped_by is GroupedBy.SPEC), None)
+        parts = group.spec.sub_groups if group and not owner else ()
+        exchange(self._workers, key, next((one.min_member or 0 for one in parts if one.name == MODEL_WORKER), None))
         if exchange(self._stored, key, owner) != owner:
             self._link(key)
         if bool(group and group.is_managed) != (key in self._managed):
@@ -231,11 +244,18 @@ class PodGrouper:
         if key in self._relayed:
             labels = MANAGED_BY | _terms_of(self._chain(key)).relayed_labels | self._shard_labels(key)
             meta = ObjectMeta(name=key.name, namespace=key.namespace, owner_references=(self._relayed[key],))
-            return PodGroup(replace(meta, labels=labels, annotations=_times_of(self._chain(key)).relayed))
+            return PodGroup(
+                replace(meta, labels=labels, annotations=_times_of(self._chain(key)).relayed | self._route(key))
+            )
         try:
             return self._of_pods(key, self._wanted[key]) if key in self._wanted else None
         except UngroupableError as error:
             return Ungroupable(self._wanted[key].owner, str(error))
+
+    def _route(self, key: JobKey) -> dict[str, str]:
+        """Return the relay's annotation for the main revision. A service without our pods needs no relay for it."""
+        chain = self._chain(key) if self._owners.has_pods_below(key.namespace, self._relayed[key]) else ()
+        return {MAIN_REVISION_ANNOTATION: main} if chain and (main := main_revision(chain[0])) else {}
 
     def _set_namespace(self, name: str, queue: str) -> set[JobKey]:
         pods = self._owners.pods_in(name) if self._owners.set_namespace_queue(name, queue) else ()
@@ -243,8 +263,10 @@ class PodGrouper:
 
     def _read(self, name: WorkloadKey, raw: Mapping[str, object]) -> CustomWorkload:
         bare = {**raw, "spec": {}, "status": {}}
+        status = raw.get("status") if name.kind.routes_traffic else None
+        routed = {**bare, "status": {"traffic": status.get("traffic") or []}} if isinstance(status, Mapping) else bare
         try:
-            value = read_as(CustomWorkload, raw if name.kind.grouped_by is GroupedBy.SPEC else bare)
+            value = read_as(CustomWorkload, raw if name.kind.grouped_by is GroupedBy.SPEC else routed)
         except InvalidObjectError as error:
             value = read_as(CustomWorkload, bare)
             self._unreadable[name] = f"{error.path}: {error.problem}"
@@ -262,7 +284,7 @@ class PodGrouper:
             named = membership_of(pod, lineage, Grouping.SNAPSHOT)
             self._leftovers.set_pod(pod, lineage, named)
             membership = self._leftovers.resolved(pod, lineage, named, Grouping.SNAPSHOT)
-            touched |= self._leave(key)
+            touched |= self._leave(key) | self._routing(key.namespace, lineage.top)
             is_alive = not pod.is_finished and not pod.metadata.is_deleting
             is_guest = is_unqueued_guest(pod, lineage.terms.queue)
             if is_alive and not is_guest and membership is not None and membership.source is GroupSource.OWNER:
@@ -274,6 +296,13 @@ class PodGrouper:
                 touched.add(membership.job)
                 self._link(membership.job)
         return touched
+
+    def _routing(self, namespace: str, top: OwnerReference | None) -> set[JobKey]:
+        """Return the relay that names the main revision for the pods of this owner, if it has one."""
+        if top is None or not (kind := owner_kind(top)).routes_traffic:
+            return set()
+        known = self._workloads.get(WorkloadKey(kind, ObjectKey(namespace, top.name)))
+        return {relay_key(namespace, known.reference)} if known else set()
 
     def _leave(self, pod: ObjectKey) -> set[JobKey]:
         key = self._group_of.pop(pod, None)
@@ -320,22 +349,29 @@ class PodGrouper:
         of_pod, default = lineage.terms.over(OwnerTerms.of(first.metadata)), lineage.default_class
         chain = self._chain(key)
         terms = _terms_of(chain)
+        is_model = lineage.model is not None and owner == lineage.top
         if owner_kind(owner).grouped_by is not GroupedBy.SPEC:
             terms = lineage.terms.below(_inherited(terms)).over(of_pod)
-            shape = family.annotated_shape(terms)
+            if (shape := self._of_model(key, first, lineage) if is_model else family.annotated_shape(terms)) is None:
+                return None
         elif not chain or owner.uid not in {"", chain[0].metadata.uid} or chain[0].metadata.is_deleting:
             return None
         else:
             terms = OwnerTerms(priority_class=chain[0].spec.priority_class_name).over(terms).over(_inherited(of_pod))
             shape = self._shape(key, owner, chain[0], terms)
             owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
-        if not terms.staleness_grace and is_never_stale(wanted.top or owner, terms.serves):
+        if not (terms.staleness_grace or is_model) and is_never_stale(wanted.top or owner, terms.serves):
             terms = replace(terms, staleness_grace=NEVER_STALE)
         if not terms.queue_name:
             bound = filter(holds_group, wanted.pods.values())
             terms = replace(terms, queue=unnamed_queue(min(bound, key=lambda pod: pod.rank, default=first), lineage))
         named = class_name(first, terms, default) or first.spec.priority_class_name
         return self.in_shard(_pod_group(key, owner, shape, terms, _times_of(chain), named))
+
+    def _of_model(self, key: JobKey, first: Pod, lineage: Lineage) -> GangShape | None:
+        parts = (self._owners.lineage(pod).model for pod in self.members(key))
+        had = self._workers.get(key) or sum(one is not None and one.part == MODEL_WORKER for one in parts)
+        return lineage.model.shape(first.metadata, had) if lineage.model else None
 
     def _shard_labels(self, key: JobKey) -> dict[str, str]:
         """Return the shard label of the topmost custom workload that has one."""

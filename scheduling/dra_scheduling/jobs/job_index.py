@@ -32,6 +32,7 @@ from dra_scheduling.jobs.members.membership import (
     member_rank,
     membership_of,
 )
+from dra_scheduling.jobs.members.ordinals import Ordinals
 from dra_scheduling.jobs.members.raised_minimums import RaisedMinimums
 from dra_scheduling.jobs.members.remainder_terms import RemainderTerms
 from dra_scheduling.jobs.members.rollouts import PodFacts, Rollouts
@@ -82,7 +83,7 @@ class JobIndex(GroupDefinitions):
             lambda pod: self._description(self.membership(pod)).is_spare,
             self.membership,
         )
-        self.rollouts = Rollouts(self.services, placements.pods, facts)
+        self.rollouts, self.ordinals = Rollouts(self.services, placements.pods, facts), Ordinals()
         self.relatives = Relatives(self._lifecycles.batch_jobs)
         self.raised = RaisedMinimums(self._lifecycles, self.tally)
         self.groups: dict[JobKey, GroupObject] = {}
@@ -190,6 +191,7 @@ class JobIndex(GroupDefinitions):
             self._siblings.follow(key, None)
             self._regroup_siblings(self._siblings.set_naming(key, None, None), key)
         self.services.remove_pod(key)
+        self.ordinals.remove_pod(key)
 
     def _follow_terms(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> None:
         self._settle_each([*self._grants.set_pod(key, pod, group), *self.remainder.set_member(key, pod, group)])

@@ -5,7 +5,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
-from dra_scheduling.jobs.families.family import WHOLE, Replica, ServiceKey
+from dra_scheduling.jobs.families.family import WHOLE, Replica, ServiceKey, TrafficShare
 from dra_scheduling.jobs.members.readiness import is_available
 from dra_scheduling.jobs.members.tenures import Tenures
 from dra_scheduling.model.ids import ObjectKey
@@ -20,6 +20,7 @@ class _Member(NamedTuple):
     is_ready: bool
     state: tuple[str, str, bool]
     """What else the watchers hear of: its UID, its node, and whether it is terminating."""
+    traffic: TrafficShare
 
 
 class ServiceIndex:
@@ -51,6 +52,10 @@ class ServiceIndex:
         """Whether a known pod is a replica by itself."""
         member = self._members.get(pod.key) if self._members else None
         return member is not None and member.needed == 1
+
+    def traffic_of(self, key: ObjectKey) -> TrafficShare:
+        """Return how many requests the revision of a pod gets."""
+        return member.traffic if (member := self._members.get(key)) else TrafficShare.WHEN_READY
 
     def replicas(self, service: ServiceKey) -> Mapping[Replica, set[ObjectKey]]:
         """Return the pods of each replica, pending and terminating ones too."""
@@ -93,11 +98,11 @@ class ServiceIndex:
         members = [self._members[key] for key in self.replicas(replica.service).get(replica, ()) if not is_lost(key)]
         return sum(one.is_ready for one in members) >= max((one.needed for one in members), default=1)
 
-    def set_pod(self, pod: Pod, replica: Replica, needed: int) -> None:
+    def set_pod(self, pod: Pod, replica: Replica, needed: int, traffic: TrafficShare = TrafficShare.WHEN_READY) -> None:
         """Take over a pod of a replica that works with `needed` pods."""
         meta, node = pod.metadata, pod.spec.node_name
         self.tenures.set_pod(pod, replica.service)
-        self._set(pod.key, _Member(replica, needed, is_available(pod), (meta.uid, node, meta.is_deleting)))
+        self._set(pod.key, _Member(replica, needed, is_available(pod), (meta.uid, node, meta.is_deleting), traffic))
 
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget a pod, if it is known."""

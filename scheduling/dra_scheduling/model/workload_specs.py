@@ -207,14 +207,22 @@ class WorkloadCondition(Value, frozen=True):
     status: str = ""
 
 
+class TrafficTarget(Value, frozen=True):
+    """A part of the requests of Knative's Service."""
+
+    revision_name: str = ""
+    percent: int | None = None
+
+
 class CustomWorkloadStatus(Value, frozen=True):
-    """The conditions of any kind, the counters of a JobSet, and the start of a job of Kubeflow."""
+    """The conditions of any kind, the counters of a JobSet, the start of a job of Kubeflow, and Knative's route."""
 
     conditions: tuple[WorkloadCondition, ...] = ()
     replicated_jobs_status: tuple[ReplicatedJobStatus, ...] = ()
     restarts: int = 0
     restarts_count_towards_max: int = 0
     start_time: str = ""
+    traffic: tuple[TrafficTarget, ...] = ()
 
 
 class CustomWorkload(Value, frozen=True):

@@ -12,6 +12,7 @@ import msgspec
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import Node, Pod
@@ -118,6 +119,15 @@ class ClusterTopology:
     def spread_of(self, pod: Pod) -> PodTerms:
         """Return terms with the spread constraints that apply to the pod: its own, or else the cluster's defaults."""
         return terms_of(pod) if pod.spec.topology_spread_constraints else self._defaults.terms_for(pod)
+
+    def spread_between(self, pod: Pod, common: str, own: str) -> PodTerms:
+        """Return the default constraints for the pods that have the pod's label `common`, and differ in `own`."""
+        labels = pod.metadata.labels
+        others = (
+            Requirement(key=common, values=frozenset({labels[common]})),
+            Requirement(key=own, values=frozenset({labels[own]}), excludes=True),
+        )
+        return self._defaults.terms_among(pod.metadata.namespace, others)
 
     def counts(self, query: CountQuery, layer: Layer = Layer.WITHOUT_NOMINATED) -> DomainCounts:
         """Return the present counts. Ask again after a change: counts that are not used are dropped."""

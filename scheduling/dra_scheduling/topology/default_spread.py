@@ -60,7 +60,11 @@ class DefaultSpread:
                 # Its selector is a map like those of Services, and is merged over them.
                 found = [one for one in found if all(one.key != other.key for other in of_owner)]
             found += of_owner
-        return _terms(self._constraints, meta.namespace, tuple(found)) if found else NO_TERMS
+        return self.terms_among(meta.namespace, tuple(found)) if found else NO_TERMS
+
+    def terms_among(self, namespace: str, selector: pod_selectors.Conjunction) -> PodTerms:
+        """Return the default constraints for the selected pods."""
+        return _terms(self._constraints, namespace, selector) if self._constraints else NO_TERMS
 
 
 def default_constraints_of(text: str) -> tuple[TopologySpreadConstraint, ...] | None:

@@ -260,7 +260,7 @@ def _units_of_tree(
 
 
 def _in_order(pods: Iterable[Occupant]) -> tuple[Occupant, ...]:
-    return tuple(sorted(pods, key=lambda x: (task_order(x.pod), x.is_starting, x.started, x.pod.metadata.name)))
+    return tuple(sorted(pods, key=lambda x: (task_order(x.pod), x.seniority, x.pod.metadata.name)))
 
 
 def _is_of_minimum(one: Occupant, leaf: Iterable[Occupant], gone: set[Occupant]) -> bool:

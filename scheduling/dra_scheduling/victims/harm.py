@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from enum import IntEnum
 
+from dra_scheduling.jobs.families.family import TrafficShare
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.services import Replica, ServiceKey
@@ -23,13 +24,21 @@ class Harm(IntEnum):
 def harm_of(jobs: JobIndex, pod: Pod, job: Job) -> Harm:
     """Return the harm of evicting a running pod. A gang's Job needs a retry for each member."""
     if (replica := jobs.services.replica_of(pod)) is not None:
-        if replica.service in jobs.rollouts.mixed and not jobs.services.is_ready(replica):
+        if replica.service in jobs.rollouts.mixed and _is_expendable(jobs, pod, replica):
             return Harm.UNREADY_REPLICA
         return Harm.OUTAGE if pod.key in jobs.services.indispensable(replica.service) else Harm.FEWER_REPLICAS
     if not (pod.metadata.owner_references or pod.metadata.labels):
         return Harm.END
     is_back = jobs.comes_back(pod) if job.is_gang else jobs.is_replaced(pod) and not jobs.is_vital(pod)
     return Harm.RESTART if is_back else Harm.END
+
+
+def _is_expendable(jobs: JobIndex, pod: Pod, replica: Replica) -> bool:
+    """Whether a replica goes before the others of its rollout: it serves nobody, or is a canary and not the last."""
+    if not jobs.services.is_ready(replica):
+        return not jobs.ordinals.holds_up_others(pod.key)
+    is_canary = jobs.services.traffic_of(pod.key) is TrafficShare.LESS
+    return is_canary and pod.key not in jobs.services.indispensable(replica.service)
 
 
 class HarmChanges:

@@ -37,6 +37,8 @@ from dra_scheduling.victims.harm import Harm, HarmChanges, harm_of
 from dra_scheduling.victims.search.node_bounds import NodeBounds
 
 KEPT_TABLES = 64
+ORDINAL_SECONDS, NEVER_STARTED = 2.0**-16, 2.0**34
+"""Of pods that started in the same second, or have yet to, a higher ordinal counts as so much younger."""
 Table = TypeVar("Table")
 
 
@@ -132,6 +134,7 @@ class Occupant:
         self.started = seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
         self.is_starting = not (pod.status.start_time or hold or state is OccupantState.NOMINATED)
         """Whether it has its node, and kubelet has not reported its start. `started` is its creation until then."""
+        self._counted = cluster.jobs.ordinals.starts.get(key) if is_running else None
         self.overdue_at = inf if hold else outlives_estimate_at(cluster.jobs, pod)
         self.is_outdated = hold is not None
         """Whether it is to be read again with its node. Holds are not followed one by one."""
@@ -203,12 +206,24 @@ class Occupant:
 
     @cached_property
     def works_since(self) -> float:
-        """Its start or its last checkpoint; infinite if it has not started."""
-        return inf if self.hold else work_since(self._cluster.jobs, self.pod, inf)
+        """Its start or its last checkpoint; infinite if it has not started. `Ordinals` may give it another start."""
+        pod = self.pod
+        if self._counted is not None:
+            pod = replace(pod, status=replace(pod.status, start_time=self._counted.time))
+        return inf if self.hold else work_since(self._cluster.jobs, pod, inf)
+
+    @property
+    def seniority(self) -> tuple[bool, float, int]:
+        """Orders the members of a job, the one that stays longest first."""
+        if self._counted is None:
+            return self.is_starting, self.started, 0
+        return not self._counted.time, seconds_of(self._counted.time), self._counted.ordinal
 
     @property
     def age(self) -> float:
         """Orders pods that lose the same: one that is starting first, then the later start or checkpoint."""
+        if self._counted is not None:
+            return -min(self.works_since, NEVER_STARTED) - self._counted.ordinal * ORDINAL_SECONDS
         return -(self.started if self.works_since == inf and not self.is_starting else self.works_since)
 
     @cached_property
@@ -316,6 +331,7 @@ class Occupants:
             (cluster.placements.pod_watchers, self._pod_changed),
             (cluster.jobs.watchers, self._jobs_changed),
             (cluster.charges.protection.watchers, self._protection_changed),
+            (cluster.jobs.ordinals.start_watchers, self._protection_changed),
             (cluster.jobs.time_watchers, self._jobs_changed),
             (cluster.jobs.group_watchers, self._group_touched),
             (cluster.holds.watchers, self._hold_changed),
@@ -334,6 +350,7 @@ class Occupants:
 
         With `only_new`, other nodes that were never read are left for later. That is not enough for a search.
         """
+        self.cluster.jobs.ordinals.settle()
         self.cluster.charges.settle_protection()
         if now is not None and now != self.now:
             self._set_time(now)

@@ -1,4 +1,4 @@
-"""A service under the real Deployment controller. Those of other controllers are in tests/workloads."""
+"""Services under the real Deployment and StatefulSet controllers. Those of other controllers are in tests/workloads."""
 
 from collections import Counter
 
@@ -88,3 +88,34 @@ def test_a_deployment_stays_up_through_a_rollout_at_its_quota_a_drain_a_scale_up
     ready = list(ready_over_time(history))
     assert min(ready[ready.index(2) :]) == 1
     assert list({pod["metadata"]["uid"]: part_of(pod) for _, pod in history if is_evicted(pod)}.values()) == ["new"]
+
+
+@pytest.mark.parametrize("preemptibility", ["semi-preemptible", "preemptible"])
+def test_an_updated_stateful_set_loses_its_highest_ordinals_and_can_still_shrink(world, preemptibility):
+    api, kubelet = world.api, Kubelet(world.api)
+    db = path_of(REMOVED_FIRST["StatefulSet"], "db", namespace=world.namespace)
+
+    def reach(part, *states):
+        wanted = {f"db-{ordinal}": (part, state) for ordinal, state in enumerate(states)}
+
+        def is_reached():
+            kubelet.sync(pods := world.mirror.items(PODS, world.namespace))
+            own = (pod for pod in pods if part_of(pod) != "train")
+            return {pod["metadata"]["name"]: (part_of(pod), state_of(pod)) for pod in own} == wanted
+
+        wait_until(is_reached, f"the pods {wanted}")
+
+    labels = {"metadata": {"labels": {"kai.scheduler/preemptibility": preemptibility}}}
+    world.create(merged(workload("StatefulSet", "db", 4, "old", "team"), labels))
+    reach("old", *["running"] * 4)
+    api.patch(db, template_of("new"))
+    reach("new", *["running"] * 4)
+
+    world.create(workload("Job", "train", 2, "train", "other"))
+    # The controller creates no pod behind one that waits.
+    reach("new", "running", "running", "pending")
+    api.patch(db, {"spec": {"replicas": 1}})
+    reach("new", "running")
+
+    history = world.mirror.history(PODS, world.namespace)
+    assert {pod["metadata"]["name"] for _, pod in history if is_evicted(pod)} == {"db-2", "db-3"}

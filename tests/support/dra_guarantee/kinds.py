@@ -273,7 +273,7 @@ KINDS = {
 }
 NOT_DRAWN = {
     "Argo": "its pods are lone pods that do not come back, like those among the plain Jobs",
-    "Serving": "Knative's and KServe's pods belong to Deployments, and a Notebook's to a StatefulSet",
+    "Serving": "its replicas are like those of a Deployment or a LeaderWorkerSet; the histories play them",
     "Grove": "no controller plays it; its replicas are gangs that serve, like those of a LeaderWorkerSet",
     "cooldown": "it keeps the devices of a force-deleted pod on purpose, for a bounded time",
     "gang-node": "it keeps a node that was launched for the gang, and these worlds buy none",

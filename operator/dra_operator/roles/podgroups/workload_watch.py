@@ -35,7 +35,7 @@ class WorkloadWatch:
         self, api: WatchingApi, kind: OwnerKind, grouper: PodGrouper, touch: Callable[[Iterable[JobKey]], None]
     ) -> None:
         self._api, self._kind, self._grouper, self._touch = api, kind, grouper, touch
-        self._accept = JSON if kind.grouped_by is GroupedBy.SPEC else METADATA
+        self._accept = JSON if kind.grouped_by is GroupedBy.SPEC or kind.routes_traffic else METADATA
         self._needed = asyncio.Event()
         self._is_served = False
         self._failures = 0

@@ -9,6 +9,7 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.fit.rule import DomainRule, RuleView, Wanted
+from dra_scheduling.fit.scoring.replica_spread import spread_labels
 from dra_scheduling.fit.scoring.terms import MOST
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.topology.cluster_topology import ClusterTopology
@@ -16,7 +17,7 @@ from dra_scheduling.topology.domain_counts import CountQuery, DomainCounts, Sele
 from dra_scheduling.topology.domains import MAY_OPEN, Domains, DomainScore, with_added
 from dra_scheduling.topology.node_sets import NodeMask, Partition
 from dra_scheduling.topology.pod_selectors import holds
-from dra_scheduling.topology.pod_terms import NO_TERMS, SpreadTerm
+from dra_scheduling.topology.pod_terms import NO_TERMS, PodTerms, SpreadTerm
 
 MISMATCH = "node(s) didn't match pod topology spread constraints"
 
@@ -28,7 +29,7 @@ class PodTopologySpread(DomainRule):
 
     def signature(self, pod: Pod, view: RuleView) -> Hashable:
         """Return the constraints, and which count the pod itself. Other rules sign node affinity and tolerations."""
-        terms = view.topology.spread_of(pod)
+        terms = _spread_of(pod, view)
         if terms is NO_TERMS:
             return None
         self_matches = [holds(term.selector.labels, pod.metadata.labels) for term in terms.hard_spread]
@@ -42,8 +43,17 @@ class PodTopologySpread(DomainRule):
 
     def domain_score(self, wanted: Wanted, view: RuleView) -> DomainScore | None:
         """Return the score by the soft constraints."""
-        soft = view.topology.spread_of(wanted.pod).soft_spread
+        soft = _spread_of(wanted.pod, view).soft_spread
         return SpreadScore(view.topology, soft, wanted) if soft else None
+
+
+def _spread_of(pod: Pod, view: RuleView) -> PodTerms:
+    """Return the pod's constraints. In a replica of several pods, the soft defaults count the other replicas."""
+    terms = view.topology.spread_of(pod)
+    if pod.spec.topology_spread_constraints or not (labels := spread_labels(pod, view)):
+        return terms
+    soft = view.topology.spread_between(pod, *labels).soft_spread
+    return replace(terms, soft_spread=soft) if soft else terms
 
 
 class SpreadDomains(Domains):

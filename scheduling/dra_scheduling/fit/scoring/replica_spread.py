@@ -1,4 +1,7 @@
-"""A service with replicas on several nodes outlives the loss of one."""
+"""A service with replicas on several nodes outlives the loss of one.
+
+The pods of a larger replica are better off together, so they avoid only those of the other replicas.
+"""
 
 from functools import partial
 
@@ -6,6 +9,7 @@ from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import RuleScore
 from dra_scheduling.fit.scoring.terms import FeasibleNode
+from dra_scheduling.jobs.owners.owner_kinds import replica_labels
 from dra_scheduling.model.pods import Pod
 
 _UNUSED_NODE, _USED_NODE, _SHARED_DEVICE = range(3)
@@ -19,8 +23,8 @@ class ReplicaSpread(Rule[None]):
     holds_for_group = True
 
     def signature(self, pod: Pod, view: RuleView) -> bool | None:
-        """Return True for a pod that is a whole replica. The pods of a larger one are better off together."""
-        return (view.services is not None and view.services.is_whole_replica(pod)) or None
+        """Return True for a pod that is a whole replica, or whose labels tell its replica from the others."""
+        return bool(view.services and (view.services.is_whole_replica(pod) or spread_labels(pod, view))) or None
 
     def prepare(self, _: Wanted, __: RuleView) -> None:
         """Return None: the rule refuses no host."""
@@ -30,6 +34,13 @@ class ReplicaSpread(Rule[None]):
         if not wanted.has_devices or view.waste is None or not self.signature(wanted.pod, view):
             return None
         return RuleScore(count=partial(_kept_whole, view.waste), weight=0, precedes_spread=True)
+
+
+def spread_labels(pod: Pod, view: RuleView) -> tuple[str, str] | None:
+    """Return the `replica_labels` of a pod that is a part of a replica."""
+    services = view.services
+    is_part = services and services.replica_of(pod) and not services.is_whole_replica(pod)
+    return replica_labels(pod.metadata) if is_part else None
 
 
 def _kept_whole(waste: DeviceWaste, node: FeasibleNode) -> int:

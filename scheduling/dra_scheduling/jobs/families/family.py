@@ -81,6 +81,8 @@ class OwnerKind(msgspec.Struct, frozen=True):
     """The field that has its `maxSurge` and `maxUnavailable`."""
     updates_in_place: bool = False
     """Whether a new replica gets the name of the one that it replaces."""
+    routes_traffic: bool = False
+    """Whether its status divides the requests among its revisions. The relay names the one that gets the most."""
 
 
 Kinds = tuple[OwnerKind, ...]
@@ -166,6 +168,16 @@ class Replica(NamedTuple):
         return self.revision, self.is_extra
 
 
+class TrafficShare(Enum):
+    """How many requests a replica's revision gets."""
+
+    WHEN_READY = auto()
+    """No route decides that."""
+    UNKNOWN = auto()
+    MOST = auto()
+    LESS = auto()
+
+
 class ReplicaInput(NamedTuple):
     """A pod that serves, with the owner that decides about its group."""
 
@@ -194,6 +206,8 @@ class WorkloadFamily:
     """Has one value on a vital pod and on the pods that it asks for once it runs."""
     lifetimes: ClassVar[dict[tuple[str, str], Lifetime]] = {}
     """By group and kind of owner. Those of its `kinds` that are left out are jobs."""
+    replica_labels: ClassVar[tuple[str, str]] = "", ""
+    """The label that all pods of a service share, and the one that tells its replicas of several pods apart."""
     service_marks: ClassVar[dict[str, str]] = {}
     """Labels of which each marks a service that has no owner."""
     cleanup_marks: ClassVar[dict[str, str]] = {}

@@ -24,6 +24,7 @@ class Grove(family.WorkloadFamily):
         GROVE_GANG,
     )
     label = POD_GANG
+    replica_labels = PART_OF, POD_GANG
     lifetimes = family.services("grove.io", "PodCliqueSet", "PodClique")
 
     def describe(self, given: family.ShapeInput) -> GangShape:

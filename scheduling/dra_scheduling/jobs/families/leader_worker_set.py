@@ -41,6 +41,7 @@ class LeaderWorkerSets(family.WorkloadFamily):
         ),
     )
     lifetimes = family.services("leaderworkerset.x-k8s.io", "LeaderWorkerSet")
+    replica_labels = LWS_NAME, LWS_GROUP
 
     def describe(self, given: family.ShapeInput) -> GangShape:
         """Return the gang of a replica that is created now."""

@@ -33,6 +33,7 @@ class Ray(family.WorkloadFamily):
     works_below_minimum = True
     head = RAY_HEAD
     application_label = RAY_CLUSTER
+    replica_labels = RAY_CLUSTER, REPLICA_NAME
     lifetimes = family.services("ray.io", RAY_SERVICE) | {("ray.io", "RayCluster"): family.Lifetime.UNKNOWN}
 
     def describe(self, given: family.ShapeInput) -> GangShape:

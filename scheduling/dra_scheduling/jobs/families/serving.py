@@ -1,19 +1,38 @@
 """Knative and KServe, whose pods belong to Deployments, and the servers of JupyterHub, which have no owner."""
 
+from collections import Counter
 from typing import ClassVar
 
 from dra_scheduling.jobs.families import family
-from dra_scheduling.jobs.families.family import INFERENCE, GroupedBy, Kinds, Lifetime, OwnerKind, WorkloadFamily
+from dra_scheduling.jobs.families.family import (
+    INFERENCE,
+    GroupedBy,
+    Kinds,
+    Lifetime,
+    OwnerKind,
+    TrafficShare,
+    WorkloadFamily,
+)
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.workload_specs import CustomWorkload
 
-KNATIVE_SERVICE_LABEL = "serving.knative.dev/service"
+KNATIVE_SERVICE_LABEL, KNATIVE_REVISION_LABEL = "serving.knative.dev/service", "serving.knative.dev/revision"
+MAIN_REVISION_ANNOTATION = "dra-scheduler.dev/main-revision"
+"""On the relay of Knative's Service: the revision that gets the most requests."""
 KNATIVE_SERVICE = OwnerKind(
-    "serving.knative.dev", "Service", GroupedBy.POD, "services", ("v1",), INFERENCE, is_relayed=True
+    "serving.knative.dev",
+    "Service",
+    GroupedBy.POD,
+    "services",
+    ("v1",),
+    INFERENCE,
+    is_relayed=True,
+    routes_traffic=True,
 )
 
 
 class Serving(WorkloadFamily):
-    """Inference services, of which each pod is a replica."""
+    """Inference services, of which each pod is a replica, except in a `MultiNodeModel`."""
 
     kinds: Kinds = (
         OwnerKind("serving.knative.dev", "Revision", GroupedBy.POD, priority_class=INFERENCE),
@@ -45,3 +64,20 @@ class Serving(WorkloadFamily):
         if owner is None or owner.kind != "Revision" or KNATIVE_SERVICE_LABEL not in meta.labels:
             return None
         return OwnerReference(owner.api_version, KNATIVE_SERVICE.kind, meta.labels[KNATIVE_SERVICE_LABEL])
+
+
+def main_revision(service: CustomWorkload) -> str:
+    """Return the revision that gets the most requests, the earlier one among equals; empty if none is routed."""
+    percents = Counter[str]()
+    for target in service.status.traffic:
+        percents[target.revision_name] += target.percent or 0
+    return min(+percents, key=lambda name: (-percents[name], name), default="")
+
+
+def traffic_share(meta: ObjectMeta, main: str) -> TrafficShare:
+    """Return the share of a pod's revision, given the `main_revision` of its service."""
+    if KNATIVE_SERVICE_LABEL not in meta.labels:
+        return TrafficShare.WHEN_READY
+    if not main:
+        return TrafficShare.UNKNOWN
+    return TrafficShare.MOST if meta.labels.get(KNATIVE_REVISION_LABEL) == main else TrafficShare.LESS

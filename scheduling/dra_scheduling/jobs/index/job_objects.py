@@ -94,6 +94,7 @@ class GroupDefinitions(ServiceReplicas, JobMembers, ABC):
             self.rollouts.set_deployment(key, value)
         if kind is StatefulSet:
             is_parallel = isinstance(value, StatefulSet) and value.spec.pod_management_policy == "Parallel"
+            self.ordinals.set_stateful_set(key, is_ordered=value is not None and not is_parallel)
             self._settle_each(self.kueue.set_stateful_set(key, is_parallel=is_parallel))
 
     def _set_object(self, kind: type[JobObject], key: ObjectKey, value: Any) -> ClusterEvent:  # noqa: ANN401  a `kind`

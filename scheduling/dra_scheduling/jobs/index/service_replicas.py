@@ -2,11 +2,13 @@
 
 from collections.abc import Callable
 
+from dra_scheduling.jobs.families.serving import traffic_share
 from dra_scheduling.jobs.index.job_watchers import JobWatchers
 from dra_scheduling.jobs.index.pod_workloads import PodWorkloads
 from dra_scheduling.jobs.job import (
     JobKey,
 )
+from dra_scheduling.jobs.members.ordinals import Ordinals
 from dra_scheduling.jobs.members.replicas import replica_for, takes_requests
 from dra_scheduling.jobs.members.rollouts import Rollouts
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in, uid_prefix_for
@@ -22,12 +24,15 @@ def was_spare(group: GroupObject | None) -> bool:
 
 
 class ServiceReplicas(PodWorkloads, JobWatchers):
-    """The writer of `services`."""
+    """The writer of `services` and `ordinals`."""
 
     is_ours: Callable[[Pod], bool]
     rollouts: Rollouts
+    ordinals: Ordinals
 
     def _set_replica(self, pod: Pod, lineage: Lineage) -> None:
+        if self.is_ours(pod):
+            self.ordinals.set_pod(pod)
         member = self.membership(pod)
         description = self._description(member)
         # A later member has no owner yet that would show its service.
@@ -40,7 +45,7 @@ class ServiceReplicas(PodWorkloads, JobWatchers):
             if description.is_spare or (member and was_spare(self.groups.get(member.job))):
                 replica = replica._replace(is_extra=True)
                 self.rollouts.touch(replica.service)
-            self.services.set_pod(pod, replica, needed)
+            self.services.set_pod(pod, replica, needed, traffic_share(pod.metadata, lineage.main_revision))
         elif self.serves(pod):
             self.services.remove_pod(pod.key)
             self._replaced_otherwise((pod.key,))

@@ -200,6 +200,9 @@ def queue_relay(group: PodGroup | None) -> ObjectMeta | None:
 
 
 def _in_gang(meta: ObjectMeta, owner: OwnerReference, lineage: Lineage, terms: OwnerTerms) -> Membership | None:
+    if lineage.model and lineage.top and (own := lineage.model.place(meta)):
+        key = group_key(meta.namespace, lineage.top, own.gang)
+        return Membership(key, GroupSource.OWNER, lineage.top, own.subgroup, place=own)
     family = labelled_family(meta)
     named = None if family is None else family.gang_owner(meta)
     is_by_spec = lineage.kind.grouped_by is GroupedBy.SPEC

@@ -45,7 +45,11 @@ def minimum_and_surplus(jobs: JobIndex, job: Job, placed: Sequence[Pod]) -> Part
 def seniority(jobs: JobIndex, pod: Pod) -> tuple[object, ...]:
     """Return a key by which the members that stay longest sort first."""
     start, is_down = pod.status.start_time, jobs.serves(pod) and not is_up(pod)
-    return task_order(pod), not pod.spec.node_name, is_down, not start, start, pod.rank
+    ordinal = 0
+    # The members of training keep what they were granted. Those of one numbered replica are alike.
+    if (counted := jobs.ordinals.starts.get(pod.key)) and jobs.serves(pod):
+        (start, ordinal), is_down = counted, jobs.ordinals.turns[pod.key].is_unready
+    return task_order(pod), not pod.spec.node_name, is_down, not start, start, ordinal, pod.rank
 
 
 def open_end(jobs: JobIndex, job: Job, parts: Parts) -> Pod | None:

@@ -1,6 +1,7 @@
 """Whether a pod serves, and which replica it is part of: by a label, else by its workload's family."""
 
 from dra_scheduling.jobs.families.family import Lifetime, MemberPlace, Replica, ReplicaInput, ServiceKey
+from dra_scheduling.jobs.families.kserve import MODEL_HEAD
 from dra_scheduling.jobs.job import LONE_POD, Job
 from dra_scheduling.jobs.members.membership import Membership
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
@@ -53,10 +54,15 @@ def replica_for(
     """Return the replica of a pod that `takes_requests`, and how many pods that needs."""
     meta = pod.metadata
     group, place = (member.job, member.place) if member else (None, MemberPlace())
+    minimum = max(job.root.lacking({}), 1) if job else 1
+    if lineage.model and lineage.top and (own := lineage.model.place(meta)):
+        replica = Replica(
+            ServiceKey(meta.namespace, lineage.top.kind, lineage.top.name), own.gang or MODEL_HEAD, own.gang
+        )
+        return replica, minimum if job and place == own else 1 + (lineage.model.workers or 0)
     # Not the top: the Deployments of one operator are different parts, of which each has to stay up.
     owner = lineage.subject or group or OwnerReference(kind=LONE_POD, name=meta.name)
     service = ServiceKey(meta.namespace, owner.kind, owner.name)
-    minimum = max(job.root.lacking({}), 1) if job else 1
     family = labelled_family(meta) or family_of(lineage.top or OwnerReference())
     return family.replica(ReplicaInput(meta, service, place, description, group.name if group else "", minimum))
 

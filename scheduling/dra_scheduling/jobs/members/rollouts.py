@@ -2,6 +2,9 @@
 
 A cohort is a revision, or the extra groups of a LeaderWorkerSet, which go only after all others are updated. Any cohort
 may be the one that stays, since a rollout can be undone.
+
+Where a route divides the requests, as Knative's does, the revision that gets the most has the quota for as long as it
+has pods. While the route is not known, that is the one that ran first: a canary is ready too, and may stay for good.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -12,7 +15,7 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT
-from dra_scheduling.jobs.families.family import OwnerKind
+from dra_scheduling.jobs.families.family import OwnerKind, TrafficShare
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.kept_queues import is_loose
 from dra_scheduling.jobs.members.membership import Membership
@@ -44,6 +47,8 @@ class Rollout(NamedTuple):
     """The replicas at its end; 0 if that is unknown."""
     has_spares: bool
     is_paused: bool
+    canaries: frozenset[Replica] = frozenset()
+    """The replicas that a route gives fewer requests than another revision."""
 
     @property
     def is_under_way(self) -> bool:
@@ -79,7 +84,7 @@ def _in_order(readings: list[_Reading]) -> list[_Reading]:
 
 
 def _has_switched(old: list[_Reading], new: list[_Reading]) -> bool:
-    """Whether one new revision is ready in full size. KubeRay and Knative then send it all requests."""
+    """Whether one new revision is ready in full size. KubeRay and KServe then send it all requests."""
     return len(new) >= len(old) and all(
         not one.is_unready and one.replica.cohort == new[0].replica.cohort for one in new
     )
@@ -115,6 +120,10 @@ class Rollouts:
         if (rollout := self.of(pod)) and (replica := self._services.replica_of(pod)):
             return rollout.roles.get(replica, RolloutRole.NONE)
         return RolloutRole.NONE
+
+    def is_canary(self, pod: Pod) -> bool:
+        """Whether another revision of the pod's service has pods, and gets more requests."""
+        return (rollout := self.of(pod)) is not None and self._services.replica_of(pod) in rollout.canaries
 
     def pods(self, keys: Iterable[ObjectKey]) -> list[Pod]:
         """Return those of the pods that exist and are not terminating."""
@@ -166,10 +175,20 @@ class Rollouts:
         counts = list(accumulate([1 if kind.updates_in_place else len(one.pods) for one in (*old, *new)]))
         for one, count in zip(new, counts[len(old) :], strict=True):
             roles[one.replica] = RolloutRole.SUCCESSOR if count <= wanted else RolloutRole.SURGE
-        if not wanted and _has_switched(old, new):
+        canaries = self._canaries(order)
+        if canaries:
+            roles = {one.replica: RolloutRole.SUCCESSOR for one in new} | dict.fromkeys(canaries, RolloutRole.SURGE)
+        elif not wanted and _has_switched(old, new):
             roles = {one.replica: RolloutRole.SURGE for one in old}
         replicas = {one.replica: one.pods for one in order}
-        return Rollout(service, kind, replicas, roles, wanted, bool(spares), spec.paused)
+        return Rollout(service, kind, replicas, roles, wanted, bool(spares), spec.paused, canaries)
+
+    def _canaries(self, order: list[_Reading]) -> frozenset[Replica]:
+        share = self._services.traffic_of
+        if share(order[0].pods[0]) is TrafficShare.WHEN_READY:
+            return frozenset()
+        main = next((one for one in order if share(one.pods[0]) is TrafficShare.MOST), order[0])
+        return frozenset(one.replica for one in order if one.replica.cohort != main.replica.cohort)
 
     def _gang_of(self, reading: _Reading) -> JobKey | None:
         member = self._facts.membership(self._pods[reading.pods[0]])

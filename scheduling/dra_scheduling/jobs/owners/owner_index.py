@@ -13,6 +13,14 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import discard_member, exchange, move_member, remove_member
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT
 from dra_scheduling.jobs.families.family import TRAIN, GroupedBy, OwnerKind
+from dra_scheduling.jobs.families.kserve import (
+    MODEL_GENERATION,
+    MODEL_HEAD,
+    MODEL_WORKER,
+    MultiNodeModel,
+    worker_deployment,
+)
+from dra_scheduling.jobs.families.serving import MAIN_REVISION_ANNOTATION
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
 from dra_scheduling.jobs.owners.owner_kinds import (
     FAMILIES,
@@ -63,6 +71,9 @@ class Lineage(msgspec.Struct, frozen=True, kw_only=True):
     is_top_unseen: bool = False
     """Whether `top` is a Deployment or CronJob that is not known, and might name a queue."""
     namespace_queue: str = ""
+    model: MultiNodeModel | None = None
+    main_revision: str = ""
+    """Of a `top` that `routes_traffic`."""
 
 
 NO_LINEAGE = Lineage()
@@ -75,6 +86,9 @@ class _Owner(NamedTuple):
     times: TimeTerms
     replicas: int | None = None
     created: str = ""
+    generation: str = ""
+    """Of the InferenceService that a Deployment was last updated for."""
+    main_revision: str = ""
 
 
 class _Family(msgspec.Struct):
@@ -171,7 +185,7 @@ class OwnerIndex:
                 del self._families[key.namespace, family.controller]
 
     def pods_below(self, kind: type[OwnerObject], key: ObjectKey) -> list[ObjectKey]:
-        """Return the pods that have this owner in their lineage."""
+        """Return the pods whose lineage depends on this owner."""
         controllers = self._readers.get(OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key), ())
         return [pod for one in controllers for pod in self._families[key.namespace, one].pods]
 
@@ -179,6 +193,10 @@ class OwnerIndex:
         """Whether the owner has more `pods_below` it. They are not read."""
         controllers = self._readers.get(OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key), ())
         return sum(len(self._families[key.namespace, one].pods) for one in controllers) > most
+
+    def has_pods_below(self, namespace: str, owner: OwnerReference) -> bool:
+        """Whether any pod's lineage depends on the owner."""
+        return OwnerKey(*group_and_kind(owner), namespace, owner.name) in self._readers
 
     def pods_in(self, namespace: str) -> Collection[ObjectKey]:
         """Return the pods of a namespace, in no order."""
@@ -214,7 +232,8 @@ class OwnerIndex:
         else:
             times = time_terms(meta.annotations).over(deadline)
             terms, created = OwnerTerms.of(meta), meta.creation_timestamp
-            self._owners[name] = _Owner(meta.uid, parent_of(meta), terms, times, replicas, created)
+            generation = meta.labels.get(MODEL_GENERATION, "")
+            self._owners[name] = _Owner(meta.uid, parent_of(meta), terms, times, replicas, created, generation)
         return self._retrace(name, was_known=was_known)
 
     def namespace_queue(self, namespace: str) -> str:
@@ -243,7 +262,8 @@ class OwnerIndex:
             name = OwnerKey(*group_and_kind(owner), key.namespace, owner.name)
             names.add(name)
             self._relayed[key] = name, owner.uid
-            relay = _Owner(owner.uid, None, OwnerTerms.of(meta), time_terms(meta.annotations))
+            main = meta.annotations.get(MAIN_REVISION_ANNOTATION, "")
+            relay = _Owner(owner.uid, None, OwnerTerms.of(meta), time_terms(meta.annotations), main_revision=main)
             self._relays.setdefault(name, {})[owner.uid] = relay
         return [pod for one in sorted(names) for pod in self._retrace(one, was_known=was_known)]
 
@@ -275,7 +295,7 @@ class OwnerIndex:
     def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, tuple[OwnerKey, ...], TimeTerms]:
         chain: dict[OwnerKey, OwnerReference] = {}
         terms, times, unseen, reference, created = NO_TERMS, NO_TIMES, None, controller, ""
-        is_top_unseen = False
+        is_top_unseen, main = False, ""
         for _ in range(LONGEST_LINEAGE):
             key = OwnerKey(*group_and_kind(reference), namespace, reference.name)
             chain[key] = reference
@@ -285,12 +305,16 @@ class OwnerIndex:
                 unseen, is_top_unseen = reference if key[:2] in AWAITED else None, key[:2] in _ABOVE_AWAITED
                 break
             terms, times = terms.below(owner.terms), times.over(owner.times)
-            created = owner.created or created
+            created, main = owner.created or created, owner.main_revision
             if owner.parent is None:
                 break
             reference = owner.parent
         owners = tuple(chain.values())
         subject = _subject(owners)
+        model = None
+        if workers := worker_deployment(subject, owners[-1]):
+            chain[key := OwnerKey(DEPLOYMENT.group, DEPLOYMENT.kind, namespace, workers)] = subject
+            model = _model(MODEL_WORKER if subject.name == workers else MODEL_HEAD, self._owners.get(key))
         lineage = Lineage(
             subject=subject,
             kind=owner_kind(subject),
@@ -301,8 +325,16 @@ class OwnerIndex:
             created=created,
             is_top_unseen=is_top_unseen,
             namespace_queue=self.namespace_queue(namespace),
+            model=model,
+            main_revision=main,
         )
         return lineage, tuple(chain), times
+
+
+def _model(part: str, workers: _Owner | None) -> MultiNodeModel:
+    if workers is None:
+        return MultiNodeModel(part)
+    return MultiNodeModel(part, 1 if workers.replicas is None else workers.replicas, workers.generation)
 
 
 def _subject(owners: tuple[OwnerReference, ...]) -> OwnerReference:

@@ -34,6 +34,7 @@ _VITAL_LABELS = frozenset(label for label, _ in _VITAL)
 _APPLICATION_LABELS = tuple(one.application_label for one in FAMILIES if one.application_label)
 _LIFETIMES = dict.fromkeys(_BY_NAME, Lifetime.JOB) | dict(entry for one in FAMILIES for entry in one.lifetimes.items())
 _SERVICE_MARKS = tuple(entry for one in FAMILIES for entry in one.service_marks.items())
+_REPLICA_LABELS = tuple(one.replica_labels for one in FAMILIES if all(one.replica_labels))
 _CLEANUP_MARKS = tuple(entry for one in FAMILIES for entry in one.cleanup_marks.items())
 Application = tuple[str, str, str]
 """A namespace, a family's `application_label`, and its value."""
@@ -85,6 +86,11 @@ def application_of(meta: ObjectMeta) -> Application | None:
         if label in meta.labels:
             return meta.namespace, label, meta.labels[label]
     return None
+
+
+def replica_labels(meta: ObjectMeta) -> tuple[str, str] | None:
+    """Return the keys of the labels that name the pod's service and its replica of several pods, if it has such."""
+    return next((keys for keys in _REPLICA_LABELS if all(key in meta.labels for key in keys)), None)
 
 
 def lifetime_by_kind(meta: ObjectMeta, top: OwnerReference | None) -> Lifetime | None:

@@ -10,6 +10,7 @@ from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families.family import GangShape
+from dra_scheduling.jobs.families.kserve import INFERENCE_SERVICE
 from dra_scheduling.jobs.job import ONE_POD, Job, JobKey, MemberGroup, Segments
 from dra_scheduling.jobs.members.membership import GROUP_PREFIX
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
@@ -39,7 +40,9 @@ def job_of_group(group: PodGroup) -> Job:
     grace = duration_of(spec.staleness_grace_period)
     # The owner or KAI may have written the group, and older CRDs have no field for the period.
     terms = OwnerTerms.of(meta)
-    is_left_to_owner = grace is None and any(is_never_stale(one, terms.serves) for one in meta.owner_references)
+    # Of an InferenceService we group only a model on several nodes, which does not work below its minimum.
+    owners = (one for one in meta.owner_references if not (group.is_managed and one.kind == INFERENCE_SERVICE))
+    is_left_to_owner = grace is None and any(is_never_stale(one, terms.serves) for one in owners)
     return Job(
         key=key,
         uid=meta.uid,
