@@ -17,7 +17,7 @@ from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, mixed_plan, plan_
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, Plan, Step, Wish, random_plan
 from dra_histories.rival_plans import FIRST_SHARED
-from dra_histories.service_plans import FIRST_SERVICES
+from dra_histories.service_plans import FIRST_PLATFORMS, FIRST_SERVICES
 from dra_histories.slow_plans import FIRST_SLOW
 from dra_scheduling.cycle.background.early_checks import EarlyChecks
 
@@ -81,6 +81,13 @@ def test_they_hold_while_services_roll_out_and_are_drained():
     assert {one.kind for one in wishes if not one.priority} >= {"Deployment", "LWS", "RayService"}
     assert any(one.is_semi for one in wishes)
     assert any(one.further_completions for one in wishes)
+
+
+def test_they_hold_as_platforms_run_services():
+    plans = {seed: plan_of(seed) for seed in range(FIRST_PLATFORMS, FIRST_PLATFORMS + sample_size(24))}
+
+    assert {seed: found for seed, plan in plans.items() if (found := judged(plan)[1])} == {}
+    assert {one.kind for plan in plans.values() for one in plan.wishes} >= {"KServe", "Knative", "StatefulSet"}
 
 
 def test_they_hold_on_day_two():

@@ -18,7 +18,7 @@ from dra_histories.guest_plans import FIRST_GUESTS
 from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, plan_of
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.rival_plans import FIRST_SHARED
-from dra_histories.service_plans import FIRST_SERVICES
+from dra_histories.service_plans import FIRST_PLATFORMS, FIRST_SERVICES
 from dra_histories.slow_plans import FIRST_SLOW
 
 PROGRESS_EVERY = 500
@@ -53,6 +53,8 @@ def with_mixed(seeds: range) -> Iterator[int]:
             yield FIRST_SERVICES + seed // 4
         if seed < FIRST_MIXED and seed % 4 == 3:
             yield FIRST_DAY_TWO + seed // 4
+        if seed < FIRST_MIXED and seed % 8 == 0:
+            yield FIRST_PLATFORMS + seed // 8
         if seed < FIRST_MIXED:
             yield OTHER_SORTS[seed % 8] + seed // 8
 

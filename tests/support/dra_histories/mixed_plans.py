@@ -14,7 +14,14 @@ from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
 from dra_histories.namespace_plans import with_namespace_queue
 from dra_histories.plans import Plan, Step, Wish, leaves_of, random_plan, random_queues, random_steps, random_wish
 from dra_histories.rival_plans import FIRST_SHARED, crowded_plan, with_rival
-from dra_histories.service_plans import FIRST_SERVICES, serving_plan, with_placeholders, with_services
+from dra_histories.service_plans import (
+    FIRST_PLATFORMS,
+    FIRST_SERVICES,
+    on_platforms,
+    serving_plan,
+    with_placeholders,
+    with_services,
+)
 from dra_histories.slow_plans import FIRST_SLOW, slow_plan
 from dra_soak.cluster_objects import MACHINE_GPUS
 
@@ -62,6 +69,7 @@ def _beside_services(seed: int) -> Plan:
     bases = serving_plan, random_plan, serving_plan, _mixed_in_hours, serving_plan, random_plan, aged_plan, slow_plan
     plan = bases[seed % 8](seed)
     plan = with_services(plan if seed % 5 else with_models(plan, seed), seed)
+    plan = on_platforms(plan, seed) if FIRST_PLATFORMS <= seed < FIRST_DAY_TWO else plan
     if seed % 7 == 0:
         return with_placeholders(with_guests(with_foreign_jobs(plan, seed), seed), seed)
     return plan if seed % 11 else with_failed_starts(plan, seed)

@@ -15,6 +15,7 @@ from dra_histories.controllers.lws import LeaderWorkerSet
 from dra_histories.controllers.mpi import MpiJob
 from dra_histories.controllers.pods import LonePod, Notebook, PodsOfGroup, Stream
 from dra_histories.controllers.ray import RayCluster, RayService
+from dra_histories.controllers.serving_platforms import KnativeService, MultiNodeService
 from dra_histories.controllers.spark import SparkApplication
 from dra_histories.controllers.stateful_sets import StatefulSet
 from dra_histories.controllers.workload import Workload
@@ -34,6 +35,8 @@ CONTROLLERS = {
     "System": LonePod,
     "Deployment": Deployment,
     "StatefulSet": StatefulSet,
+    "KServe": MultiNodeService,
+    "Knative": KnativeService,
     "Group": PodsOfGroup,
     "Job": BatchJob,
     "Gang": BatchJob,

@@ -18,7 +18,7 @@ from dra_histories.plans import (
     random_wish,
 )
 
-FIRST_SERVICES = 12_000_000
+FIRST_SERVICES, FIRST_PLATFORMS = 12_000_000, 12_500_000
 ROLLING = {"Deployment", "LWS"}
 SERVICE_VERBS = {"roll": 6, "misroll": 2, "scale": 3, "drain": 3, "delete": 1}
 """The pods of a `misroll` never get ready."""
@@ -73,6 +73,20 @@ def with_services(plan: Plan, seed: int) -> Plan:
             steps += _steps(dice, Step(time, verb, wish.name), wish, plan.nodes)
     steps.sort(key=lambda one: one.time)
     return plan._replace(wishes=tuple(wishes), steps=tuple(steps), optional_classes=classes)
+
+
+def on_platforms(plan: Plan, seed: int) -> Plan:
+    """Return the plan with its own Deployments and LeaderWorkerSets as KServe, Knative or a StatefulSet runs them."""
+    dice = Random(f"platforms {seed}")
+
+    def moved(wish: Wish) -> Wish:
+        if not (wish.name.startswith("serve") and wish.kind in ROLLING) or wish.serves_label:
+            return wish
+        kind = dice.choice(["KServe", "Knative", "StatefulSet"])
+        size = max(wish.size * wish.copies, 1 + (kind != "Knative"))
+        return wish._replace(kind=kind, size=size, copies=1, budget=0, is_staged=dice.random() < 0.5)
+
+    return plan._replace(wishes=tuple(map(moved, plan.wishes)))
 
 
 def with_placeholders(plan: Plan, seed: int) -> Plan:

@@ -24,7 +24,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.wire import key_of, read, write
 
-CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "RayService", "MPIJob"}
+CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "RayService", "MPIJob", "Service"}
 OWNER_KINDS = ("Job", "StatefulSet", "Deployment", *sorted(CUSTOM_KINDS))
 
 

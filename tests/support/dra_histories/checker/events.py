@@ -177,6 +177,7 @@ class Created(NamedTuple):
     revision: int = 0
     is_broken: bool = False
     """It never gets ready."""
+    ordinal: int = 0
 
 
 class Bound(NamedTuple):
@@ -200,6 +201,13 @@ class Rolls(NamedTuple):
     workload: str
     revision: int
     gpus: float
+
+
+class Routed(NamedTuple):
+    """From now on this revision gets most of the workload's requests."""
+
+    workload: str
+    revision: int
 
 
 class Rolled(NamedTuple):
@@ -332,6 +340,7 @@ Event = (
     | Bound
     | Ready
     | Rolls
+    | Routed
     | Rolled
     | Assumed
     | Nominated

@@ -17,6 +17,7 @@ from dra_histories.checker.room import bind_faults, idle_faults
 from dra_histories.checker.run_limits import overlong_starts
 from dra_histories.checker.shares import unfair_reclaims
 from dra_histories.checker.user_turns import UserTurns
+from dra_histories.checker.victim_order import VictimOrder
 from dra_histories.checker.waits import Waits
 
 INVARIANTS = {
@@ -82,6 +83,7 @@ class _Reader:
         self._turns = UserTurns(self._books)
         self._launches = Launches(self._books)
         self._maintenance = Maintenance(self._books)
+        self._order = VictimOrder(self._books)
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}
         self._awaits: dict[Gang, float] = {}
@@ -100,6 +102,7 @@ class _Reader:
             yield from unfair_reclaims(books, events)
             yield from self._places.evicting(events)
             yield from self._repeated(events)
+            yield from self._order.evicting(events)
             self._disturbed_at = time
         yield from self._turns.see(events)
         yield from overlong_starts(books, [books.pods[one.pod] for one in events if kind is ev.Bound])
@@ -110,6 +113,7 @@ class _Reader:
             yield from self._retries.see(event)
             yield from self._launches.see(event)
             self._waits.see(event)
+            self._order.see(event)
             books.add(event)
         if books.machines_left() < 0:
             yield "limit", "the NodePool has more nodes than its limit"

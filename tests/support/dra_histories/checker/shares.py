@@ -6,7 +6,7 @@ from math import floor, inf
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.asks import Ask
+from dra_histories.checker.asks import Ask, is_new_replica
 from dra_histories.checker.books import Books, Gang, Member, gpus, loads
 from dra_histories.checker.packing import model_room
 from dra_histories.checker.room import serves
@@ -141,6 +141,8 @@ class _Division(NamedTuple):
         asked = {one: self._request(one) for one in books.children(parent)}
         safe = [one for one in self.pods if one.node and not books.is_preemptible(one.gang.workload)]
         safe = [one for one in safe if may_be_safe(books, one.gang)]
+        # What comes with a rollout is safe only within the quota.
+        safe = [one for one in safe if not is_new_replica(books, one.gang)]
         # A quota may have been lowered beneath pods that nobody can evict.
         parts = {
             one: max(min(books.quota(one, self.account), amount), gpus(books.below(one, safe)))

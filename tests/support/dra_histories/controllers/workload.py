@@ -22,8 +22,8 @@ from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
 
 RUN_TIME = "dra-scheduler.dev/expected-run-time"
-SERVICES = {"Deployment", "StatefulSet", "LWS", "RayService", "Notebook"}
-GANGS = {"LWS", "Ray", "RayService", "MPI", "JobSet"}
+SERVICES = {"Deployment", "StatefulSet", "LWS", "RayService", "Notebook", "KServe", "Knative"}
+GANGS = {"LWS", "Ray", "RayService", "MPI", "JobSet", "KServe"}
 SEMI = "semi-preemptible"
 
 
@@ -72,7 +72,7 @@ class Workload:
                 names_priority=bool(wish.priority),
                 is_semi=wish.is_semi and wish.source not in {KUEUE, GUEST},
                 may_evict=wish.may_evict,
-                comes_back=wish.kind in {"Deployment", "StatefulSet"}
+                comes_back=wish.kind in {"Deployment", "StatefulSet", "Knative"}
                 or (wish.kind == "Job" and (wish.ignores_disruptions or wish.is_sweep)),
                 grace=wish.linger + 10,
                 keeps_place=wish.kind in {"Job", "Gang"} and not (wish.further_completions or is_guest),
@@ -226,7 +226,7 @@ class Workload:
 
     def _default_class(self) -> str:
         wish = self.wish
-        name = INFERENCE if wish.kind == "Deployment" else TRAIN
+        name = INFERENCE if wish.kind in {"Deployment", "KServe", "Knative"} else TRAIN
         applies = (wish.queue or wish.kind in GANGS) and wish.source not in {KUEUE, KUBERNETES, GUEST, RIVAL}
         return name if applies and name in self.world.optional_classes else ""
 
