@@ -66,6 +66,19 @@ def test_a_plugin_that_has_lost_its_devices_leaves_the_node_to_dra(world: World)
     assert len(world.special_claims("trainer")) == 1
 
 
+def test_an_annotation_lets_a_node_serve_both_ways(world: World) -> None:
+    node = world.gpu_node("n1", 1, resources={world.resource: "1"})
+    template = world.gpu_template(world.gpu_class(extended=world.resource))
+    world.pod("first", manifests.from_template("gpu", template))
+    world.bound("first")
+    world.pod("second", limits={world.resource: 1})
+    world.pending("second", "pods use DRA", f"stop one of the two on node {node}")
+
+    world.api.patch(path_of(NODES, node), {"metadata": {"annotations": {"dra-scheduler.dev/separate-devices": "true"}}})
+
+    assert world.bound("second") == node
+
+
 class Kubelets:
     """Gives cards to the bound pods. A device plugin knows only those that it has given out itself."""
 
