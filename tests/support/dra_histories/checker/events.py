@@ -37,6 +37,7 @@ class QueueSet(NamedTuple):
     """`Namespace`, or the key of a label."""
     default_run_time: int | None = None
     max_run_time: int | None = None
+    move_after: int | None = None
 
     def terms(self, model: str) -> ModelTerms:
         return next((one for one in self.models if one.name == model), ModelTerms(model))
@@ -144,6 +145,8 @@ class Submitted(NamedTuple):
     """Its controller surely replaces an evicted pod, at no cost to the workload."""
     grace: int = 30
     """The grace period of its pods."""
+    is_pinned: bool = False
+    """It is not safe to disrupt."""
 
 
 SMALL_SECONDS = 600

@@ -129,7 +129,16 @@ class Evictions:
                 yield "right", f"for {eviction.preemptor}, whose priority is not higher"
         else:
             yield from self._reclaimed(pod, preemptor)
-        if not job.is_system and self._is_too_young(pod.gang, job):
+        yield from self._against_terms(pod, job, is_move=eviction.reason == ev.MOVED)
+
+    def _against_terms(self, pod: Member, job: ev.Submitted, *, is_move: bool) -> Iterator[tuple[str, str]]:
+        books, victim = self._books, pod.gang.workload
+        if is_move and victim.is_pinned:
+            yield "right", "though it is not safe to disrupt"
+        if is_move and (move_after := _move_after(books, victim)) is not None:
+            if books.now + ROUNDING < pod.bound_at + move_after:
+                yield "right", "within the consolidationMinRuntime of its queue"
+        elif not job.is_system and self._is_too_young(pod.gang, job):
             yield "right", "within the min-runtime of its queue"
 
     def _with_guest(self, eviction: ev.Evicted, job: ev.Submitted, victim: ev.Submitted) -> Iterator[tuple[str, str]]:
@@ -207,6 +216,9 @@ def awaits_victims_until(books: Books, gang: Gang) -> float:
     ends = {
         one: max(_old_enough_at(books, one, job), books.spared_until.get(one.workload.workload, 0)) for one in others
     }
+    for one, end in ends.items():
+        moves_at = max(pod.bound_at for pod in one.running) + (_move_after(books, one.workload) or -inf)
+        ends[one] = max(end, moves_at) if moves_at <= latest else end
     ends = {one: end for one, end in ends.items() if end <= latest}
     staying = [one for one in books.pods.values() if one.runs and one.gang not in ends]
     if not _have_room(books, nodes, staying, sizes):
@@ -268,6 +280,10 @@ def _side(books: Books, victim: ev.Submitted, job: ev.Submitted) -> list[ev.Queu
     """Return the victim's path in the tree, from where it parts from the job's upwards."""
     path, other = books.path(victim.queue), books.path(job.queue)
     return path[max(sum(one not in other for one in path) - 1, 0) :]
+
+
+def _move_after(books: Books, victim: ev.Submitted) -> int | None:
+    return next((one.move_after for one in books.path(victim.queue) if one.move_after is not None), None)
 
 
 def _old_enough_at(books: Books, gang: Gang, job: ev.Submitted) -> float:

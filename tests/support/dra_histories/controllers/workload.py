@@ -67,6 +67,7 @@ class Workload:
                 model=wish.model,
                 cpus=wish.cpus,
                 user=wish.user,
+                is_pinned=wish.is_pinned,
                 serves=self.serves,
                 never_ends=wish.kind in SERVICES - GANGS,
                 names_priority=bool(wish.priority),
@@ -208,6 +209,7 @@ class Workload:
         elif gpus:
             limits[GPU] = str(gpus)
         declared = {RUN_TIME: f"{wish.declared}s"} if wish.declared else {}
+        declared |= {"kai.scheduler/safe-to-disrupt": "false"} if wish.is_pinned else {}
         declared |= {"dra-scheduler.dev/guest": "true"} if wish.source == GUEST else {}
         meta = {"labels": {"app": self.name, **(labels or {})}, "annotations": (annotations or {}) | declared}
         return {"metadata": meta, "spec": spec}
