@@ -19,7 +19,9 @@ from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, Plan
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.service_plans import FIRST_PLATFORMS, FIRST_SERVICES
 from dra_histories.slow_plans import FIRST_SLOW
+from dra_histories.two_way_plans import FIRST_TWO_WAYS
 from dra_scheduling.cycle.background.early_checks import EarlyChecks
+from dra_soak.planted import PLANTED
 
 SEEDS = range(sample_size(120))
 
@@ -88,6 +90,19 @@ def test_they_hold_as_platforms_run_services():
 
     assert {seed: found for seed, plan in plans.items() if (found := judged(plan)[1])} == {}
     assert {one.kind for plan in plans.values() for one in plan.wishes} >= {"KServe", "Knative", "StatefulSet"}
+
+
+def test_they_hold_on_nodes_that_announce_their_gpus_twice():
+    seeds = range(FIRST_TWO_WAYS, FIRST_TWO_WAYS + sample_size(24))
+
+    assert {seed: found for seed in seeds if (found := judged(plan_of(seed))[1])} == {}
+
+
+def test_a_scheduler_that_uses_both_ways_of_a_node_is_found_to_give_a_card_twice():
+    with PLANTED["both-ways"].patched():
+        found = [one for seed in range(3) for one in judged(plan_of(FIRST_TWO_WAYS + seed))[1]]
+
+    assert any(one.invariant == "device" and "the other way" in one.text for one in found)
 
 
 def test_they_hold_on_day_two():

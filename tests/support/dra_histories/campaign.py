@@ -20,6 +20,7 @@ from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.service_plans import FIRST_PLATFORMS, FIRST_SERVICES
 from dra_histories.slow_plans import FIRST_SLOW
+from dra_histories.two_way_plans import FIRST_TWO_WAYS
 
 PROGRESS_EVERY = 500
 OTHER_SORTS = {
@@ -55,6 +56,8 @@ def with_mixed(seeds: range) -> Iterator[int]:
             yield FIRST_DAY_TWO + seed // 4
         if seed < FIRST_MIXED and seed % 8 == 0:
             yield FIRST_PLATFORMS + seed // 8
+        if seed < FIRST_MIXED and seed % 8 == 6:
+            yield FIRST_TWO_WAYS + seed // 8
         if seed < FIRST_MIXED:
             yield OTHER_SORTS[seed % 8] + seed // 8
 

@@ -76,7 +76,7 @@ def claim_spec(gpus: float, *, is_mig: bool = False, model: str = "") -> dict:
 
 def node_objects(node: NodeSet) -> list[dict]:
     allocatable = {"cpu": str(NODE_CPUS), "memory": "256Gi", "pods": "110"} | (
-        {} if node.has_dra else {GPU: str(node.gpus)}
+        {GPU: str(node.gpus)} if node.has_plugin else {}
     )
     status = {
         "allocatable": allocatable,

@@ -23,6 +23,7 @@ from dra_histories.service_plans import (
     with_services,
 )
 from dra_histories.slow_plans import FIRST_SLOW, slow_plan
+from dra_histories.two_way_plans import FIRST_TWO_WAYS, with_two_ways
 from dra_soak.cluster_objects import MACHINE_GPUS
 
 FIRST_MIXED = 1_000_000
@@ -35,6 +36,8 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 
 def plan_of(seed: int) -> Plan:
+    if seed >= FIRST_TWO_WAYS:
+        return with_two_ways(random_plan(seed), seed)
     return with_obstacle(_of_range(seed), seed)
 
 

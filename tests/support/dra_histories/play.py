@@ -8,6 +8,7 @@ from dra_histories.autoscaler import Autoscaler
 from dra_histories.blocked_plans import BLOCK, blocked_objects
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import card
+from dra_histories.checker.cards import WAYS, in_way
 from dra_histories.controllers.deployments import Deployment
 from dra_histories.controllers.jobs import BatchJob
 from dra_histories.controllers.jobset import JobSet
@@ -23,6 +24,7 @@ from dra_histories.maintenance_plans import ANNOUNCE, REOPEN, maintained
 from dra_histories.manifests import mig_classes, queue_object
 from dra_histories.plans import Plan, Step
 from dra_histories.stage import settings_of
+from dra_histories.two_way_plans import SWITCH
 from dra_histories.world import World
 from dra_scheduling.wire import read
 from dra_soak.cluster_objects import MACHINE, instance_type, node_pool
@@ -167,6 +169,9 @@ class Outside:
         if step.verb == "lose":
             self._lost.add(node.name)
             self._world.lose_node(node)
+        elif step.verb == SWITCH:
+            self._nodes[node.name] = in_way(node, WAYS[step.number])
+            self._world.set_node(in_way(self._present(node.name), WAYS[step.number]))
         elif step.verb in {ANNOUNCE, REOPEN}:
             self._world.set_node(maintained(self._present(node.name), step, self._world.now))
         else:

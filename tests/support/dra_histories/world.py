@@ -144,6 +144,8 @@ class World:
         self.racks[node.name] = f"r{node.rack}"
         for raw in node_objects(node):
             self.save(raw)
+        if not node.has_dra and (published := self._stored.get(("ResourceSlice", node.name))):
+            self.drop(published)
         was_dead = node.name in self._dead
         (self._dead.add if node.is_dead else self._dead.discard)(node.name)
         for pod in [one for one in self.pods.values() if one.node == node.name]:

@@ -29,6 +29,7 @@ from dra_histories.plans import (
 )
 from dra_histories.rival_plans import FIRST_SHARED, with_rival
 from dra_histories.service_plans import FIRST_SERVICES, serving_plan, with_placeholders, with_services
+from dra_histories.two_way_plans import FIRST_TWO_WAYS, with_two_ways
 from dra_soak.network import WATCH_FAULTS, WRITE_FAULTS
 from dra_soak.storage.storage_plans import StoragePlan, provisioner_faults, random_storage
 
@@ -132,7 +133,7 @@ class SoakPlan(NamedTuple):
 
     @property
     def is_mixed(self) -> bool:
-        return self.seed >= FIRST_MIXED and not self.is_sharded
+        return FIRST_MIXED <= self.seed < FIRST_TWO_WAYS and not self.is_sharded
 
     @property
     def refused(self) -> tuple[str, ...]:
@@ -142,6 +143,8 @@ class SoakPlan(NamedTuple):
 
 
 def soak_plan(seed: int) -> SoakPlan:
+    if seed >= FIRST_TWO_WAYS:
+        return with_two_ways(_waves(seed), seed)
     if seed >= FIRST_MODELS:
         return _alone(seed)
     is_shared = seed >= FIRST_SHARED and (seed < FIRST_WITH_GUESTS or seed % 2 == 0)
@@ -296,7 +299,7 @@ def _waves(seed: int) -> SoakPlan:
         for _ in range(dice.randint(2, 4)):
             time += dice.choice([0, 0, 1, 3, 10, 30])
             wish = random_wish(dice, len(wishes), leaves, has_dra=dra == 1)
-            wishes.append(resident(dice, len(wishes), leaves) if seed >= FIRST_MIXED else wish)
+            wishes.append(resident(dice, len(wishes), leaves) if FIRST_MIXED <= seed < FIRST_TWO_WAYS else wish)
             wave.append(Step(time, "submit", wishes[-1].name))
             steps += _ending(dice, wave[-1])
         for verb in dice.choices([*verbs], [*verbs.values()], k=dice.randint(1, 4)):

@@ -14,6 +14,7 @@ from dra_binder.plan import Bound
 from dra_binder.steps import read_pod
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.service_plans import FIRST_SERVICES
+from dra_histories.two_way_plans import FIRST_TWO_WAYS
 from dra_kube.errors import UnclearError
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
@@ -286,6 +287,11 @@ PLANTED = {
         "the template of a fraction outlasts its pods by a day",
         {"dra_operator.roles.scheduler.writers.fraction_templates.KEEP_SECONDS": 86_400},
         FIRST_WITH_GUESTS,
+    ),
+    "both-ways": Plant(
+        "a node's device plugin and its DRA driver are taken to have different GPUs",
+        {"dra_scheduling.fit.two_ways.TwoWays.classes_for": lambda *_: {}},
+        FIRST_TWO_WAYS,
     ),
     "no-surge": Plant("a rollout borrows nothing", {f"{_PROTECTION}.is_surge": lambda *_: False}, FIRST_SERVICES),
     "unsafe-service": Plant("no quota protects a replica", {f"{_PROTECTION}._fits": lambda *_: False}, FIRST_SERVICES),

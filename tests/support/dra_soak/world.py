@@ -119,6 +119,8 @@ class SoakWorld:
             # Saving keeps the annotations, since the operator writes some.
             self.stored.patch(stored, {"metadata": {"annotations": {MAINTENANCE_AT: None, MAINTENANCE_UNTIL: None}}})
         self._publish(node.name)
+        if not node.has_dra and (published := self.stored.get("ResourceSlice", "", node.name)):
+            self.drop(published)
         for pod in [one for one in self.pods.values() if one.node == node.name]:
             if node.is_dead:
                 self._drive_off(pod)

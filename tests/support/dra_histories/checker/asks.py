@@ -188,7 +188,7 @@ def min_runtime(books: Books, job: ev.Submitted, against: ev.Submitted) -> int:
 
 def _room(node: ev.NodeSet, ask: Ask, staying: Collection[Member]) -> float:
     """Return how many GPUs could take a pod's whole GPU, or its fraction."""
-    if not node.has_dra:
+    if node.has_plugin and not (node.has_dra and ask.job.needs_dra):
         return node.gpus - gpus(one for one in staying if one.node == node.name)
     most = 1 - min(max(ask.sizes), 1) if ask.is_fraction else 0
     return node.gpus - len({*node.tainted, *(name for name, load in loads(staying, node.name).items() if load > most)})

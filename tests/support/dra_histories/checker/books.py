@@ -516,8 +516,16 @@ class Books:
         """Return how many whole GPUs nobody has, or none of these pods."""
         pods = self.pods.values() if pods is None else pods
         if node.has_dra:
-            return node.gpus - len({*node.tainted, *loads(pods, node.name)})
+            pods = [one for one in pods if one.node == node.name]
+            of_plugin = gpus(one for one in pods if not one.devices) if node.way else 0
+            return node.gpus - len({*node.tainted, *loads(pods, node.name)}) - of_plugin
         return node.gpus - gpus(one for one in pods if one.node == node.name)
+
+    def other_way(self, node: ev.NodeSet, job: ev.Submitted, pods=None) -> list[Member]:
+        """Return the pods, or those of these, beside which the job could be given a card of the node twice."""
+        by_dra, pods = job.needs_dra or not node.has_plugin, self.pods.values() if pods is None else pods
+        there = (one for one in pods if one.node == node.name and one.made.gpus) if node.way else ()
+        return [one for one in there if bool(one.devices) != by_dra]
 
     def all_nodes(self) -> list[ev.NodeSet]:
         """Return the nodes, and those that the NodePool may add."""

@@ -68,6 +68,12 @@ class NodeSet(NamedTuple):
     """With `has_mig`, its GPUs can only be had as halves."""
     maintenance: tuple[int, ...] = ()
     """Its start and end. With it, `is_cordoned` only means that no job is owed the node."""
+    way: str = ""
+    """Who announces its GPUs at present, if that can change: one of `cards.WAYS`."""
+
+    @property
+    def has_plugin(self) -> bool:
+        return not self.has_dra or self.way == "both"
 
     @property
     def has_shares(self) -> bool:

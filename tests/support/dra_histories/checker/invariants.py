@@ -6,6 +6,7 @@ from itertools import groupby
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member
+from dra_histories.checker.cards import Cards
 from dra_histories.checker.last_retries import LastRetries
 from dra_histories.checker.launches import Launches
 from dra_histories.checker.maintenance import Maintenance
@@ -84,6 +85,7 @@ class _Reader:
         self._launches = Launches(self._books)
         self._maintenance = Maintenance(self._books)
         self._order = VictimOrder(self._books)
+        self._cards = Cards()
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}
         self._awaits: dict[Gang, float] = {}
@@ -107,6 +109,7 @@ class _Reader:
         yield from self._turns.see(events)
         yield from overlong_starts(books, [books.pods[one.pod] for one in events if kind is ev.Bound])
         for event in events:
+            yield from self._cards.see(event)
             yield from self._pauses.see(event)
             yield from self._places.see(event)
             yield from self._maintenance.see(event)

@@ -15,6 +15,8 @@ def usable_room(
 
     A fraction takes a whole one. For a job without GPUs, pods are counted instead.
     """
+    if any(sizes):
+        free = {node: 0 if books.other_way(node, job, staying) else room for node, room in free.items()}
     if job.cpus:
         slots = {node: _free_cpus(node, staying) // job.cpus for node in free}
         if not any(sizes):

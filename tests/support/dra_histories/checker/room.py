@@ -6,6 +6,7 @@ from math import ceil
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
+from dra_histories.checker.cards import BOTH
 from dra_histories.checker.events import IN_QUEUES, NODE_CPUS
 from dra_histories.checker.packing import model_room, usable_room
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas
@@ -33,7 +34,7 @@ def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
         )
         if books.is_faulty(pod) and not workload.is_rivals:
             yield "device", f"{name} gets a tainted GPU of {pod.node}"
-        if len(pod.devices) != ceil(pod.made.gpus) * node.has_dra:
+        if len(pod.devices) != ceil(pod.made.gpus) * (workload.needs_dra if node.way == BOTH else node.has_dra):
             yield "device", f"{name} asks for {pod.made.gpus} GPUs, and gets {len(pod.devices)} devices"
         yield from excess_faults(books, pod)
     for gang in dict.fromkeys(one.gang for one in bound):

@@ -66,7 +66,7 @@ class Safety:
         return moments(self._world.history, self._books, self._trouble.oldest_view(now))
 
     def _node(self, _: dict | None, new: dict | None) -> None:
-        if new is not None and not (node := self._books.nodes[new["metadata"]["name"]]).has_dra:
+        if new is not None and ((node := self._books.nodes[new["metadata"]["name"]]).way or not node.has_dra):
             self._plugin_gpus[node.name] = node.gpus
 
     def _request(self, old: dict | None, new: dict | None) -> None:
@@ -135,7 +135,7 @@ class Safety:
             if not claim or not devices_of(claim) or not _is_reserved(claim, raw):
                 yield "device", f"{name} is bound with a claim that is not allocated and reserved for it"
                 return
-        if pod.node in self._plugin_gpus:
+        if pod.node in self._plugin_gpus and not pod.devices:
             if gpus(self._books.peers(pod)) > self._plugin_gpus[pod.node]:
                 yield "device", f"{name} gets a GPU of {pod.node} that another pod has"
         elif len(pod.devices) != ceil(pod.made.gpus):

@@ -7,6 +7,7 @@ from functools import partial
 from dra_histories.checker import events as ev
 from dra_histories.checker import invariants
 from dra_histories.checker.books import Gang
+from dra_histories.checker.cards import Cards
 from dra_histories.checker.launches import Launches
 from dra_histories.checker.maintenance import Maintenance
 from dra_histories.checker.waits import PATIENCE
@@ -74,6 +75,8 @@ class SoakChecker:
         world.readers.append(self._judge_launches)
         self._maintenance = Maintenance(world.books, lag=30.0)
         world.readers.append(self._judge_maintenance)
+        self._cards = Cards()
+        world.readers.append(self._judge_cards)
         self.waiting: Waiting | None = None
         world.stored.listen("EvictionRecord", self._record_changed)
 
@@ -116,6 +119,10 @@ class SoakChecker:
         if isinstance(event, ev.Evicted) and event.reason == ev.STALE:
             for fault in self.waiting.faults(self._world.now):
                 self.broken(*fault)
+
+    def _judge_cards(self, event: ev.Event) -> None:
+        for fault in self._cards.see(event):
+            self.broken(*fault)
 
     def _judge_maintenance(self, event: ev.Event) -> None:
         for fault in self._maintenance.see(event):
