@@ -197,6 +197,10 @@ class Evictions:
     def _is_too_young(self, gang: Gang, job: ev.Submitted) -> bool:
         if not gang.is_whole or ((left := self._left(gang)) and has(left, gang.floor)):
             return False
+        # A StatefulSet is one job with a minimum of one pod, as a plain Job is.
+        own = [one for one in self._books.pods.values() if one.gang.workload is gang.workload]
+        if any(one.made.ordinal for one in own) and any(self._left(one.gang) for one in own):
+            return False
         return self._books.now + ROUNDING < _old_enough_at(self._books, gang, job)
 
 
