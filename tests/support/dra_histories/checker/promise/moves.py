@@ -77,5 +77,7 @@ class Moves:
         if pools == its:
             return job.priority > moved.priority
         lacking = (move.running - len(self._running(move.pod))) * move.pod.made.gpus
-        borrows = not lacking or quotas.used(its[0], running) + lacking > quotas.least[its[0]]
-        return borrows and quotas.used(pools[0], running) <= quotas.most[pools[0]]
+        borrowed = quotas.used(its[0], running) + lacking - quotas.least[its[0]]
+        # A queue above its quota may still be below its fair share.
+        excess = quotas.used(pools[0], running) - quotas.most[pools[0]]
+        return (not lacking or borrowed > 0) and excess < max(borrowed, 1)
