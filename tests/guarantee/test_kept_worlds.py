@@ -332,6 +332,66 @@ WORLDS = {
         optional_classes=("train", "inference"),
         rest_seconds=300,
     ),
+    "victims that will return are weighed while room is reserved": Plan(
+        TWO_NODES,
+        (QueueSet("a", 6), QueueSet("b", 1), QueueSet("c", 1)),
+        (
+            Wish("high", "Job", "b", priority="high", gpus=2, ignores_disruptions=True),
+            Wish("gang", "Gang", "b", size=2, has_pod_group=True, ignores_disruptions=True),
+            Wish("job", "Job", "b", ignores_disruptions=True),
+            Wish("fixed", "Pod", "b", priority="high"),
+            Wish("pod", "Pod", "b"),
+            Wish("large", "Gang", "c", gpus=4, has_pod_group=True, ignores_disruptions=True),
+            Wish("new", "Job", "a", gpus=3),
+        ),
+        (
+            *(Step(5 * at, "submit", name) for at, name in enumerate(("high", "gang", "job", "fixed", "pod"), 1)),
+            Step(55, "submit", "large"),
+            Step(1125, "submit", "new"),
+        ),
+        rest_seconds=300,
+    ),
+    "the moves of a displaced nominee hold no room against the job that displaces it": Plan(
+        (NodeSet("n0", 2), NodeSet("n1", 4)),
+        (QueueSet("a", 3), QueueSet("b", 3), QueueSet("default-queue", -1)),
+        (
+            *(Wish(name, "Job", "default-queue") for name in ("one", "two")),
+            Wish("lws", "LWS", "b", size=2, copies=2),
+            Wish("early", "Job", "a", gpus=2),
+            Wish("new", "LWS", "a", priority="", size=2),
+        ),
+        tuple(
+            Step(at, "submit", name) for at, name in ((5, "one"), (15, "lws"), (20, "two"), (70, "early"), (70, "new"))
+        ),
+        optional_classes=("train", "inference"),
+        rest_seconds=300,
+    ),
+    "a sweep does not move as a whole where one of its pods would do": world(
+        TWO_NODES,
+        (QueueSet("a", 6), QueueSet("b", 2), QueueSet("c", 0), QueueSet("default-queue", -1)),
+        Wish("borrower", "Job", "c", ignores_disruptions=True),
+        Wish("sweep", "Job", "b", priority="low", size=2, ignores_disruptions=True, is_sweep=True),
+        Wish("wide", "Job", "default-queue", gpus=2, ignores_disruptions=True),
+        ("finish", "wide"),
+        Wish("own", "Job", "b", ignores_disruptions=True),
+        Wish("plain", "Job", "default-queue", gpus=2, ignores_disruptions=True),
+        Wish("late", "Job", "c", ignores_disruptions=True),
+        Wish("new", "Job", "a", gpus=3, size=2, is_sweep=True),
+    ),
+    "a small member takes the room that was made for a moved pod, which then stays": world(
+        (*TWO_NODES, NodeSet("n2", 4)),
+        (QueueSet("a", 5), QueueSet("b", 7)),
+        Wish("fixed", "Pod", "b", priority="build", gpus=2),
+        *(Wish(name, "Pod", "default-queue") for name in ("one", "two")),
+        Wish("single", "Deployment", "b"),
+        Wish("pair", "Deployment", "b", size=2),
+        Wish("gap", "Pod", "a"),
+        Wish("alone", "Job", "b"),
+        ("finish", "gap"),
+        Wish("beside", "Job", "b"),
+        Wish("new", "Group", "a", gpus=4, size=2, head_gpus=1),
+        optional_classes=("train", "inference"),
+    ),
 }
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))

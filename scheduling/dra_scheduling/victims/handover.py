@@ -6,6 +6,7 @@ from contextlib import contextmanager
 from msgspec.structs import replace
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.pods import Pod
 
 
@@ -31,4 +32,9 @@ def victims_staying(cluster: Cluster, nominees: Iterable[str]) -> Iterator[None]
             if plan.promise is not None and (terms := plan.assignment.promise) is not None:
                 idle = replace(plan.assignment, promise=replace(terms, victims=()))
                 at.set_plan(idle.pod, replace(plan, assignment=idle, promise=replace(plan.promise, assignment=idle)))
+                # A pod that stays needs no new place.
+                staying = {
+                    one.uid for one in terms.victims if at.takes_room(one.uid) and not at.is_terminating(one.uid)
+                }
+                cluster.holds.lift([one for one in cluster.holds.of_kind(MOVE) if one.id in staying])
         yield

@@ -67,15 +67,17 @@ class MoveRoom:
         return self._without_needless(Solution(own + kept, placed), moved, kept)
 
     def _without_needless(self, found: Solution, moved: Sequence[Occupant], added: Sequence[Unit]) -> Solution:
-        """Put back the job's own victims that a gang among the `added` ones has made needless."""
+        """Put back the job's own victims that the `added` ones have made needless. A member may take their room."""
         trials, nodes = self._trials, {one.node for one in found.assignments}
-        if nodes.isdisjoint(one.node for one in occupants_of(added)):
-            return found
-        for unit in found.units[::-1]:
+        freed = {one.node for one in occupants_of(added)}
+        doubtful = found.units
+        if nodes.isdisjoint(freed):
+            doubtful = [unit for unit in found.units if unit.occupants[0] in moved and found.assignments[1:]]
+        for unit in doubtful[::-1]:
             pods = occupants_of(fewer := [other for other in found.units if other is not unit])
             with trials.undone():
                 trials.evict_only(pods)
-                placed = trials.place(nodes)
+                placed = trials.place(nodes | freed)
             left = [one for one in moved if one in pods]
             if placed and len(trials.places_of(left, placed, pods)) == len(left):
                 found = Solution(fewer, placed)

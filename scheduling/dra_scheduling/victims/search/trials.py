@@ -56,6 +56,13 @@ class Trials:
         return self.steps + placements * len(self._pods) * PLACEMENT_STEPS < self.limit
 
     @contextmanager
+    def with_steps(self, steps: int) -> Iterator[None]:
+        """Let the block take so many steps, even if the search has none left."""
+        before, self.limit = self.limit, max(self.limit, self.steps + steps if steps else 0)
+        yield
+        self.limit = before
+
+    @contextmanager
     def undone(self) -> Iterator[None]:
         """Roll back what the block does."""
         start, gone = self._statement.checkpoint(), self._gone
@@ -124,7 +131,7 @@ class Trials:
     def _end_reservation(self) -> None:
         """Lift what the job has reserved. It has its room by now, and would be counted twice."""
         cluster = self._cluster
-        if cluster.reservations.terms:
+        if cluster.reservations.terms and self._pods:
             own = cluster.holds.held_for(cluster.jobs.job_of(self._pods[0]).key)
             cluster.holds.lift([one for one in own if one.reservation or one.quota])
 

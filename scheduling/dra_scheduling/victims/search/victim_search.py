@@ -366,7 +366,7 @@ class VictimSearch:
         for gang in [unit for unit in found.units if unit.is_gang]:
             if gang.job.key in spare:
                 kept = dict.fromkeys(one for one in (*spare[gang.job.key], *found.units) if one is not gang)
-                with self._moving_only(found.moves):
+                with self._moving_only(found.moves), self._trials.with_steps(LONE_STEPS * bool(found.moves)):
                     fewer = self._least_allowed(search, sorted(kept, key=lambda one: one.order(self._now)))
                     other = fewer and self._accepted(fewer)
                 found = other if isinstance(other, Victims) and other.cost < found.cost else found

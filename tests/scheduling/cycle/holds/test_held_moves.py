@@ -7,7 +7,9 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.holds.held_moves import HeldMoves
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.pods import Pod
 
 
@@ -134,3 +136,19 @@ def test_a_move_does_not_take_a_job_round_a_reservation_that_keeps_it_out(restar
     world.put(*objects_of({"pods": {"h": {"gpus": 2, "queue": "p"}}}))
     world.step(5)
     assert (world.victims, world.placed) == ([], {} if is_reserved else {"h": "a"})
+
+
+def test_a_new_leader_finds_the_place_of_a_moved_pod_beside_a_reservation() -> None:
+    pods = {"bare": {"runs": "a", "gpus": 2}, "l": {"runs": "b", "gpus": 2, "moves": True}}
+    pods |= {"other": {"runs": "c", "gpus": 3}, "large": {"gpus": 4, "selector": {HOSTNAME: "c"}}}
+    said = {"nodes": {name: {"gpus": 4} for name in "abc"}, "quotas": {"default-queue": 20}, "pods": pods}
+    world = RestartedWorld(said, DEFAULT_SETTINGS, RESTARTS[0])
+    world.step(1_000)
+    world.put(*objects_of({"pods": {"h": {"gpus": 3}}}))
+    world.run()
+    cluster, moves = world.scheduler.cluster, world.scheduler.state.moves
+    assert world.victims == ["l"]
+    assert cluster.reservations.on("c")
+    cluster.holds.end(*cluster.holds.of_kind(MOVE))
+    HeldMoves(cluster).rebuild()
+    assert [one.place.node for one in world.scheduler.state.moves] == [one.place.node for one in moves] == ["a"]
