@@ -12,7 +12,6 @@ import msgspec
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import Node, Pod
@@ -21,7 +20,14 @@ from dra_scheduling.topology.default_spread import DefaultSpread
 from dra_scheduling.topology.domain_counts import CountQuery, DomainCounts, Layer, SelectedPods
 from dra_scheduling.topology.node_sets import NodeSets
 from dra_scheduling.topology.placed_pods import PlacedPod, PlacedPods
-from dra_scheduling.topology.pod_selectors import NAMESPACE_NAME_LABEL, Labels, NamespaceLabels, SelectorIndex, holds
+from dra_scheduling.topology.pod_selectors import (
+    NAMESPACE_NAME_LABEL,
+    Labels,
+    NamespaceLabels,
+    SelectorIndex,
+    equalities,
+    holds,
+)
 from dra_scheduling.topology.pod_terms import NO_TERMS, AffinityTerm, PodTerms, terms_of
 from dra_scheduling.topology.queueing_hints import PendingTerms, QueueingHints
 
@@ -120,14 +126,10 @@ class ClusterTopology:
         """Return terms with the spread constraints that apply to the pod: its own, or else the cluster's defaults."""
         return terms_of(pod) if pod.spec.topology_spread_constraints else self._defaults.terms_for(pod)
 
-    def spread_between(self, pod: Pod, common: str, own: str) -> PodTerms:
-        """Return the default constraints for the pods that have the pod's label `common`, and differ in `own`."""
-        labels = pod.metadata.labels
-        others = (
-            Requirement(key=common, values=frozenset({labels[common]})),
-            Requirement(key=own, values=frozenset({labels[own]}), excludes=True),
-        )
-        return self._defaults.terms_among(pod.metadata.namespace, others)
+    def spread_among(self, pod: Pod, keys: Iterable[str]) -> PodTerms:
+        """Return the default constraints for the pods that share these labels with the pod."""
+        shared = equalities({key: pod.metadata.labels[key] for key in keys})
+        return self._defaults.terms_among(pod.metadata.namespace, tuple(shared))
 
     def counts(self, query: CountQuery, layer: Layer = Layer.WITHOUT_NOMINATED) -> DomainCounts:
         """Return the present counts. Ask again after a change: counts that are not used are dropped."""

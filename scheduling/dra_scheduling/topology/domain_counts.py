@@ -111,6 +111,14 @@ class DomainCounts:
                 toggle(self._levels, len(pods), members[domain])
         return self._levels
 
+    def levels_without(self, part: "DomainCounts") -> Mapping[int, NodeMask]:
+        """Return the `levels` without some of the pods, which `part` counts in the same domains."""
+        levels, members = dict(self.levels()), self._members()
+        for domain, pods in part.pods.items():
+            for level in filter(None, (self.of(domain), self.of(domain) - len(pods))):
+                toggle(levels, level, members[domain])
+        return levels
+
     def above(self, limit: int) -> NodeMask:
         """Return the nodes whose domain has more pods than `limit`, which is 0 or more."""
         found = 0

@@ -223,3 +223,15 @@ def test_replicas_of_several_pods_spread_over_used_nodes_and_stay_together(play,
 
     placed = (one.spec.node_name for one in play(*manifests).played.api.of(Pod) if one.key.name.startswith("llm"))
     assert "".join(placed) == nodes
+
+
+def test_the_cost_of_spreading_a_replica_does_not_grow_with_the_service():
+    def touched(replicas):
+        status = {"allocatable": {"cpu": 9, "pods": 99, GPU: 99}}
+        node = manifest("v1 Node", "n", None, {"labels": {"kubernetes.io/hostname": "n"}}, status=status)
+        groups = leader_worker_set(*["Pa1"] * replicas, replicas=replicas)
+        world = ServiceWorld([node, *cluster(quota=99)[1:], *groups], restarts=False, rolls=False)
+        assert len(world.running) == 2 * replicas
+        return world.played.cluster.topology.touched
+
+    assert 0 < touched(40) <= 5 * touched(10)

@@ -29,11 +29,11 @@ class PodTopologySpread(DomainRule):
 
     def signature(self, pod: Pod, view: RuleView) -> Hashable:
         """Return the constraints, and which count the pod itself. Other rules sign node affinity and tolerations."""
-        terms = _spread_of(pod, view)
+        terms, own = _spread_of(pod, view)
         if terms is NO_TERMS:
             return None
         self_matches = [holds(term.selector.labels, pod.metadata.labels) for term in terms.hard_spread]
-        return terms, bool(pod.spec.topology_spread_constraints), *self_matches
+        return terms, own, bool(pod.spec.topology_spread_constraints), *self_matches
 
     def prepare(self, wanted: Wanted, view: RuleView) -> tuple[Domains, ...] | Refusal | None:
         """Return the verdicts of the hard constraints."""
@@ -43,17 +43,22 @@ class PodTopologySpread(DomainRule):
 
     def domain_score(self, wanted: Wanted, view: RuleView) -> DomainScore | None:
         """Return the score by the soft constraints."""
-        soft = _spread_of(wanted.pod, view).soft_spread
-        return SpreadScore(view.topology, soft, wanted) if soft else None
+        terms, own = _spread_of(wanted.pod, view)
+        return SpreadScore(view.topology, terms.soft_spread, wanted, own) if terms.soft_spread else None
 
 
-def _spread_of(pod: Pod, view: RuleView) -> PodTerms:
-    """Return the pod's constraints. In a replica of several pods, the soft defaults count the other replicas."""
+def _spread_of(pod: Pod, view: RuleView) -> tuple[PodTerms, SelectedPods | None]:
+    """Return the pod's constraints, and the pods that its soft defaults leave out: those of its own replica.
+
+    A selector that left them out would give each replica its own count of the whole service.
+    """
     terms = view.topology.spread_of(pod)
     if pod.spec.topology_spread_constraints or not (labels := spread_labels(pod, view)):
-        return terms
-    soft = view.topology.spread_between(pod, *labels).soft_spread
-    return replace(terms, soft_spread=soft) if soft else terms
+        return terms, None
+    if not (soft := view.topology.spread_among(pod, labels[:1]).soft_spread):
+        return terms, None
+    own = view.topology.spread_among(pod, labels).soft_spread[0]
+    return replace(terms, soft_spread=soft), SelectedPods.of_spread(own)
 
 
 class SpreadDomains(Domains):
@@ -120,8 +125,15 @@ class SpreadDomains(Domains):
 class SpreadScore(DomainScore):
     """The fewer matching pods in a node's domains, the better; a key with many domains weighs more."""
 
-    def __init__(self, topology: ClusterTopology, soft: Sequence[SpreadTerm], wanted: Wanted) -> None:
+    def __init__(
+        self,
+        topology: ClusterTopology,
+        soft: Sequence[SpreadTerm],
+        wanted: Wanted,
+        left_out: SelectedPods | None = None,
+    ) -> None:
         super().__init__(topology)
+        self._left_out = left_out
         self.is_default = not wanted.pod.spec.topology_spread_constraints
         # With the system's defaults, nodes without a zone are still spread by hostname.
         required = () if self.is_default and topology.args.default_constraints is None else soft
@@ -154,7 +166,9 @@ class SpreadScore(DomainScore):
         else:
             domains = table(Partition(term.key, unlabelled=query.partition.unlabelled)).domains_among(scored)
         weight, labelled = math.log(domains + 2), table(Partition(term.key)).nodes
-        levels = (*self._topology.counts(query).levels().items(), (0, scored))
+        counts = self._topology.counts(query)
+        own = None if self._left_out is None else self._topology.counts(replace(query, pods=self._left_out))
+        levels = (*(counts.levels() if own is None else counts.levels_without(own)).items(), (0, scored))
         return [(count * weight + (term.max_skew - 1), nodes & labelled) for count, nodes in levels]
 
 
