@@ -177,6 +177,26 @@ def test_a_large_gang_is_spread_over_rows_whose_order_and_repetition_do_not_matt
     assert bill(table)[0] == {"a/train": 240}
 
 
+def edited(table, old, new):
+    """Record a pod of three hours, and much later another job; then edit the row of the pod's beginning."""
+    with recording(table, 0, JOB, member := pod("p", 0, **OF_JOB)) as see:
+        see(3, gone(member), gone(JOB))
+        see(400, pod("late", 400))
+    header, first, *rest = table.read_text().splitlines(keepends=True)
+    assert old in first
+    table.write_text("".join([header, first.replace(old, new, 1), *rest]))
+    return table
+
+
+@pytest.mark.parametrize(("old", "new"), [("train,", "other,"), ("model=nvidia.com/gpu", "model=H100")])
+def test_an_end_finds_its_beginning_in_an_edited_row(table, old, new):
+    assert bill(edited(table, old, new))[0]["a/train"] == 6
+
+
+def test_a_pod_without_an_end_in_a_job_that_has_stopped_is_named(table):
+    assert "may be wrong: a/train." in bill(edited(table, "pod=p", "pod=q"))[1]
+
+
 def test_a_table_of_an_earlier_release_goes_on_in_its_columns_and_its_bill_says_what_may_be_wrong(table):
     table.write_text(
         "job_uid,name,queue,state,submit,start,end,duration_s,time_limit_s,priority,preemptibility,device_class,"

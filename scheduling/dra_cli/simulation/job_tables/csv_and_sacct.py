@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from dra_cli.manifests.input_limits import MOST_DAYS
 from dra_cli.simulation.job_tables.columns import CPU_UNITS, MEMORY_UNITS, JobField, letters_of
-from dra_cli.simulation.job_tables.holdings import holdings_in
+from dra_cli.simulation.job_tables.holdings import HoldingDoubt, holdings_in
 from dra_cli.simulation.job_tables.number_cells import CellError, NumberReader, expected
 from dra_cli.simulation.job_tables.pod_sets import pod_sets_in
 from dra_cli.simulation.job_tables.rows import (
@@ -63,6 +63,8 @@ _EARLIER = (
 )
 _WAITING = frozenset({"pending", "queued", "waiting"})
 _RUNNING = frozenset({"running", "suspended", "admitted"})
+_STOPPED = frozenset({"interrupted", "finished", "deleted", "vanished"})
+_OF_HOLDINGS = (JobField.NAME, JobField.USER, JobField.QUEUE, JobField.STATE)
 _TRES_AMOUNT = re.compile(r"([0-9]{1,15}(?:\.[0-9]+)?)([kmgtp]?)")
 _GPU = "gres/gpu"
 _SHARES = ("gres/shard", "gres/mps")
@@ -107,22 +109,37 @@ def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str, shares
 
 
 def _holdings(file: str, sheet: JobSheet) -> Iterator[JobHolding]:
-    """Yield each holding once, with its end if a row has that, whichever order the rows are in."""
-    found: dict[object, JobHolding] = {}
+    """Yield each holding once, with its end if a row has that, whichever order the rows are in.
+
+    A beginning without an end counts until the table ends, so one edited cell could cost weeks. An end that lacks its
+    beginning therefore replaces that of the same pod and time. Else it is in doubt if its job has stopped.
+    """
+    begun: dict[object, JobHolding] = {}
+    ended: dict[object, JobHolding] = {}
     for row, key in sheet.with_holdings:
         last = sheet.last_rows.get(key, row)
-        name, user = (_plain(last.cells.get(field, "")) for field in (JobField.NAME, JobField.USER))
+        name, user, queue, state = (_plain(last.cells.get(field, "")) for field in _OF_HOLDINGS)
         try:
             holdings = holdings_in(_plain(row.cells[JobField.HELD]))
         except CellError as error:
             column = str(sheet.columns[JobField.HELD])
             raise UnusableInputError(InputProblem(file, f"line {row.line}", column, str(error))) from error
         for one in holdings:
-            known = found.get((key, one.identity))
-            if known is None or known.holding.until == inf:
-                named = one._replace(queue=one.queue or _plain(last.cells.get(JobField.QUEUE, "")).lower())
-                found[key, one.identity] = JobHolding(name, user, f"line {last.line}", named)
-    yield from found.values()
+            doubt = HoldingDoubt.END if one.until == inf and state.lower() in _STOPPED else one.doubt
+            named = one._replace(queue=one.queue or queue.lower(), doubt=doubt)
+            found = begun if one.until == inf else ended
+            found.setdefault((key, one.identity), JobHolding(name, user, f"line {last.line}", named))
+    unpaired = {_pod_start(one) for key, one in ended.items() if key not in begun}
+    yield from ended.values()
+    for key, held in begun.items():
+        if key not in ended:
+            # It stays on the list, or its row would count as one of whose pods nothing is known.
+            is_replaced = _pod_start(held) in unpaired
+            yield held._replace(holding=held.holding._replace(until=held.holding.since)) if is_replaced else held
+
+
+def _pod_start(one: JobHolding) -> tuple[str, str, float]:
+    return one.name.partition("/")[0], one.holding.pod, one.holding.since
 
 
 class _RowReader:
