@@ -34,6 +34,7 @@ class QuotaWaitCause(StrEnum):
     OTHER_SCHEDULER = "OtherScheduler"
     PROTECTED_ABOVE_QUOTA = "ProtectedAboveQuota"
     FORMER_TERMS = "FormerTerms"
+    ANNOUNCED_TWICE = "AnnouncedTwice"
     FRAGMENTATION = "Fragmentation"
     NO_SUITABLE_NODE = "NoSuitableNode"
     NODES_UNAVAILABLE = "NodesUnavailable"
@@ -64,6 +65,7 @@ _REMEDIES = {
     QuotaWaitCause.OTHER_SCHEDULER: "give those pods to this scheduler, or leave their room out of the quotas",
     QuotaWaitCause.PROTECTED_ABOVE_QUOTA: "end some of those pods, or make them preemptible",
     QuotaWaitCause.FORMER_TERMS: "restart those pods, with DRA_QUOTA_REMAINDER on",
+    QuotaWaitCause.ANNOUNCED_TWICE: "stop the plugin or the driver there, and restart those pods",
     QuotaWaitCause.FRAGMENTATION: "restart a pod in the way, or set quotas by model or in whole nodes",
     QuotaWaitCause.NO_SUITABLE_NODE: "change what the job asks for, or add such a node",
     QuotaWaitCause.NODES_UNAVAILABLE: "uncordon or repair the nodes",

@@ -17,9 +17,11 @@ from msgspec.structs import asdict, replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.short_texts import shortened
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.charges.device_measure import ONE_DEVICE
 from dra_scheduling.charges.protection import Protection
 from dra_scheduling.charges.queue_limits import OVER_LIMIT
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS
@@ -31,6 +33,7 @@ from dra_scheduling.cycle.status.jobs_within_quota import JobWithinQuota, withou
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets, budgets_left
 from dra_scheduling.fit.plugins.other_schedulers import YIELDING
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
+from dra_scheduling.gangs.node_counts import DRA_GONE, PLUGIN_GONE
 from dra_scheduling.jobs.job import GUEST_QUEUE, JobKey
 from dra_scheduling.jobs.system_pods import is_agent
 from dra_scheduling.model.crds.holds import QUOTA, RESERVATION, Hold
@@ -39,7 +42,7 @@ from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import CORDON_TAINT, Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
-from dra_scheduling.queues.amounts import INFINITE, NODE_RESOURCES, OWN_PODS, Amounts, figure
+from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, OWN_PODS, Amounts, figure
 from dra_scheduling.queues.quota_waits import (
     IN_MAINTENANCE,
     LONGEST_DETAIL,
@@ -212,7 +215,7 @@ class _Trial:
             return found
         excess = self._excess()
         held_by = (self._without_former_terms, self._without_protected, self._without_other_schedulers)
-        if not excess and (found := self._first_of(*held_by)):
+        if not excess and (found := self._first_of(self._without_other_way, *held_by)):
             return found
         tainted = () if excess else self._free_behind_taints()
         too_dear = "" if excess else self._too_dear_move()
@@ -505,6 +508,33 @@ class _Trial:
 
     def _is_above(self, held: Amounts, queue: str) -> bool:
         return any(held.get(name, 0) > self._table.deserved(queue)[name] for name in self._demand)
+
+    def _without_other_way(self) -> _Blame | None:
+        """Take away the pods that close a node to the job's way, where their number is not what leaves it no room."""
+        if not (twice := [state for state in self._cluster.nodes.values() if state.twice]):
+            return None
+        self._occupants.refresh(self._now)
+        asked, closing = pod_requests(self._pods[0]), list[Occupant]()
+        least = self._demand.get(GPU, 0) / ONE_DEVICE / len(self._pods)
+        for state in twice:
+            way = DRA_GONE if any(map(asked.get, state.twice)) else PLUGIN_GONE
+            kept = [one for one in self._occupants.on.get(state.node.name, ()) if not self._is_borrower(one)]
+            if 0 < least <= sum(state.allocatable[name] for name in state.twice) - sum(one.size for one in kept):
+                closing += (one for one in kept if one.gain.get(way))
+
+        def blame(pods: Sequence[Occupant]) -> _Obstacle:
+            nodes, named = in_short(sorted({one.node for one in pods}), SHOWN), _named(one.pod for one in pods)
+            detail = f"node {nodes} announces its GPUs twice, and {named} got some the other way"
+            return _Obstacle(QuotaWaitCause.ANNOUNCED_TWICE, detail)
+
+        gone = self._remove(set(closing).__contains__)
+        return gone and (lambda room: blame(gone(room)))
+
+    def _is_borrower(self, one: Occupant) -> bool:
+        """Whether the pod may be reclaimed, as far as its terms and the sum of its queue say."""
+        if _is_of_others(one) or one.attributes.protection or one.attributes.is_in_quota:
+            return False
+        return self._is_above(self._table.charges.staying(one.job.queue), one.job.queue)
 
     def _without_former_terms(self) -> _Blame | None:
         tree, terms, staying = self._cluster.queues, self._cluster.jobs.remainder, self._table.charges.staying

@@ -200,3 +200,23 @@
     types: {big: {devices: {a: 4}}}
   cause: NewNode
   detail: is on its way
+- name: a pod of the device plugin on a node that announces its GPUs twice
+  world:
+    nodes: &twice {n: {has: {nvidia.com/gpu: 8}}}
+    pods: {x: {gpus: 1, queue: a, runs: n, by: plugin}, job: {by: template}}
+  cause: AnnouncedTwice
+  detail: node n announces its GPUs twice, and pod default/x got some the other way
+  mended: {pods: {x: {by: template}}}
+- name: a pod with a claim that stays beside borrowers, on a node that announces its GPUs twice
+  world:
+    nodes: *twice
+    quotas: {c: 0}
+    pods: {x: {gpus: 1, queue: a, runs: n, by: template}, y: {gpus: 7, queue: c, runs: n, by: template}, job: {by: plugin}}
+  cause: AnnouncedTwice
+  detail: pod default/x got some
+  mended: {pods: {x: null}}
+- name: a pod of the other way that leaves too few GPUs in any case
+  world:
+    nodes: *twice
+    pods: {x: {gpus: 6, queue: a, runs: n, by: plugin, is: non-preemptible}, job: {by: template}}
+  cause: ProtectedAboveQuota
