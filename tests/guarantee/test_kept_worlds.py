@@ -392,6 +392,42 @@ WORLDS = {
         Wish("new", "Group", "a", gpus=4, size=2, head_gpus=1),
         optional_classes=("train", "inference"),
     ),
+    "a service that displaces a nominated gang has that gang's quota, whichever member lists the victims": Plan(
+        TWO_NODES,
+        (QueueSet("a", 3), QueueSet("c", 3)),
+        (
+            Wish("guest", "Job", "default-queue", gpus=2, size=4),
+            Wish("other", "RayService", "c"),
+            Wish("running", "MPI", "a"),
+            Wish("gang", "MPI", "a", size=2),
+            Wish("new", "RayService", "a", priority=""),
+        ),
+        (
+            *(Step(5 * at, "submit", name) for at, name in enumerate(("other", "running", "guest"), 1)),
+            *(Step(50, "submit", name) for name in ("new", "gang")),
+        ),
+        optional_classes=("train", "inference"),
+        rest_seconds=300,
+    ),
+    "a move is no way round a reserved limit": Plan(
+        (NodeSet("n0", 8),),
+        (QueueSet("dept", 8), QueueSet("a", 4, parent="dept"), QueueSet("b", 3, parent="dept")),
+        (
+            Wish("low", "Job", "b", priority="low", gpus=2),
+            Wish("wide", "Job", "b", gpus=2),
+            Wish("small", "Job", "b"),
+            Wish("pod", "Pod", "b", gpus=2),
+            Wish("meek", "Pod", "a", may_evict=False),
+            Wish("new", "Job", "a", gpus=3),
+        ),
+        (
+            *(Step(5 * at, "submit", name) for at, name in enumerate(("low", "wide", "small", "pod"), 2)),
+            Step(35, "edit", "dept", fields=(("limit", 7),)),
+            Step(75, "submit", "meek"),
+            Step(1055, "submit", "new"),
+        ),
+        rest_seconds=300,
+    ),
 }
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))

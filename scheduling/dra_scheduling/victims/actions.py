@@ -131,9 +131,10 @@ def _find_victims(
 
     results = [search(preemptor)]
     # The victims of a nominee count as leaving only if it keeps its promise, so the job needs its own right to them.
-    while (displaced := _displaced(cluster, results[-1])) > ended:
+    while (displaced := _displaced(cluster, results[-1])) > ended and (found := results[-1].victims):
         with victims_staying(cluster, ended := displaced):
-            nominees = filter(None, map(cluster.placements.pod_with, sorted(ended)))
+            # One member of a gang may list the victims of all.
+            nominees = (one.pod for one in found.pods if not (one.hold or one.pod.spec.node_name))
             freed = cluster.charges.freed_by(nominees).get(preemptor.job.queue, {})
             results.append(search(msgspec.structs.replace(preemptor, displaces=freed)))
     if displaced != ended:

@@ -16,6 +16,7 @@ from dra_scheduling.fit.evaluate import NodePlacement, find_placement
 from dra_scheduling.gangs.gang_search import PLACEMENT_STEPS
 from dra_scheduling.gangs.job_placement import place_job, room_check
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.crds.holds import QUOTA
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, OutOfBudget
 from dra_scheduling.topology.pod_terms import terms_of
@@ -187,7 +188,7 @@ class Trials:
         return found
 
     def places_of(
-        self, moved: Collection[Occupant], placed: Iterable[Assignment], victims: Iterable[Occupant]
+        self, moved: Collection[Occupant], placed: Sequence[Assignment], victims: Iterable[Occupant]
     ) -> dict[str, Assignment]:
         """Return what `move` does for some of the victims, once the others are gone. Nobody may be evicted yet."""
         # Sizes cannot be read while the pods are evicted by trial.
@@ -195,7 +196,13 @@ class Trials:
         closed = self._closed
         with self.undone():
             self.evict_only(one for one in victims if one not in moved)
-            return self.move(placed, pods, self._open_to_moves(closed))
+            return {} if self._lacks_quota(placed) else self.move(placed, pods, self._open_to_moves(closed))
+
+    def _lacks_quota(self, placed: Iterable[Assignment]) -> bool:
+        """Whether reserved quota keeps the job out. A move frees none, though the moved pod might pass."""
+        cluster = self._cluster
+        asked = placed if cluster.holds.count_of(QUOTA) else ()
+        return any(isinstance(cluster.limits.verdict(one.pod), Refusal) for one in asked)
 
     @cached_property
     def _closed(self) -> frozenset[str]:
