@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from enum import Enum, auto
+from functools import cached_property
 
 from dra_cli.emulation.absent_owners import absent_owners
 from dra_cli.emulation.admission import HOSTNAME, Policies, registered_node
@@ -27,6 +28,7 @@ from dra_cli.terminal.problems import InputProblem
 from dra_scheduling import wire
 from dra_scheduling.jobs.opt_in import OptIn
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
+from dra_scheduling.jobs.owners.owner_kinds import parent_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import PriorityClass
 from dra_scheduling.model.ids import ObjectKey
@@ -151,7 +153,8 @@ class ManifestReader:
                 try:
                     children = self._operators.children(workload)
                 except UnknownPodsError as why:
-                    self.ignored[f"{workload.raw['apiVersion']} {workload.raw['kind']} {why}"] += 1
+                    if not self._is_read_for_children(workload):
+                        self.ignored[f"{workload.raw['apiVersion']} {workload.raw['kind']} {why}"] += 1
                     continue
                 for child in children:
                     if isinstance(child, Copies):
@@ -162,6 +165,17 @@ class ManifestReader:
         for file, one in () if self.budget.is_exceeded else copies:
             for raw in one.pods():
                 self.take(Manifest(file=file, raw=raw))
+
+    def _is_read_for_children(self, workload: Manifest) -> bool:
+        """Whether the role `podgroups` reads the workload, and the input has objects below it."""
+        meta = metadata_of(workload.raw)
+        name = meta.get("namespace"), workload.raw["kind"], meta.get("name")
+        return is_custom_workload(workload.raw) and name in self._parents
+
+    @cached_property
+    def _parents(self) -> set[tuple[object, ...]]:
+        owners = ((one.metadata.namespace, parent_of(one.metadata)) for one in self.values)
+        return {(namespace, owner.kind, owner.name) for namespace, owner in owners if owner is not None}
 
     def add_absent_owners(self) -> Iterator[ObjectMeta]:
         """Take in the controllers between workloads and their pods that the input has left out, and yield them."""

@@ -2,6 +2,7 @@
 
 import pytest
 
+from dra_cases.command import as_list, dra
 from dra_cases.played_services import (
     GPU,
     SAFE,
@@ -123,6 +124,27 @@ def test_the_revision_with_the_most_requests_stays(play, terms, percent, evicted
     world = play(*cluster(2, quota=1, other=1), *knative("R", "R", percent, terms), training("fit", "P"))
 
     assert (world.evicted, world.most_protected) == ([f"rev{evicted}-0"], int(terms != PREEMPTIBLE))
+
+
+@pytest.mark.parametrize("is_dumped", [False, True])
+@pytest.mark.parametrize(("percent", "evicted"), [(10, "rev2-0"), (90, "rev1-0")])
+def test_the_command_follows_the_route_of_pods_without_a_hash(percent, evicted, is_dumped):
+    objects = [*cluster(2, quota=1, other=1), *knative("R", "R", percent, SEMI), training("fit", "P")]
+    for one in objects:
+        one["metadata"].get("labels", {}).pop("pod-template-hash", None)
+    text = dra("dump", "-f", "-", text=as_list(objects)).out if is_dumped else as_list(objects)
+
+    ended = dra("simulate", "-", "--evict", "-o", "table", text=text)
+
+    assert [line.split()[0] for line in ended.out.splitlines() if " Reclaim " in line] == [f"default/{evicted}"]
+    assert "ignored" not in ended.err
+
+
+@pytest.mark.parametrize("kind", ["service", "ksvc"])
+def test_a_knative_service_is_explained_by_its_name(kind):
+    ended = dra("explain", kind, "chat", "-f", "-", "-o", "table", text=as_list([*cluster(), *knative("R", "P")]))
+
+    assert "Service default/chat: 1 of 2 pods pending" in ended.out
 
 
 def test_the_quota_follows_the_route(play):

@@ -13,6 +13,7 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import LONE_POD, JobKey
+from dra_scheduling.jobs.owners.owner_kinds import parent_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
@@ -98,7 +99,7 @@ class WorkloadIndex:
 
     def _owners(self, subject: ManifestSubject) -> Iterator[ManifestSubject]:
         metadata = self._metadata.get(subject)
-        for owner in metadata.owner_references if metadata is not None else ():
+        for owner in filter(None, (*metadata.owner_references, parent_of(metadata))) if metadata is not None else ():
             yield ManifestSubject(owner.kind, ObjectKey(subject.key.namespace, owner.name))
 
 

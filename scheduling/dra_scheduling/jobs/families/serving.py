@@ -56,7 +56,9 @@ class Serving(WorkloadFamily):
         """Return a replica of Knative's Service, which has a Deployment for each revision, or else of the owner."""
         if name := given.meta.labels.get(KNATIVE_SERVICE_LABEL):
             given = given._replace(owner=given.owner._replace(kind=KNATIVE_SERVICE.kind, name=name))
-        return super().replica(given)
+        replica, needed = super().replica(given)
+        # Pods that were written by hand have no hash of their template.
+        return replica._replace(revision=replica.revision or given.meta.labels.get(KNATIVE_REVISION_LABEL, "")), needed
 
     def parent(self, meta: ObjectMeta) -> OwnerReference | None:
         """Return the Service of a revision's Deployment. This saves the watches of Revisions and Configurations."""
