@@ -19,10 +19,11 @@ from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceC
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import Device
-from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.state.node_state import NodeState, TwinPools
 
 DRA, DEVICE_PLUGIN = "DRA", "DevicePlugin"
 FREE, USED, SHARED, HELD, TAINTED, OVERLAPPED = "free", "used", "shared", "held", "tainted", "overlapped"
+PARTLY_USED = "partly used"
 CORDONED, NOT_READY = "cordoned", "not ready"
 """The states of a node that takes no new pods, and of its idle devices."""
 PARENT_ATTRIBUTE = "parentUUID"
@@ -210,14 +211,17 @@ def pool_devices(
 
 
 def plugin_gpus(cluster: Cluster, node: NodeState, book: ChargeBook | None = None) -> Iterator[DeviceEntry]:
-    """Yield an entry for each extended resource of the node that counts as `gpu`."""
-    for resource in filter(cluster.charges.gpu.lists, node.allocatable):
+    """Yield an entry for each extended resource of the node that counts as `gpu`.
+
+    Of a plugin that has stopped beside a DRA driver, the entry has only the GPUs that its pods still hold.
+    """
+    for resource in (*filter(cluster.charges.gpu.lists, node.allocatable), *_stopped(cluster, node)):
         users = {uid: one.amounts[resource] for uid, one in node.charges.items() if resource in one.from_plugin}
         pods = sorted((pod.key, count) for uid, count in users.items() if (pod := cluster.placements.pod_with(uid)))
-        total = node.allocatable[resource]
+        total = node.allocatable.get(resource) or sum(users.values())
         # A plugin stops counting a GPU that has failed under its pod.
         used = min(sum(users.values()), total)
-        free = min(max(node.free[resource], 0), total - used)
+        free = min(max(node.free.get(resource, 0), 0), total - used)
         faults = {key: [one for one in cluster.faults.pods.get(key, ()) if one.device is None] for key, _ in pods}
         charged = {key: entry.own.payer.shown for key, _ in pods if book and (entry := book.pods.get(key))}
         holders = (
@@ -230,7 +234,7 @@ def plugin_gpus(cluster: Cluster, node: NodeState, book: ChargeBook | None = Non
             "",
             node=node.node.name,
             model=node.node.metadata.labels.get(model_label(node.node.metadata.labels, resource), ""),
-            state=USED if used == total else "partly used" if used else FREE if free else HELD,
+            state=USED if used == total else PARTLY_USED if used else FREE if free else HELD,
             total=total,
             used=used,
             free=free,
@@ -240,8 +244,35 @@ def plugin_gpus(cluster: Cluster, node: NodeState, book: ChargeBook | None = Non
         )
 
 
+def _stopped(cluster: Cluster, node: NodeState) -> TwinPools:
+    return (
+        cluster.two_ways.stopped_on(node, filter(cluster.charges.gpu.lists, node.migrating)) if node.migrating else {}
+    )
+
+
 def counted_once(cluster: Cluster, node: NodeState, entries: Sequence[DeviceEntry]) -> list[DeviceEntry]:
-    """Return the entries of a node that announces GPUs twice: DRA's, unless pods have some from the device plugin."""
+    """Return the entries with each GPU once: DRA's, unless pods have some from a device plugin, running or stopped."""
+    found = _of_one_way(cluster, node, entries) if node.twice else list(entries)
+    return _behind_stopped(stopped, found) if (stopped := _stopped(cluster, node)) else found
+
+
+def _behind_stopped(stopped: TwinPools, entries: Sequence[DeviceEntry]) -> list[DeviceEntry]:
+    """Nobody knows which cards the plugin's pods have. DRA's idle ones become its entry, and none of them is free."""
+    pools = frozenset[PoolKey]().union(*stopped.values())
+    is_idle = [not one.used and (one.driver, one.pool) in pools for one in entries]
+    cards = [one for one in whole_cards(entries) if not one.used and (one.driver, one.pool) in pools]
+    kept = [one for one, is_replaced in zip(entries, is_idle, strict=True) if not is_replaced]
+    plugins = [one for one in kept if one.driver in stopped and not one.published]
+    if not cards or not plugins:
+        return kept
+    first, held = plugins[0], max(len(cards) - sum(one.used for one in plugins), 0)
+    whole = _without_free(first, first.used + held)._replace(
+        model=first.model or cards[0].model, state=PARTLY_USED if held else USED
+    )
+    return [whole if one is first else one for one in kept]
+
+
+def _of_one_way(cluster: Cluster, node: NodeState, entries: Sequence[DeviceEntry]) -> list[DeviceEntry]:
     plugins = [one for one in entries if one.driver in node.twice and not one.published]
     if not any(node.from_plugin(one.driver) for one in plugins):
         return [one for one in entries if one not in plugins]
@@ -261,9 +292,10 @@ def _without_free(entry: DeviceEntry, total: int) -> DeviceEntry:
 def counted_twice(cluster: Cluster) -> int:
     """Return how many of the GPUs of device plugins are among the published devices too."""
     count = 0
-    for node in (one for one in cluster.nodes.values() if one.twice):
-        pools = filter(None, map(cluster.pools.find, frozenset[PoolKey]().union(*node.twice.values())))
-        offered = sum(node.allocatable[name] for name in node.twice if cluster.charges.gpu.lists(name))
+    for node in (one for one in cluster.nodes.values() if one.twice or one.migrating):
+        twins = {**node.twice, **_stopped(cluster, node)}
+        pools = filter(None, map(cluster.pools.find, frozenset[PoolKey]().union(*twins.values())))
+        offered = sum(one.total for one in plugin_gpus(cluster, node) if one.driver in twins)
         count += min(offered, sum(len(pool.current.homes) for pool in pools))
     return count
 

@@ -255,7 +255,7 @@ class DeviceTracker:
         entries = [one for key in sorted(self._pools_on.get(name, ())) for one in self._pools[key].nodes[name]]
         if state is not None:
             entries += device_census.plugin_gpus(cluster, state, book)
-            entries = device_census.counted_once(cluster, state, entries) if state.twice else entries
+            entries = device_census.counted_once(cluster, state, entries)
             for hold in cluster.holds.on(name):
                 entries = [_reserved(one) if one.free and is_reserved_by(hold, one) else one for one in entries]
             if closed := device_census.closed_state(state.node):

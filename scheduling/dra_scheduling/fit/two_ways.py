@@ -80,6 +80,11 @@ class TwoWays:
         names = sorted(state.offered) if state.offers_devices and not state.has_separate_devices else ()
         return {name: pools for name in names if (pools := self.pools_for(name, state.place))}
 
+    def stopped_on(self, state: NodeState, migrating: Iterable[str]) -> TwinPools:
+        """Return the pools of each of these resources that pods still have from a device plugin which has stopped."""
+        names = () if state.has_separate_devices else (name for name in migrating if name not in state.offered)
+        return {name: pools for name in names if (pools := self.pools_for(name, state.place))}
+
     def follow_node(self, name: str) -> None:
         """Take over a node that has come, changed or gone."""
         state = self.nodes.get(name)

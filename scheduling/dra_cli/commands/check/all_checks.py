@@ -25,7 +25,7 @@ from dra_cli.commands.check.resource_claims import ClaimContext, claim_remarks
 from dra_cli.commands.check.resource_slices import pool_remarks, sharing_remarks, slice_remarks
 from dra_cli.commands.check.storage import StorageChecks
 from dra_cli.commands.check.topology_terms import TopologyChecks
-from dra_cli.commands.check.two_ways import two_way_remarks
+from dra_cli.commands.check.two_ways import stopped_plugin_remarks, two_way_remarks
 from dra_cli.commands.check.unservable_claims import Fitting
 from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
 from dra_cli.emulation.workload_pods import Workload
@@ -104,6 +104,7 @@ class _Checks:
         self._published = devices_of(slices)
         self._around = PodContext.of(manifests, self._index, self._supply.cluster.inventory.offers)
         self._replicas = _by_template(manifests.of(Pod))
+        self._on_node = grouped_by(manifests.of(Pod), lambda pod: pod.spec.node_name)
         self._empty = EmptyCluster(manifests, features)
         self._unlisted = unlisted_classes(self._empty.cluster.charges.device_views(), self._index)
         self._queues = QueueChecks(manifests, self._index.classes, self._empty.cluster.charges.model_gaps())
@@ -187,6 +188,7 @@ class _Checks:
             case Node():
                 yield from (error(f"$.metadata.annotations['{key}']", text) for key, text in window_problems(value))
                 yield from two_way_remarks(value, self._empty.cluster)
+                yield from stopped_plugin_remarks(value, self._on_node.get(value.name, ()), self._empty.cluster)
             case InstanceType():
                 yield from self._of_type(value)
             case NodePool():

@@ -106,7 +106,7 @@ def _asks_both_ways(name: str, node: str = "") -> Refusal:
 
 
 def _announced_twice(message: str, node: str, wake: ClusterEvent) -> Refusal:
-    remedy = f"stop one of the two on node {node}" if node else "run only one of the two"
+    remedy = f"stop one of the two on node {node}, and let its pods end" if node else "run only one of the two"
     return Refusal(
         reason=ANNOUNCED_TWICE, message=message, wake=wake, details=(remedy,), facts=ReasonFacts(cause=remedy)
     )

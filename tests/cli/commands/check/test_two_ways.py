@@ -107,3 +107,35 @@ def test_the_list_of_devices_has_each_gpu_once(bound, rows):
     found = json.loads(dra("devices", "-f", "-", "-o", "json", text=as_list([*twice(), *pods])).out)
 
     assert [(one["driver"], one["total"]) for one in found] == rows
+
+
+def test_the_annotation_as_a_label_is_named():
+    objects = twice()
+    objects[0]["metadata"]["labels"] = {SEPARATE_DEVICES: "true"}
+
+    assert having(checked(objects), "n1", "no effect as a label") == 1
+
+
+def stopped(phase="Running", **node):
+    """Return a node whose device plugin has stopped under a pod with two of its four GPUs."""
+    objects, pod = twice(**node), manifests.pod("old", limits={PLUGIN: 2}, nodeName="n1")
+    objects[0]["status"]["allocatable"][PLUGIN] = "0"
+    return [*objects, pod | {"status": {"phase": phase}}]
+
+
+@pytest.mark.parametrize(
+    ("objects", "used", "free"),
+    [
+        (stopped(), 2, 0),
+        (stopped("Succeeded"), 0, 4),
+        (stopped(annotation="true"), 0, 4),
+        (stopped(driver=CHANNELS), 0, 4),
+    ],
+    ids=["held", "ended", "separate", "channels"],
+)
+def test_the_gpus_of_a_stopped_plugins_pods_are_in_use(objects, used, free):
+    found = json.loads(dra("devices", "-f", "-", "-o", "json", text=as_list(objects)).out)
+
+    assert [sum(one[name] for one in found) for name in ("total", "used", "free")] == [4, used, free]
+    assert f"{used} of 4 devices allocated" in dra("simulate", "-", "-o", "table", text=as_list(objects)).out
+    assert having(checked(objects), "Node n1", "has stopped", "default/old") == bool(used)

@@ -67,7 +67,9 @@ def with_claim():
 def test_claims_wait_until_the_last_pod_of_the_plugin_is_gone(resource, order):
     parts, old = (offering(resource), CLASS, SLICE), of_plugin("old", "n1", resource)
     world = world_with(old, *(parts[number] for number in order), *of_dra("new"))
-    assert f"{resource}, and pods use the device plugin (stop one of the two on node n1)" in said(world.rest())
+    assert f"{resource}, and pods use the device plugin (stop one of the two on node n1, and let its pods end)" in said(
+        world.rest()
+    )
 
     world.put(replace(old, metadata=replace(old.metadata, deletion_timestamp="2026-01-01T00:10:00Z")))
     assert placed(world) == []
