@@ -255,3 +255,38 @@ def test_a_recorded_partition_is_replayed_within_the_quota_of_partitions(table):
     ended = dra("simulate", "-", str(queues), "--jobs", str(table), "-o", "table", text=as_list([node]))
 
     assert ended.code == 0, ended.out + ended.err
+
+
+def written(table, *rows):
+    table.write_text("\n".join(("name,submit,duration,gpus,gpu_type", *rows)))
+    return table
+
+
+@pytest.mark.parametrize(("second", "is_noted"), [("a", True), ("b", False)])
+def test_a_repeated_row_counts_and_is_named(table, second, is_noted):
+    hours, notes = bill(written(table, *(f"{name},2026-03-01 08:00,1h,8,h100" for name in ("a", second))))
+
+    assert (sum(hours.values()), "copies: line 3." in notes) == (16, is_noted)
+
+
+@pytest.mark.parametrize(
+    ("flags", "is_noted"), [((), True), (("--since", "2026-03-14"), False), (("--since", "30d"), False)]
+)
+def test_the_last_days_say_what_they_leave_out(table, flags, is_noted):
+    written(table, "a,2026-03-01 08:00,1h,8,", "b,2026-03-13 22:00,4h,1,", "c,2026-03-20 08:00,1h,1,")
+
+    said = dra("usage", "--jobs", str(table), "-o", "table", *flags).out
+
+    note = "Left out: 10.000 GPU hours before 2026-03-14. To count the whole table, pass --since 2026-03-01."
+    assert (note in " ".join(said.split()), "Left out" in said) == (is_noted, is_noted)
+
+
+@pytest.mark.parametrize(("model", "is_noted"), [("h100", False), ("H100-MIG-1g.10gb", True)])
+@pytest.mark.parametrize("is_dump", [False, True])
+def test_only_a_bill_with_mig_speaks_of_it(table, model, is_noted, is_dump):
+    node = made("v1", "Node", "n", {"labels": {"nvidia.com/gpu.product": model}})
+    dumped(table, 20, node, pod("a", 1, 2)) if is_dump else written(table, f"a,2026-03-01 08:00,1h,1,{model}")
+
+    notes = bill(table)[1]
+
+    assert ("MIG" in notes, "artition" in notes) == (is_noted, False)

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from dra_cli.commands.command import DONE
 from dra_cli.reports.device_usage import UsagePeriod, hours_of, subtree_filter, today_of
+from dra_cli.simulation.job_tables.csv_and_sacct import names_mig
 from dra_cli.simulation.job_tables.holdings import GpuHolding, HoldingDoubt
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobHolding, JobRow, JobTable, ReplayNote
@@ -25,17 +26,18 @@ from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.daily_hours import DAY, date_of
 
+HOUR = 3_600
 NOT_COUNTED = (
     "no GPU hours are recorded by day. A running scheduler records them unless DRA_USAGE_DAYS is 0, which was the "
     "default before 0.21.0. `dra doctor` checks the scheduler and its CRDs, "
     "and `dra queues --usage` has the total so far"
 )
 _OTHER_MAKES = "By default only NVIDIA's and AMD's devices are GPUs. To count others from now on, give {}."
-_ASKED = "Each job counts with all its GPUs for its whole run time. Partitions count as whole GPUs."
-_HELD = (
-    "Each pod counts while it had its GPUs. A fraction counts as its part, and a partition as a whole GPU unless "
-    "DRA_GPU has counter=."
-)
+_ASKED = "Each job counts with all its GPUs for its whole run time."
+_HELD = "Each pod counts while it had its GPUs, and a fraction as its part."
+_MIG_ASKED = "A MIG device that a job asked for counts as a whole GPU."
+_MIG_HELD = "A MIG device counts as a whole GPU unless DRA_GPU has counter=."
+_EARLIER = "Left out: {} GPU hours before {}. To count the whole table, pass --since {}."
 _WITHOUT_PODS = "No pods with GPUs are known of these jobs, so they count as they asked, for their whole run time: {}."
 _BEFORE_WINDOW = "sacct lists no job that had ended by its --starttime, which may be as late as about {}."
 _BEFORE_RECORDING = "The recording begins at {}. Jobs that had ended by then are missing, and so are deleted pods."
@@ -102,6 +104,8 @@ def _of_jobs(arguments: argparse.Namespace) -> _Bill:
         sums[tuple(names[field] for field in arguments.by)] += one.gpus * max(seconds, 0)
     notes = list(_notes_on_rows(table, rows, arguments.by))
     notes += _doubts([one for one in table.held if one.holding.since < until and one.holding.until >= since])
+    if not isinstance(arguments.since, date):
+        notes += _before_period(held, since, end)
     if not any(one.holding.gpus for one in held):
         notes.append(_OTHER_MAKES.format("`dra record` their DeviceClass by --gpu"))
     if table.begin is not None and since < table.begin:
@@ -118,12 +122,30 @@ def _notes_on_rows(table: JobTable, rows: Sequence[JobRow], by: Sequence[str]) -
     asked = [one.name for one in rows if one.gpus]
     if table.held:
         yield _HELD
+    # A device of an unknown model may be one too.
+    if any(map(_may_be_mig, {one.holding.model for one in table.held if one.holding.gpus})):
+        yield _MIG_HELD
     if asked or not table.held:
         yield _WITHOUT_PODS.format(some_of(asked)) if table.held else _ASKED
+        # Those of sacct have a note of their own.
+        if not table.is_of_sacct and any(map(names_mig, {f"{_model_of(one)} {one.device_class}" for one in rows})):
+            yield _MIG_ASKED
         if "model" in by:
             yield _MODEL_ASKED
     yield from table.bill_notes
     yield from (one for one in table.notes if not isinstance(one, ReplayNote))
+
+
+def _may_be_mig(model: str) -> bool:
+    return model in {"", UNKNOWN} or names_mig(model)
+
+
+def _before_period(held: Sequence[JobHolding], since: float, end: float) -> Iterator[str]:
+    """Yield how much a period of the last days leaves out."""
+    earlier = [one.holding for one in held if one.holding.gpus and one.holding.since < since]
+    if seconds := sum(one.gpus * max(min(one.until, end, since) - one.since, 0) for one in earlier):
+        first = date_of(max(min(one.since for one in earlier), 0))
+        yield _EARLIER.format(f"{seconds / HOUR:,.3f}", date_of(since), first)
 
 
 def _doubts(held: Sequence[JobHolding]) -> Iterator[str]:

@@ -32,7 +32,7 @@ from dra_cli.simulation.job_tables.time_cells import DateReader, is_date, second
 from dra_cli.simulation.job_tables.time_window import window_start
 from dra_cli.simulation.job_tables.workload_flavors import flavors_in
 from dra_cli.terminal.label_selectors import parse_selector
-from dra_cli.terminal.output import counted
+from dra_cli.terminal.output import counted, some_of
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.crds.podgroups import PREEMPTIBILITIES
 
@@ -61,6 +61,7 @@ _EARLIER = (
     "the runs of an interrupted job are moved up to its last one, a job has one size and counts only once all its "
     "pods have started, and a part of a GPU counts as a whole one."
 )
+_REPEATED = "Rows that equal an earlier one count as further jobs. Delete them if they are copies: {}."
 _WAITING = frozenset({"pending", "queued", "waiting"})
 _RUNNING = frozenset({"running", "suspended", "admitted"})
 _STOPPED = frozenset({"interrupted", "finished", "deleted", "vanished"})
@@ -77,6 +78,11 @@ class _RowError(Exception):
     def __init__(self, field: JobField | None, message: str) -> None:
         super().__init__(message)
         self.field = field
+
+
+def names_mig(text: str) -> bool:
+    """Whether a model, a class or a selector names a MIG device."""
+    return re.search(_MIG, text.lower()) is not None
 
 
 def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str, shares: SharesPerGpu = ()) -> JobTable:
@@ -101,11 +107,14 @@ def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str, shares
     rows, notes = tuple(map(reader.closed, jobs)), (*sheet.notes, *reader.notes())
     backlog, running = tuple(reader.backlog), tuple(one.name for one in rows if one.place in reader.open)
     table = JobTable(file=file, rows=rows, notes=notes, backlog=backlog, end=reader.latest, running=running, held=held)
+    if lines := [f"line {line}" for line in sheet.repeated]:
+        table = replace(table, bill_notes=(_REPEATED.format(some_of(lines)),))
     if sheet.is_sacct:
         return replace(table, begin=window_start(rows), is_of_sacct=True)
     if JobField.UPDATED not in sheet.columns or JobField.POD_SETS not in sheet.columns:
         return table
-    return replace(table, begin=reader.begin(), bill_notes=() if JobField.HELD in sheet.columns else (_EARLIER,))
+    earlier = () if JobField.HELD in sheet.columns else (_EARLIER,)
+    return replace(table, begin=reader.begin(), bill_notes=(*table.bill_notes, *earlier))
 
 
 def _holdings(file: str, sheet: JobSheet) -> Iterator[JobHolding]:

@@ -109,6 +109,8 @@ class JobSheet:
         self.with_holdings: list[tuple[SheetRow, object]] = []
         """Each row that lists holdings, with the key of its job. Unlike the other cells, all of these count."""
         self.last_rows: dict[object, SheetRow] = {}
+        self.repeated: list[int] = []
+        """The lines that equal an earlier one and still count, since no id says that they are the same job."""
         self.first_time = ""
         """When the first row was written, if the table says so."""
         self.rows = self._rows_of(record for some in (below, records) for record in some)
@@ -141,6 +143,7 @@ class JobSheet:
     def _rows_of(self, records: Iterator[tuple[int, list[str]]]) -> list[SheetRow]:
         rows = self.last_rows
         last: list[str] = []
+        seen: set[int] = set()
         read = steps = 0
         for line, cells in records:
             if cells == self._titles or self._is_step(cells):
@@ -150,6 +153,10 @@ class JobSheet:
             fault, last, read = self._fault(cells), cells, read + 1
             row = SheetRow(line, {} if fault else self._by_field(cells), fault)
             key = self._job_key(row)
+            if key == line:
+                if (digest := hash(tuple(cells))) in seen:
+                    self.repeated.append(line)
+                seen.add(digest)
             # Jobs that arrive together keep the order of their first rows.
             rows[key] = row
             # Elsewhere a column of this name may have numbers.
