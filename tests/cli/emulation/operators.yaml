@@ -70,4 +70,4 @@ an InferenceService:
   runtime: {ServingRuntime: {nodeSelector: {a: b}, containers: [{<<: *one, name: kserve-container}]}}
   pods: {w-predictor-0: 2, w-predictor-1: 2, w-transformer-0: 1}
   selector: {a: b}
-a predictor of several nodes: {of: *serve, spec: {predictor: {model: {}, workerSpec: {}}}, says: with a workerSpec}
+a predictor without a model: {of: *serve, spec: {predictor: {workerSpec: {}}}, says: neither model nor containers}

@@ -225,3 +225,58 @@ def test_a_stage_is_left_out_only_if_it_takes_over_devices(first, trainers):
     pods = placed("jobset.x-k8s.io/v1alpha2", "JobSet", {"replicatedJobs": stages}, {})
 
     assert sorted(pods) == ["w-first-0", *(f"w-train-{number}" for number in range(trainers))]
+
+
+def asking(gpus, part="requests", resource="nvidia.com/gpu"):
+    return {"resources": {part: {resource: gpus}}} if gpus else {}
+
+
+def model_of(head, worker, runtime=None, **sizes):
+    ours = {"schedulerName": "dra-scheduler"}
+    workers = {"pipelineParallelSize": 2, "tensorParallelSize": 4, "containers": [worker], **ours, **sizes}
+    predictor = {"model": {"runtime": "r", **head}, "workerSpec": workers, **ours}
+    case = {"of": "serving.kserve.io/v1beta1 InferenceService", "spec": {"predictor": predictor}}
+    return complete(loaded(case | {"runtime": {"ServingRuntime": runtime} if runtime else {}}))
+
+
+@pytest.mark.parametrize(
+    ("head", "worker", "runtime", "gpus"),
+    [
+        (asking(4), asking(4), None, [4, 4]),
+        ({}, asking(3), None, [2, 3, 3]),
+        (asking(6), {}, None, [6, 1, 1]),
+        (asking(16), asking(4), None, [8]),
+        (asking(4, "limits"), asking(4, "limits"), None, [1] * 8),
+        (asking(4, resource="amd.com/gpu"), asking(4, resource="amd.com/gpu"), None, [4, 4]),
+        ({}, {}, {"workerSpec": {"containers": [{"name": "worker-container", **asking(2)}]}}, [2] * 4),
+        ({}, asking(1), {"annotations": {"multinode/executor-backend": "mp"}}, [4, 4]),
+    ],
+    ids=["both", "workers", "head", "head alone", "only limits", "AMD", "runtime", "mp"],
+)
+def test_a_model_of_several_nodes_is_one_gang_that_is_sized_as_by_kserve(head, worker, runtime, gpus):
+    world = model_of(head, worker, runtime)
+
+    limits = [list(map(str, pod.spec.containers[0].resources.limits.values())) for pod in world.of(Pod)]
+    assert (world.problems, limits) == ((), [[str(one)] for one in gpus])
+    assert [(job.queue, job.root.lacking({})) for job in cluster_of_jobs(world).jobs] == [("q", len(gpus))] * (
+        len(gpus) > 1
+    )
+
+
+@pytest.mark.parametrize(
+    ("head", "sizes", "field"), [(asking(1), {}, ""), ({}, {"tensorParallelSize": 0}, ".tensorParallelSize")]
+)
+def test_a_model_that_kserve_would_refuse_is_named_with_its_field(head, sizes, field):
+    world = model_of(head, asking(4), **sizes)
+
+    assert ([one.path for one in world.problems], world.of(Pod)) == ([f"$.spec.predictor.workerSpec{field}"], ())
+
+
+@pytest.mark.parametrize(("name", "count"), [(None, 1), ("dra-scheduler", 0)])
+def test_workers_without_our_name_get_a_warning(name, count):
+    predictor = {"model": {}, "schedulerName": "dra-scheduler"}
+    predictor["workerSpec"] = {"pipelineParallelSize": 2, "schedulerName": name}
+    case = {"of": "serving.kserve.io/v1beta1 InferenceService", "spec": {"predictor": predictor}}
+
+    said = dra("check", "-", "-o", "table", text=as_list([one.raw for one in loaded(case).manifests])).out
+    assert said.count("w-predictor-worker: $.spec.template.spec.schedulerName") == count
