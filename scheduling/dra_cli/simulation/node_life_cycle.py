@@ -26,7 +26,7 @@ from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
 from dra_scheduling.nodeclaims import conditions as life_cycle
@@ -128,7 +128,9 @@ class SimulatedNodes:
                     self._delete(claim)
                 case Close(node=node) | Reopen(node=node):
                     self._close(node, is_closed=isinstance(step, Close))
-                case Stay() | Uncordon():
+                case Stay(claim=claim, notice=notice):
+                    self._api.stay_events.setdefault(notice, claim.metadata.labels.get(NODE_POOL_LABEL, ""))
+                case Uncordon():
                     pass
         created = frozenset(step.claim.name for step in steps if isinstance(step, Create))
         self._scheduler.observe(DisruptionWrites(created), self._api.time)

@@ -42,6 +42,8 @@ MOST_KINDS = 3
 LEAST_PRICE = 1e-6
 """Stands for a price that is unknown or 0: such a node is still worth removing."""
 NO_CHEAPER_NODE = "no cheaper node would do"
+FORBIDDEN_MERGE = "merging"
+"""The first word of the notice about a merge that a budget forbids."""
 SHOWN_NODES = 3
 T = TypeVar("T")
 
@@ -246,7 +248,7 @@ def _note_forbidden(search: Search, group: Sequence[Candidate], price: float) ->
     if over is not None and total is not None:
         most = search.whole_allowance(UNDERUTILIZED).left(over)
         message = (
-            f"merging {len(group)} nodes would cost {price:g} instead of {total:g} an hour, "
+            f"{FORBIDDEN_MERGE} {len(group)} nodes would cost {price:g} instead of {total:g} an hour, "
             f"but the budgets of NodePool {over.pool.name} allow only {most} to go at once ({UNDERUTILIZED})"
         )
         for one in group:

@@ -55,11 +55,11 @@ class UseMeter:
         """The node and the GPUs of each running pod, by UID."""
         self._used: dict[str, float] = {}
         self._allocated = 0.0
-        self._launched = self._removed = 0
+        self._launched = self._launched_unpriced = self._removed = 0
         self._launch_cost = 0.0
         self._first = len(api.cluster.nodes)
         self._count_nodes()
-        self._launched, self._launch_cost = 0, 0.0
+        self._launched, self._launched_unpriced, self._launch_cost = 0, 0, 0.0
         for pod in api.of(Pod):
             self._observe(pod, exists=True)
         api.watchers.append(self._observe)
@@ -88,8 +88,8 @@ class UseMeter:
             most=int(max(one.nodes for one in self._samples(()))),
             launched=self._launched,
             removed=self._removed,
-            seconds=whole.nodes,
-            unpriced_seconds=whole.unpriced,
+            seconds=whole.nodes + self._launched * self._options.launch_seconds,
+            unpriced_seconds=whole.unpriced + self._launched_unpriced * self._options.launch_seconds,
             cost=(whole.price + self._launch_cost) / HOUR if has_price else None,
         )
         return gpus, nodes, timeline
@@ -152,6 +152,7 @@ class UseMeter:
             if name not in self._gpus:
                 # A machine is paid for while it boots.
                 self._launched += 1
+                self._launched_unpriced += price is None
                 self._launch_cost += (price or 0.0) * self._options.launch_seconds
             self._gpus[name], self._price[name] = self._supply.on_node(state), price
         self._changed_nodes.clear()

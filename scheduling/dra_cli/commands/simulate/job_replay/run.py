@@ -30,6 +30,7 @@ from dra_cli.terminal.escaping import EscapingStream
 from dra_cli.terminal.output import counted, emit
 from dra_cli.terminal.problems import UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.disruption.methods import FORBIDDEN_MERGE
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import Pod
@@ -77,6 +78,11 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
         name, replay = replays.pop(0)
         title = f"{name} ({len(runs) + 1}/{len(planned)})" if planned[1:] else ""
         runs.append((name, _played(replay, title)))
+        for note in (
+            _forbidden_merges(replay, name if arguments.runs[1:] else "") if replays or not has_baseline else ()
+        ):
+            notes[note] = None
+            sys.stderr.write(f"note: {note}\n")
     baseline = baseline_of(runs.pop()[1]) if has_baseline else None
     blocks = replay_blocks(runs, baseline)
     emit(replay_json(runs, baseline), blocks, arguments.output, sys.stdout)
@@ -84,6 +90,16 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
         noted, inputs = replace(table, notes=(*table.notes, *notes)), inputs_of(arguments, loaded.now, facts)
         write_page(arguments.report, noted, shown_runs(runs, baseline), blocks, inputs)
     return any(result.unfinished for _, result in runs)
+
+
+def _forbidden_merges(replay: JobReplay, run: str) -> Iterator[str]:
+    """Yield for each NodePool the first merge that would have paid, and that its budgets did not allow."""
+    first: dict[str, str] = {}
+    for text, pool in replay.api.stay_events.items():
+        if text.startswith(FORBIDDEN_MERGE):
+            first.setdefault(pool, text)
+    for text in first.values():
+        yield f"in the run {run!r}, {text}" if run else text
 
 
 def _played(replay: JobReplay, name: str) -> ReplayResult:
