@@ -428,6 +428,23 @@ WORLDS = {
         ),
         rest_seconds=300,
     ),
+    "a borrower moves nobody to a place that a slow pod has yet to leave": Plan(
+        (NodeSet("n0", 2), NodeSet("n1", 4)),
+        (QueueSet("a", 4), QueueSet("b", 2), QueueSet("c", 0)),
+        (
+            Wish("low", "Job", "c", priority="low"),
+            Wish("moved", "Job", "b"),
+            Wish("slow", "Job", "c", gpus=2, ignores_disruptions=True, linger=5000),
+            Wish("gang", "Gang", "c", gpus=2),
+            Wish("new", "Job", "a", gpus=3),
+        ),
+        (
+            *(Step(5 * at, "submit", name) for at, name in enumerate(("low", "moved", "slow", "gang"), 1)),
+            Step(1005, "submit", "new"),
+        ),
+        has_brake=True,
+        rest_seconds=300,
+    ),
 }
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))

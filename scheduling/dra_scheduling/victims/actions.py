@@ -17,6 +17,7 @@ from dra_scheduling.victims.combined_rights import CombinedRights, overrun_groun
 from dra_scheduling.victims.consolidation import Consolidate, ConsolidateInTurn, is_queue_full, may_move
 from dra_scheduling.victims.eviction_units import Cost, Unit
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
+from dra_scheduling.victims.lost_work import SLOW_SECONDS
 from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.promises import missed_start
@@ -33,7 +34,6 @@ from dra_scheduling.victims.rights import (
     preemption_rights,
 )
 from dra_scheduling.victims.search.better_victims import (
-    SLOW_SECONDS,
     disrupts_more,
     is_slow,
     may_replace_for_share,

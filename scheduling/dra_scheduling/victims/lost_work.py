@@ -7,6 +7,8 @@ from dra_scheduling.devices.pool_shares import ONE
 from dra_scheduling.model.pods import DEFAULT_GRACE_SECONDS, Pod
 from dra_scheduling.victims.occupants import Occupant, OccupantState
 
+SLOW_SECONDS = 300.0
+"""Victims that take longer to leave give way to quicker ones, if the job is within its quota."""
 RESTART_SECONDS = 1_800
 """What even a pod loses that has just started: it is stopped, waits, starts again, and loads its data."""
 STOP_WORK = 1_200

@@ -6,12 +6,9 @@ service, leaves a queue below its quota, or is slow to leave.
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.victims.eviction_units import OWN_WORK_RANK
-from dra_scheduling.victims.lost_work import RESTART_SECONDS, end_of
+from dra_scheduling.victims.lost_work import RESTART_SECONDS, SLOW_SECONDS, end_of
 from dra_scheduling.victims.occupants import OccupantState
 from dra_scheduling.victims.search.victim_search import Victims
-
-SLOW_SECONDS = 300.0
-"""Victims that take longer to leave give way to quicker ones, if the job is within its quota."""
 
 
 def disrupts_more(other: Victims, first: Victims) -> bool:

@@ -34,6 +34,7 @@ from dra_scheduling.victims.eviction_units import (
     counted_units,
     occupants_of,
 )
+from dra_scheduling.victims.lost_work import SLOW_SECONDS, end_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Budgets, Protections
@@ -533,6 +534,10 @@ class VictimSearch:
             return None
 
         def reclaimable(units: list[Unit]) -> list[Unit]:
+            if not self._preemptor.is_within_quota(self._occupants.cluster):
+                # A moved pod would not wait for that room, but take its old place back from the borrower.
+                due = self._now + SLOW_SECONDS
+                units = [unit for unit in units if all(end_of(one.pod, self._now) <= due for one in unit.occupants)]
             return self._allowed([unit for unit in units if unit.tier == FREE or not self._rights.must_move(unit)])
 
         self._move_room = self._move_room or MoveRoom(self._occupants, rights.reclaim, self._trials, reclaimable)
