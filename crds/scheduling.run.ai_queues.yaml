@@ -108,6 +108,12 @@ spec:
                   type: string
                   maxLength: 32
                   x-kubernetes-validations: *runTime
+                maxIdleTime:
+                  description: After its GPUs have been idle for so long, such as 2h, a job here or in the queues below
+                    gives way to a job that waits.
+                  type: string
+                  maxLength: 32
+                  x-kubernetes-validations: *runTime
                 resources:
                   description: The quotas of GPUs, CPU and memory. If omitted, the queue has no quota, no limit and a
                     weight of 1.

@@ -25,6 +25,7 @@ DEFAULT_GRACE_SECONDS = 30
 DISRUPTION_TARGET = "DisruptionTarget"
 POD_READY = "Ready"
 POD_SCHEDULED = "PodScheduled"
+GPU_IDLE = "dra-scheduler.dev/GPUIdle"
 UNSCHEDULABLE = "Unschedulable"
 """The reason of that condition for which autoscalers add nodes."""
 OUT_OF, ADMISSION_ERROR = "OutOf", "UnexpectedAdmissionError"
@@ -180,9 +181,15 @@ class PodCondition(Value, frozen=True):
     reason: str = ""
     message: str = ""
     last_transition_time: str = ""
-    """Kept only for the Binding and while the pod is not ready. Nothing reads the others, and a pod has five."""
+    """Kept only for the Binding, idleness, and while the pod is not ready. Nothing reads the others; a pod has five."""
+    last_probe_time: str | None = None
+    """Kept only for idleness. The API writes null for none."""
 
     def __post_init__(self) -> None:
+        if self.type == GPU_IDLE:
+            return
+        if self.last_probe_time is not None:
+            force_setattr(self, "last_probe_time", None)
         if self.last_transition_time and self.type != (POD_SCHEDULED if self.status == "True" else POD_READY):
             force_setattr(self, "last_transition_time", "")
 

@@ -40,6 +40,7 @@ POLICY_FIELDS = {
     "fairSharing": "fair_sharing",
     "defaultRunTime": "default_run_time",
     "maxRunTime": "max_run_time",
+    "maxIdleTime": "max_idle_time",
 }
 """The fields of a spec that also apply to the queues below, with their names in `QueueTerms`."""
 
@@ -91,6 +92,7 @@ class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
     fair_sharing: FairSharing | None = None
     default_run_time: float | None = None
     max_run_time: float | None = None
+    max_idle_time: float | None = None
     consolidation_min_runtime: float | None = None
     errors: tuple[QueueProblem, ...] = ()
     unmatched: tuple[str, ...] = ()
@@ -143,6 +145,7 @@ def terms_of(queue: Queue) -> QueueTerms:
         fair_sharing=spec.fair_sharing if _is_valid_sharing(spec.fair_sharing) else None,
         default_run_time=_run_time(spec.default_run_time),
         max_run_time=_run_time(spec.max_run_time),
+        max_idle_time=_run_time(spec.max_idle_time),
         errors=(*errors, *_runtime_errors(queue), *_policy_errors(spec)),
         unmatched=tuple(queue.metadata.annotations.get(UNMATCHED_MODELS, "").splitlines()),
         unweighted=tuple(name for name, (_, entry) in written.items() if is_omitted(entry.over_quota_weight)),
@@ -244,8 +247,8 @@ def _policy_errors(spec: QueueSpec) -> Iterator[QueueProblem]:
         yield _invalid("$.spec.stopPolicy", f"expected None, Hold or HoldAndDrain, got {spec.stop_policy!r}")
     if not _is_valid_sharing(spec.fair_sharing):
         yield _invalid("$.spec.fairSharing", "expected {by: Namespace}, or {by: Label, label: KEY} with a label's key")
-    for field, text in (("defaultRunTime", spec.default_run_time), ("maxRunTime", spec.max_run_time)):
-        if text and _run_time(text) is None:
+    for field in ("defaultRunTime", "maxRunTime", "maxIdleTime"):
+        if (text := getattr(spec, POLICY_FIELDS[field])) and _run_time(text) is None:
             yield _invalid(f"$.spec.{field}", f"expected a duration of at least 1s, such as 90m or 48h, got {text!r}")
 
 

@@ -378,6 +378,17 @@ class QueueTree:
         found = ((name, self.default_run_time(name), self.max_run_time(name)) for name in self.attached)
         return {name: QueueRunTimes(own or inf, *(most or (inf, ""))) for name, own, most in found if own or most}
 
+    @cached_property
+    def idle_times(self) -> Mapping[str, tuple[float, str]]:
+        """By queue, the least `maxIdleTime` on its path in seconds, and the queue that sets it."""
+        if not any(one.max_idle_time for one in (*self._terms.values(), *self._kept.values())):
+            return {}
+        return {
+            name: min(limits)
+            for name in self.attached
+            if (limits := [(one.max_idle_time, one.name) for one in self._upwards(name) if one.max_idle_time])
+        }
+
     def _is_drain_written(self, queue: str) -> bool:
         """Whether the Queues as they are written drain it. A kept spec protects pods, and must evict none."""
         for _ in range(DEEPEST):
@@ -403,7 +414,7 @@ class QueueTree:
         return links
 
     def _changed(self) -> ClusterEvent:
-        for cached in ("_links", "repaired", "remainder", "models", "sharing", "paused", "run_times"):
+        for cached in ("_links", "repaired", "remainder", "models", "sharing", "paused", "run_times", "idle_times"):
             vars(self).pop(cached, None)
         self.revision += 1
         return ClusterEvent.QUEUES

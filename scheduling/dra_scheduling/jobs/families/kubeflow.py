@@ -19,6 +19,7 @@ JOB_ROLE = "training.kubeflow.org/job-role"
 MASTER, LAUNCHER, WORKER = "master", "launcher", "worker"
 Parts = Mapping[str, WorkloadPart]
 _ABSENT = WorkloadPart(replicas=0)
+NOTEBOOK = "Notebook"
 
 
 def _kind(kind: str, versions: tuple[str, ...] = ("v1",)) -> OwnerKind:
@@ -36,10 +37,10 @@ class Kubeflow(family.WorkloadFamily):
         _kind("XGBoostJob"),
         _kind("JAXJob"),
         _kind("PaddleJob"),
-        OwnerKind("kubeflow.org", "Notebook", priority_class=family.BUILD),
+        OwnerKind("kubeflow.org", NOTEBOOK, priority_class=family.BUILD),
     )
     vital: ClassVar[Mapping[str, frozenset[str]]] = {JOB_ROLE: frozenset({MASTER, LAUNCHER})}
-    lifetimes = family.services("kubeflow.org", "Notebook")
+    lifetimes = family.services("kubeflow.org", NOTEBOOK)
 
     def describe(self, given: family.ShapeInput) -> GangShape:
         """Return one flat group, or a subgroup for each replica type where they must be told apart."""

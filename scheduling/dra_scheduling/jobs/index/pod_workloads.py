@@ -3,6 +3,7 @@
 from dra_scheduling.jobs.drivers import DriverIndex
 from dra_scheduling.jobs.families.built_in import keeps_its_place
 from dra_scheduling.jobs.families.family import BUILD, Lifetime, MemberPlace, Replacement
+from dra_scheduling.jobs.families.kubeflow import NOTEBOOK
 from dra_scheduling.jobs.index.job_lookup import JobLookup
 from dra_scheduling.jobs.job import (
     JobKey,
@@ -12,6 +13,7 @@ from dra_scheduling.jobs.members.membership import (
     GroupSource,
 )
 from dra_scheduling.jobs.members.replicas import lifetime_of
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import OwnerKey
 from dra_scheduling.jobs.owners.owner_kinds import is_vital, owner_kind
 from dra_scheduling.jobs.pod_replacements import (
@@ -25,6 +27,7 @@ from dra_scheduling.jobs.pod_replacements import (
 from dra_scheduling.jobs.relatives import Relatives
 from dra_scheduling.jobs.run_time_annotations import TimeTerms
 from dra_scheduling.jobs.services import ServiceIndex
+from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, Rank
 from dra_scheduling.model.workloads import (
@@ -141,6 +144,15 @@ class PodWorkloads(JobLookup):
     def serves(self, pod: Pod) -> bool:
         """Whether a known pod is part of a replica of a service."""
         return self.services.replica_of(pod) is not None
+
+    def may_idle(self, pod: Pod) -> bool:
+        """Whether it is the pod's task to wait: it serves and is no notebook, or is a placeholder or a node's agent."""
+        lineage, job = self._owners.lineage(pod), self.job_of(pod)
+        if job.is_placeholder or lineage.kind.is_node_agent or is_system_pod(pod):
+            return True
+        if lineage.top is not None and lineage.top.kind == NOTEBOOK:
+            return (lineage.terms.serves or OwnerTerms.of(pod.metadata).serves) == "true"
+        return self.serves(pod) or (job.is_guest and self.lifetime(pod) is Lifetime.SERVICE)
 
     def is_needed_by_running_job(self, pod: Pod) -> bool:
         """Whether a job that runs may be unable to end without the pod, as a driver is without its executors."""

@@ -80,6 +80,7 @@ class QueueSpec(Value, frozen=True):
     default_run_time: str = ""
     max_run_time: str = ""
     consolidation_min_runtime: str = ""
+    max_idle_time: str = ""
 
 
 class ShownGPUs(Value, frozen=True):
