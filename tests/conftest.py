@@ -25,6 +25,7 @@ pytest_plugins = (
     "dra_cluster.storage",
     "dra_operating.fixtures",
     "dra_node.fixtures",
+    "dra_prometheus.fixtures",
     "dra_pytest.durations",
     "dra_pytest.file_queue",
     "dra_pytest.hangs",

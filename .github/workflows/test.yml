@@ -27,7 +27,10 @@ jobs:
         with:
           path: ~/.cache/dra-scheduler
           key: ${{ matrix.target }}-${{ hashFiles('tests/**/go.sum', 'tests/**/*.go') }}
+      - if: matrix.target == 'test-all'
+        run: sudo apt-get update -qq && sudo apt-get install -qq --no-install-recommends prometheus
       - run: make ${{ matrix.target }}
         env:
-          # Without a browser, its tests fail instead of being skipped.
+          # Without a browser or Prometheus, their tests fail instead of being skipped.
           DRA_NEED_CHROMIUM: "1"
+          DRA_NEED_PROMETHEUS: "1"
