@@ -10,6 +10,7 @@ flags:
   DRA_DEFAULT_SPREAD: --default-spread=
   DRA_EVICTION: --eviction=
   DRA_EVICTION_BRAKE: --eviction-brake=
+  DRA_FAULT_CONDITIONS: --fault-conditions=
   DRA_FAULT_LIMIT_PERCENT: --fault-limit-percent=
   DRA_FAULT_TAINTS: --fault-taints=
   DRA_FEATURE_GATES: --feature-gates=

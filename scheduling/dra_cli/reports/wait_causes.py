@@ -75,6 +75,7 @@ _TITLES = {
     "OutOfBudget": "The search is not finished",
     "ReadyBackoff": "Paused after a failed start",
     "UntoleratedTaint": "The nodes are tainted",
+    "NodeFaulty": "The nodes are faulty",
     "NodeUnschedulable": "The nodes are cordoned",
     "MaintenanceAhead": "It may not end before a maintenance",
     "NodeInMaintenance": "The nodes are in maintenance",

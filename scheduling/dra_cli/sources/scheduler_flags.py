@@ -26,7 +26,7 @@ REPLAY_SETTINGS = frozenset({"disruption", "disruption_interval_seconds"})
 SIMULATED_SETTINGS = frozenset(one.field for one in SCHEDULING_SETTINGS) - REPLAY_SETTINGS
 EVICTION_SETTINGS = frozenset(
     {"eviction", "prefer", "budgets", "pod_consolidation", "eviction_brake", "fault_taints", "fault_limit_percent"}
-    | {"reclaim_delay_seconds", "quota_remainder"}
+    | {"fault_conditions", "reclaim_delay_seconds", "quota_remainder"}
 )
 TOPOLOGY_SETTINGS = frozenset({"default_spread", "hard_pod_affinity_weight", "ignore_preferred_terms_of_existing_pods"})
 _ATTRIBUTES = {"feature_gates": "features", "scheduler_name": "scheduler_names", "scoring": "profile"}

@@ -254,7 +254,7 @@ class Cluster:
         self.repairs = Repairs(self.jobs, self.holds, self.reached_minimums)
         self.lone_leader: JobKey | None = None
         """The gang whose leader may start without room for the later members. The loop chooses it."""
-        self.features = features
+        self.features, self.gpu = features, gpu
         self._handlers = cache(self._handlers_of)
 
     def apply(self, value: KubernetesObject) -> ClusterEvent:
@@ -465,7 +465,9 @@ class Cluster:
     def _set_node(self, key: ObjectKey, node: Node | None) -> ClusterEvent:
         if self.maintenance.set_node(key.name, node):
             self.charges.touch_pending()
-        return self._remove_node(key) if node is None else self._apply_node(self._served.seen(without_our_cordon(node)))
+        if node is None:
+            return self._remove_node(key)
+        return self._apply_node(self._served.seen(self.faults.marks.seen(without_our_cordon(node))))
 
     def _apply_node(self, node: Node) -> ClusterEvent:
         self._images.apply(node)
@@ -488,6 +490,7 @@ class Cluster:
         add_count(self.offers, state.offered, 1)
         self.pools.forget_node(node.name)
         self.two_ways.follow_node(node.name)
+        self.faults.node_changed(node.name, node)
         self.changes.changed(node.name)
         change = ClusterEvent.NODE | self.volumes.set_node(node.name, node.metadata.labels)
         return change | stuck | self.topology.observe_node(node.name, node)
@@ -499,6 +502,7 @@ class Cluster:
         if state is not None:
             add_count(self.offers, state.offered, -1)
             self._link_node(key.name, state.node, None)
+            self.faults.node_changed(key.name, None)
             self.placements.let_go(key.name)
             self._images.remove(key.name)
             self.waste.forget_node(key.name)

@@ -1,4 +1,4 @@
-"""Which running pods have faulty devices, and why. It follows the API alone: no statement changes it."""
+"""Which running pods have faulty devices or nodes, and why. It follows the API alone: no statement changes it."""
 
 from collections.abc import Callable, Iterable, Iterator
 
@@ -6,16 +6,20 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.features import DEVICE_TAINT_RULES, DEVICE_TAINTS
 from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.basics.unknown_fields import field_problem
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Holder, Ledger, holder_of, special_holder
 from dra_scheduling.devices.taints import is_blocking
+from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
 from dra_scheduling.model.device_faults import CLAIM_PREFIX, DeviceFault, GuardState, health_fault, unhealthy_resources
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule, DeviceTaintSelector
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
-from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.model.node_faults import FaultMarks
+from dra_scheduling.model.node_selectors import Taint
+from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
@@ -31,6 +35,10 @@ class FaultyPods:
     ) -> None:
         self._pools, self._ledger, self._claims, self._placements, self._jobs = pools, ledger, claims, placements, jobs
         self.pods: dict[ObjectKey, tuple[DeviceFault, ...]] = {}
+        self.marks = FaultMarks()
+        """To be set before any node is seen."""
+        self.nodes: dict[str, tuple[Taint, ...]] = {}
+        """The nodes that report a fault."""
         self.evicting: set[ObjectKey] = set()
         """The pods that the loop is about to evict for their faults, or has evicted."""
         self.spared: dict[ObjectKey, str] = {}
@@ -89,18 +97,27 @@ class FaultyPods:
                 self._set(key, "", (), set())
             return
         has_statuses = pod.status.container_statuses or pod.status.init_container_statuses
-        if (has_statuses and any(unhealthy_resources(pod))) or self._rules or self._slices or key in self.pods:
+        is_suspect = self._rules or self._slices or key in self.pods or pod.spec.node_name in self.nodes
+        if is_suspect or (has_statuses and any(unhealthy_resources(pod))):
             claims = self._claims_of(pod)
-            faults = dict.fromkeys((*self._taint_faults(claims.values()), *_health_faults(pod, claims)))
+            of_devices = (*self._taint_faults(claims.values()), *_health_faults(pod, claims))
+            faults = dict.fromkeys((*of_devices, *self._node_faults(pod, claims.values())))
             # Also the claims that are still to come: they say which device is unhealthy.
             holders = {*map(str, claim_keys(pod).values()), special_holder(pod.metadata.uid)} if faults else set()
             self._set(key, pod.metadata.uid, tuple(faults), holders)
+
+    def node_changed(self, name: str, node: Node | None) -> None:
+        """Follow a node that has come, gone, or changed in more than a heartbeat."""
+        taints = self.marks.on(node) if node is not None and node.spec.taints and any(self.marks) else ()
+        if exchange(self.nodes, name, taints or None) or taints:
+            self.revision += 1
+            self._reread(pod.key for pod in self._placements.pods_on(name))
 
     def claim_changed(self, before: ResourceClaim | None, claim: ResourceClaim | None) -> None:
         """Follow a claim that the cluster has taken in or forgotten."""
         if self._rules or self._slices or self.pods:
             pods = {key for one in (before, claim) if one for key in self._users.get(holder_of(one), ())}
-            if claim is not None and any(self.taints(one.device_id) for one in _results(claim)):
+            if claim is not None and any(self.taints(one.device_id) for one in working_devices(claim)):
                 pods.update(self._consumers(claim))
             self._reread(pods)
 
@@ -160,7 +177,9 @@ class FaultyPods:
             yield ObjectKey(namespace, owner.name)
         if not claim.status.reserved_for:
             # Manifests that were written by hand may leave that out.
-            nodes = {node for one in _results(claim) for node in self._pools.reach_of_device(one.device_id).nodes}
+            nodes = {
+                node for one in working_devices(claim) for node in self._pools.reach_of_device(one.device_id).nodes
+            }
             yield from (pod.key for node in nodes for pod in self._placements.pods_on(node))
 
     def _reread(self, keys: Iterable[ObjectKey]) -> None:
@@ -174,12 +193,21 @@ class FaultyPods:
 
     def _taint_faults(self, claims: Iterable[ResourceClaim]) -> Iterator[DeviceFault]:
         for claim in claims:
-            for result in _results(claim):
+            for result in working_devices(claim):
                 for one in self.taints(result.device_id) if self.may_be_tainted(result.device_id.pool_key) else ():
                     # Other effects only inform: NVIDIA's driver sets them on healthy GPUs, and never removes them.
                     if is_blocking(one):
                         is_tolerated = _is_tolerated(one, claim, result)
                         yield replace(one, is_tolerated=is_tolerated, is_claim_shared=claim.is_shared)
+
+    def _node_faults(self, pod: Pod, claims: Iterable[ResourceClaim]) -> Iterator[DeviceFault]:
+        node = pod.spec.node_name
+        if node not in self.nodes or not _asks_for_devices(pod):
+            return
+        tolerations, is_shared = effective_tolerations(pod, self._pools.features), any(one.is_shared for one in claims)
+        for taint in self.nodes[node]:
+            is_tolerated = any(one.tolerates(taint) for one in tolerations)
+            yield DeviceFault(device=None, node=node, taint=taint, is_tolerated=is_tolerated, is_claim_shared=is_shared)
 
     def _set(self, key: ObjectKey, uid: str, faults: tuple[DeviceFault, ...], holders: set[Holder]) -> None:
         before = self._holders.get(key, set())
@@ -202,7 +230,13 @@ class FaultyPods:
             watcher(key)
 
 
-def _results(claim: ResourceClaim) -> list[DeviceRequestAllocationResult]:
+def _asks_for_devices(pod: Pod) -> bool:
+    containers = (*pod.spec.init_containers, *pod.spec.containers)
+    names = (name for one in containers for name in (*one.resources.limits, *one.resources.requests))
+    return pod.has_claims or any(map(is_extended_name, names))
+
+
+def working_devices(claim: ResourceClaim) -> list[DeviceRequestAllocationResult]:
     """Return the devices that the claim works with. A monitor with admin access is there for the faulty ones."""
     allocation = claim.status.allocation
     return [one for one in allocation.devices.results if not one.admin_access] if allocation else []
@@ -221,6 +255,6 @@ def _health_faults(pod: Pod, claims: dict[str, ResourceClaim]) -> Iterator[Devic
     for name, health in unhealthy_resources(pod):
         entry, _, request = name.removeprefix(CLAIM_PREFIX).partition("/")
         claim = claims.get(entry) if name.startswith(CLAIM_PREFIX) else None
-        results = [] if claim is None else _results(claim)
+        results = [] if claim is None else working_devices(claim)
         devices = (one.device_id for one in results if request in {"", one.request, one.request.partition("/")[0]})
         yield health_fault(health, list(dict.fromkeys(devices)))

@@ -16,6 +16,7 @@ from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms, opt_in_terms_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
+from dra_scheduling.model.node_faults import FaultMarks
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.queues.amounts import DeviceResource
@@ -98,6 +99,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
         cluster.jobs.kueue.refuses_fractions = self.kueue_fractions is KueueFractions.REFUSE
         cluster.reservations.may_evict = self.eviction.mode is EvictionMode.ON
         cluster.maintenance.lead_seconds = self.maintenance_lead_seconds
+        cluster.faults.marks = FaultMarks(self.eviction.fault_taints, self.eviction.fault_conditions)
         launches = self.plan is not None and not self.plan.is_trial
         cluster.driver_admission.to_come = room = LaunchableRoom(cluster) if launches else None
         cluster.limits.can_be_launched = room.cover if room else None
@@ -152,6 +154,7 @@ def scheduler_settings(
             brake=options.eviction_brake,
             reclaim_delay_seconds=options.reclaim_delay_seconds,
             fault_taints=options.fault_taints,
+            fault_conditions=options.fault_conditions,
             fault_limit_percent=options.fault_limit_percent,
         ),
         gpu=gpu_named(options.gpu),

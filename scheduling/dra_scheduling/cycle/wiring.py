@@ -202,7 +202,8 @@ class Wiring:
         )
         cooldown = settings.cooldown_seconds
         unseen = UnseenAllocations(cluster, cooldown, pods.in_flight, known) if cooldown else None
-        self.faults = FaultEvictions(cluster, eviction, self.evictions, known.faults) if eviction.fault_taints else None
+        has_faults = eviction.fault_taints or eviction.fault_conditions
+        self.faults = FaultEvictions(cluster, eviction, self.evictions, known.faults) if has_faults else None
         self.pauses = PauseTracker(cluster, pods.queue, known.paused_pods)
         self.drains = QueueDrains(cluster, eviction, self.evictions, known.drains)
         self.mix = MixLearning(cluster, known.mix) if scoring_named(settings.profile).has(DEVICE_WASTE) else None

@@ -10,6 +10,7 @@ from enum import Enum, auto
 import msgspec
 
 from dra_scheduling.model.ids import DeviceID
+from dra_scheduling.model.node_faults import CONDITION_TAINT
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Pod, ResourceHealth
 
@@ -32,6 +33,7 @@ class DeviceFault(msgspec.Struct, frozen=True, kw_only=True):
     """A `taint`, from the slice or a `rule`; without one, the device is unhealthy and `detail` is the driver's message.
 
     Kubelet may name a device in a way that leads to none of a pool. Then there is only its `resource_id`.
+    A fault of the whole `node` names no device either.
     """
 
     device: DeviceID | None
@@ -42,16 +44,24 @@ class DeviceFault(msgspec.Struct, frozen=True, kw_only=True):
     """Whether the claim is reserved for a group or for several pods, and so keeps the device without this one."""
     resource_id: str = ""
     detail: str = ""
+    node: str = ""
 
     @property
     def name(self) -> str:
         """The device, as people see it."""
+        if self.node:
+            return f"node {self.node}"
         return self.resource_id if self.device is None else str(self.device)
 
     @property
+    def condition(self) -> str:
+        """The type of the node's condition that the taint stands for, if any."""
+        return self.taint.value if self.node and self.taint and self.taint.key == CONDITION_TAINT else ""
+
+    @property
     def key(self) -> str:
-        """The key of the taint, or `Unhealthy`."""
-        return UNHEALTHY if self.taint is None else self.taint.key
+        """The key of the taint, the type of the condition, or `Unhealthy`."""
+        return UNHEALTHY if self.taint is None else self.condition or self.taint.key
 
     @property
     def cause(self) -> str:
@@ -59,10 +69,11 @@ class DeviceFault(msgspec.Struct, frozen=True, kw_only=True):
         if (taint := self.taint) is None:
             return f"health {UNHEALTHY} ({self.detail})" if self.detail else f"health {UNHEALTHY}"
         text = f"taint {taint.text} of DeviceTaintRule {self.rule}" if self.rule else f"taint {taint.text}"
+        text = f"condition {self.condition}" if self.condition else text
         return f"{text} (tolerated)" if self.is_tolerated else text
 
     def __str__(self) -> str:
-        return f"device {self.name} has {self.cause}"
+        return f"{self.name} has {self.cause}" if self.node else f"device {self.name} has {self.cause}"
 
 
 def unhealthy_resources(pod: Pod) -> Iterator[tuple[str, ResourceHealth]]:

@@ -19,7 +19,14 @@ from dra_scheduling.model.crds.podgroups import DEFAULT_STALENESS_SECONDS
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.settings.setting import described, duration, settings_in, whole_number
 from dra_scheduling.state.maintenance_window import DEFAULT_LEAD_SECONDS
-from dra_scheduling.victims.settings import DEFAULT_EVICTION, TAINT_KEY, BudgetPolicy, EvictionMode, Prefer
+from dra_scheduling.victims.settings import (
+    DEFAULT_EVICTION,
+    FAULT_CONDITION,
+    TAINT_KEY,
+    BudgetPolicy,
+    EvictionMode,
+    Prefer,
+)
 
 DEFAULT_RESERVATION_SECONDS = 900.0
 
@@ -175,14 +182,23 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     fault_taints: Annotated[
         frozenset[Annotated[str, Meta(pattern=TAINT_KEY)]],
         described(
-            "Evict a pod whose device has a taint with one of these keys, so that its controller replaces it.",
+            "Evict a pod whose device has a taint with one of these keys, so that its controller replaces it. "
+            "On a Node, such a taint evicts a pod that has all its GPUs.",
             "a comma list of taint keys, such as gpu.nvidia.com/xid",
+        ),
+    ] = frozenset()
+    fault_conditions: Annotated[
+        frozenset[Annotated[str, Meta(pattern=FAULT_CONDITION)]],
+        described(
+            "While a Node has one of these conditions, place no pods there, and evict a pod that has all its GPUs.",
+            "a comma list of condition types other than Ready, such as GpuMemWatch",
         ),
     ] = frozenset()
     fault_limit_percent: Annotated[
         float,
         described(
-            "Evict nobody for taints that more than this share of a driver's devices got at once. 100: no limit.",
+            "Evict nobody for faults that more than this share of a driver's devices, or of the GPU nodes, got at "
+            "once. 100: no limit.",
             "a number from 0 to 100",
             ge=0,
             le=100,

@@ -267,7 +267,7 @@ def _of_faulty(
     pod = eviction.pod
     if pod.spec.scheduler_name not in cluster.scheduler_names:
         yield FOREIGN
-    yield from _of_taints(listed_faults(cluster.faults.of(pod), settings), eviction.waves)
+    yield from _of_taints(pod, listed_faults(cluster.faults.of(pod), settings), eviction.waves)
     if not cluster.jobs.is_replaced(pod):
         yield NOT_REPLACED
     owner, retries = pod.metadata.controller, cluster.jobs.retries_left(pod)
@@ -308,17 +308,20 @@ def _of_one_pod(
         yield "evictions are only reported"
 
 
-def _of_taints(faults: Sequence[DeviceFault], waves: FaultWaves) -> Iterator[str | MassFault]:
+def _of_taints(pod: Pod, faults: Sequence[DeviceFault], waves: FaultWaves) -> Iterator[str | MassFault]:
     """Yield why none of the listed taints calls for an eviction."""
     if not faults:
         yield "none of its devices has a listed taint"
     if not (faults := list(filter(is_blocking, faults))):
         yield "the taint has no effect on new claims"
     # In these two cases the replacement could get the same device.
+    is_of_node = bool(faults) and all(one.node for one in faults)
     if not (faults := [one for one in faults if not one.is_tolerated]):
-        yield "its claim tolerates the taint"
+        yield "it tolerates the node's fault" if is_of_node else "its claim tolerates the taint"
     if not (faults := [one for one in faults if not one.is_claim_shared]):
         yield CLAIM_SHARED
+    if not (faults := [one for one in faults if waves.is_hit(pod, one)]):
+        yield "it does not have all of the node's GPUs, so its own may be healthy"
     if all(found := list(map(waves.mass_fault, faults))):
         yield from filter(None, found)
 

@@ -3,6 +3,9 @@
 Taints of one driver within ten minutes of each other are a wave. Nobody is evicted for a wave above the limit, unless
 it is one machine's. A card counts once, however many partitions of it are published.
 
+Faulty nodes are counted likewise, among the nodes with GPUs. Their taints seldom have a time, and then belong to
+every wave.
+
 Only `timeAdded` is read, so the guard holds as long as the taints stay, also after a restart.
 
 If taints spread slowly, the pods on the first devices are evicted before the limit is reached.
@@ -17,23 +20,24 @@ from typing import NamedTuple
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices.pool_shares import PARENT, UUID
+from dra_scheduling.cluster.node_gpus import NodeGpus, card_of
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.model.device_faults import DeviceFault, GuardState
 from dra_scheduling.model.ids import DeviceID, PoolKey
-from dra_scheduling.model.slices import Device
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionSettings
 
 WINDOW_SECONDS = 600.0
 """Taints that were added at most so long before or after one count as added together with it."""
 FEW_DEVICES = 2
 """So many are never too many, however small the cluster is."""
+NODES = "the GPU nodes"
 MANY_FAULTS = "too many devices turned faulty at once"
 CALMING = "many devices were faulty less than a minute ago"
 
 
 class MassFault(NamedTuple):
-    """So many of a driver's cards turned faulty together, which is above the limit in `percent`."""
+    """So many of a driver's cards, or of the `NODES`, turned faulty together, which is above the limit in `percent`."""
 
     driver: str
     faulty: int
@@ -50,20 +54,13 @@ def stored_guard(message: str) -> GuardState | None:
 
 
 def listed_faults(faults: Iterable[DeviceFault], settings: EvictionSettings) -> list[DeviceFault]:
-    """Return the taints whose keys the settings list."""
-    return [one for one in faults if one.taint is not None and one.taint.key in settings.fault_taints]
+    """Return the taints whose keys the settings list. A node has no other faults."""
+    return [one for one in faults if one.node or (one.taint is not None and one.taint.key in settings.fault_taints)]
 
 
 def added_at(fault: DeviceFault) -> float:
-    """Return when the taint was added; 0 if it does not say so, as only in files."""
+    """Return when the taint was added; 0 if it does not say so, as on nodes and in files."""
     return 0.0 if fault.taint is None else seconds_of(fault.taint.time_added)
-
-
-def _card_of(device: Device) -> Hashable:
-    """Return what the partitions of one card in a pool have in common: their counter sets, else its UUID."""
-    if device.consumes_counters:
-        return frozenset(one.counter_set for one in device.consumes_counters)
-    return device.attributes.get(PARENT) or device.attributes.get(UUID) or device.name
 
 
 class _DriverFaults(NamedTuple):
@@ -86,12 +83,21 @@ class FaultWaves:
 
     def mass_fault(self, fault: DeviceFault) -> MassFault | None:
         """Return the mass fault that this taint is a part of, if any."""
-        if fault.device is None:
+        if fault.device is None and not fault.node:
             return None
-        key = (fault.device.driver, added_at(fault))
+        key = (NODES if fault.device is None else fault.device.driver, added_at(fault))
         if key not in self._found:
-            self._found[key] = self._judged(*key)
+            self._found[key] = self._of_nodes(key[1]) if fault.node else self._judged(*key)
         return self._found[key]
+
+    @cached_property
+    def gpus(self) -> NodeGpus:
+        """The GPUs of the nodes."""
+        return NodeGpus(self._cluster)
+
+    def is_hit(self, pod: Pod, fault: DeviceFault) -> bool:
+        """Whether the fault surely concerns the pod. That of a node may be about a neighbour's GPU."""
+        return not fault.node or self.gpus.are_all_of(pod)
 
     @cached_property
     def losses(self) -> Counter[str]:
@@ -100,10 +106,25 @@ class FaultWaves:
         return Counter(
             owner.uid
             for key, faults in cluster.faults.pods.items()
-            if any(not one.is_tolerated for one in listed_faults(faults, self._settings))
-            and (pod := cluster.pod(key))
+            if (pod := cluster.pod(key))
+            and any(not one.is_tolerated and self.is_hit(pod, one) for one in listed_faults(faults, self._settings))
             and (owner := pod.metadata.controller)
         )
+
+    def _of_nodes(self, time: float) -> MassFault | None:
+        times = ([seconds_of(one.time_added) for one in some] for some in self._cluster.faults.nodes.values())
+        wave = sum(any(not (one and time) or abs(one - time) <= WINDOW_SECONDS for one in some) for some in times)
+        if wave <= 1:
+            return None
+        total, percent = self._gpu_nodes, self._settings.fault_limit_percent
+        is_within = wave <= max(min(FEW_DEVICES, total / 2), total * percent / 100)
+        return None if is_within else MassFault(NODES, wave, total, percent)
+
+    @cached_property
+    def _gpu_nodes(self) -> int:
+        # A faulty node may have lost its GPUs.
+        faulty = self._cluster.faults.nodes
+        return sum(name in faulty or self.gpus.has_any(state) for name, state in self._cluster.nodes.items())
 
     def _judged(self, driver: str, time: float) -> MassFault | None:
         if driver not in self._drivers:
@@ -131,8 +152,8 @@ class FaultWaves:
             for fault in listed_faults(faults.taints(device), self._settings)
             if is_blocking(fault)
         )
-        cards = [(one.pool_key, _card_of(device) if (device := pools.device(one)) else one) for _, one in found]
+        cards = [(one.pool_key, card_of(device) if (device := pools.device(one)) else one) for _, one in found]
         # So few are within any limit, and counting all cards takes long.
         slices = (pool.current.slices.values() for pool in published) if len(set(cards)) > FEW_DEVICES else ()
-        total = len(vanished) + sum(len({_card_of(one) for part in some for one in part.devices}) for some in slices)
+        total = len(vanished) + sum(len({card_of(one) for part in some for one in part.devices}) for some in slices)
         return _DriverFaults(total, [time for time, _ in found], cards)

@@ -5,6 +5,8 @@ from enum import StrEnum
 from dra_scheduling.model.base import Value
 
 TAINT_KEY = r"^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"
+FAULT_CONDITION = f"^(?!Ready$){TAINT_KEY[1:]}"
+"""Ready is true on healthy nodes."""
 
 
 class EvictionMode(StrEnum):
@@ -40,7 +42,9 @@ class EvictionSettings(Value, frozen=True, kw_only=True):
     brake: bool = True
     """Whether a job that is evicted again and again is spared for a while."""
     fault_taints: frozenset[str] = frozenset()
-    """The keys of device taints for which a pod is evicted, so that its controller replaces it."""
+    """The keys of taints on devices or nodes for which a pod is evicted, so that its controller replaces it."""
+    fault_conditions: frozenset[str] = frozenset()
+    """The types of node conditions that count like such a taint while they are true."""
     fault_limit_percent: float = 10.0
     """Nobody is evicted for taints that more than this share of a driver's devices got at about the same time."""
     reclaim_delay_seconds: float = 0.0

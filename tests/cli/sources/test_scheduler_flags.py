@@ -33,6 +33,7 @@ OTHER_VALUES = {
     "budgets": "best-effort",
     "kueue_fractions": "refuse",
     "fault_taints": "example.com/xid",
+    "fault_conditions": "GpuMemWatch",
     "nodeclaims": "karpenter",
 }
 PARSER = parser("dra")

@@ -1,10 +1,10 @@
-"""Evicts the pods whose devices have one of the listed taints, so that their controllers replace them.
+"""Evicts the pods whose devices or nodes have one of the listed taints, so that their controllers replace them.
 
 A taint must be a few seconds old, since many taints at once are more likely a broken monitor than broken devices, and
 then nobody is evicted. A pod that the last check spares is judged again when something that spared it has changed.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
@@ -14,7 +14,7 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.device_faults import GuardState
+from dra_scheduling.model.device_faults import DeviceFault, GuardState
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -27,6 +27,9 @@ from dra_scheduling.victims.settings import EvictionSettings
 
 SETTLE_SECONDS = 3.0
 """So old a taint must be: each node publishes its own, and the guard has to see whether others follow."""
+NODE_SETTLE_SECONDS = 60.0
+"""So long a node's fault must last: monitors poll, and their conditions flap. Until then no repair begins either."""
+YOUNG = "the node's fault is less than a minute old"
 CALM_SECONDS = 60.0
 """So long evictions wait after the guard is released, since false taints also go one by one."""
 RETRY_SECONDS = 10.0
@@ -45,6 +48,18 @@ class FaultState(Value, frozen=True):
     evicting: tuple[ObjectKey, ...] = ()
     spared: tuple[tuple[ObjectKey, str], ...] = ()
     next_look: float | None = None
+
+
+def _are_of_node(faults: Sequence[DeviceFault]) -> bool:
+    """Whether only the node's faults call for the eviction."""
+    return all(one.node or one.is_tolerated or one.is_claim_shared for one in faults)
+
+
+def _settled_at(faults: Sequence[DeviceFault], now: float) -> float:
+    """Return when the faults are old enough. A node's taint without a time counts from now."""
+    if _are_of_node(faults):
+        return min(now, *(added_at(one) or now for one in faults)) + NODE_SETTLE_SECONDS
+    return min(now, max(added_at(one) for one in faults if not one.node)) + SETTLE_SECONDS
 
 
 class FaultEvictions(LoopPart):
@@ -95,7 +110,7 @@ class FaultEvictions(LoopPart):
         if not faults.spared or self._next_look is not None:
             return
         if isinstance(value, Pod | ResourceClaim | BindRequest):
-            may_matter = isinstance(value, Pod) and value.key in faults.spared
+            may_matter = isinstance(value, Pod) and (value.key in faults.spared or value.spec.node_name in faults.nodes)
         else:
             may_matter = is_retainted or isinstance(value, ResourceSlice) or bool(value.metadata.namespace)
         if may_matter:
@@ -148,11 +163,19 @@ class FaultEvictions(LoopPart):
         guard = self._faults.guarded.get(key)
         if guard is GuardState.ENGAGED:
             self._not_before[key] = now + CALM_SECONDS
-        start = self._not_before.setdefault(key, min(now, max(map(added_at, faults))) + SETTLE_SECONDS)
+        start = self._not_before.setdefault(key, _settled_at(faults, now))
         if now < start and guard is not None:
             self._faults.judge(key, spared=CALMING, guard=GuardState.CALMING)
             self._due[key] = start
             return False
+        if _are_of_node(faults) and key not in self._faults.evicting:
+            # The watch may have skipped the moment in which a flapping condition was false.
+            if 0 < (since := min(map(added_at, faults))) <= now:
+                start = self._not_before[key] = max(start, since + NODE_SETTLE_SECONDS)
+            if now < start - SETTLE_SECONDS:
+                self._faults.judge(key, spared=YOUNG)
+                self._due[key] = start - SETTLE_SECONDS
+                return False
         self._faults.judge(key, is_evicting=True)
         if now >= start:
             start = self._not_before[key] = now + RETRY_SECONDS

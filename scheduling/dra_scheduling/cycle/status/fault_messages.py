@@ -8,7 +8,7 @@ from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.pods import Pod
 
-TAINTED, NOT_HEALTHY = "DeviceTainted", "DeviceUnhealthy"
+TAINTED, NOT_HEALTHY, NODE_FAULTY = "DeviceTainted", "DeviceUnhealthy", "NodeFaulty"
 SHOWN_PODS, SHOWN_FAULTS = 5, 3
 
 
@@ -27,8 +27,9 @@ def fault_condition(cluster: Cluster, pods: Iterable[Pod]) -> Condition | None:
     spared = {faults.spared[pod.key]: pod for pod in reversed(faulty) if pod.key in faults.spared}
     for why, pod in sorted(spared.items(), key=lambda one: one[1].key)[:SHOWN_FAULTS]:
         message += f"; pod {pod.metadata.name} is not evicted: {why}"
-    is_tainted = any(one.taint is not None for pod in faulty for one in faults.of(pod))
-    return Condition(DEVICE_FAULT, "True", TAINTED if is_tainted else NOT_HEALTHY, message)
+    tainted = [one for pod in faulty for one in faults.of(pod) if one.taint is not None]
+    reason = NODE_FAULTY if any(one.node for one in tainted) else TAINTED if tainted else NOT_HEALTHY
+    return Condition(DEVICE_FAULT, "True", reason, message)
 
 
 def is_about_same_faults(stored: Condition, fault: Condition) -> bool:

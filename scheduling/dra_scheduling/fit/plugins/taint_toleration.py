@@ -7,9 +7,10 @@ from dra_scheduling.basics.features import COMPARISON_OPERATORS
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.fit.host import Host
-from dra_scheduling.fit.rule import Rule, RuleView, Wanted
+from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.fit.scoring.profiles import Normalization, RuleScore
 from dra_scheduling.fit.scoring.terms import FeasibleNode
+from dra_scheduling.model.node_faults import CONDITION_TAINT
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint, Toleration
 from dra_scheduling.model.pods import Node, Pod
 
@@ -46,6 +47,8 @@ class TaintToleration(Rule[PodTolerations]):
         taint = next(_untolerated(taints, prepared.effective, REFUSING_EFFECTS), None) if taints else None
         if taint is None:
             return None
+        if taint.key == CONDITION_TAINT:
+            return refused("NodeFaulty", f"faulty by the condition {taint.value}")
         hint = f" (feature {COMPARISON_OPERATORS} is off)" if is_tolerated(taint, prepared.written) else ""
         return Refusal(
             reason="UntoleratedTaint",

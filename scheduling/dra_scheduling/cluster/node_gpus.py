@@ -1,0 +1,78 @@
+"""The GPUs of a node, be they a device plugin's or a DRA driver's, and whether one pod has them all."""
+
+from collections.abc import Hashable, Iterator
+from contextlib import suppress
+
+from dra_scheduling.allocation.claims.validation import class_selector_texts
+from dra_scheduling.basics.resources import in_base_units
+from dra_scheduling.charges.device_measure import classes_of, counts_for
+from dra_scheduling.cluster.cluster import Cluster
+from dra_scheduling.cluster.faulty_pods import working_devices
+from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
+from dra_scheduling.devices.pool_shares import PARENT, UUID
+from dra_scheduling.model.claims import DeviceRequestAllocationResult
+from dra_scheduling.model.ids import DeviceID, PoolKey
+from dra_scheduling.model.node_selectors import Toleration
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.slices import Device
+from dra_scheduling.state.node_state import NodeState
+from kube_cel import CompileError
+
+
+def card_of(device: Device) -> Hashable:
+    """Return what the partitions of one card in a pool have in common: their counter sets, else its UUID."""
+    if device.consumes_counters:
+        return frozenset(one.counter_set for one in device.consumes_counters)
+    return device.attributes.get(PARENT) or device.attributes.get(UUID) or device.name
+
+
+class NodeGpus:
+    """Answers for one state of the cluster."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster, self._gpu = cluster, cluster.gpu
+        self._criteria: list[DeviceCriteria] = []
+        for one in classes_of(self._gpu, cluster.classes):
+            # An invalid class hands out nothing.
+            with suppress(CompileError):
+                selected = selection(class_selector_texts(one))
+                self._criteria.append(device_criteria(selected, (Toleration(operator="Exists"),)))
+
+    def has_any(self, state: NodeState) -> bool:
+        """Whether the node has GPUs."""
+        return any(counts_for(self._gpu, name) for name in state.offered) or any(self._pools(state))
+
+    def are_all_of(self, pod: Pod) -> bool:
+        """Whether the bound pod has all GPUs of its node, each as a whole, so that a faulty one is surely its own."""
+        if (state := self._cluster.nodes.get(pod.spec.node_name)) is None:
+            return False
+        pools = set(self._pools(state))
+        others = (one for one in self._cluster.placements.pods_on(state.node.name) if one.key != pod.key)
+        if any(self._of_plugin(state, one) or self._of_pools(pools, one) for one in others if one.spec.node_name):
+            return False
+        if taken := self._of_plugin(state, pod):
+            # Unlike `allocatable`, the capacity still counts a GPU that has failed.
+            amounts = in_base_units((state.node.status.allocatable | state.node.status.capacity).items())
+            return all(taken.get(name, 0) >= some for name, some in amounts.items() if counts_for(self._gpu, name))
+        whole = [one.device_id for one in self._of_pools(pools, pod) if not one.share_id]
+        mine = {(id_.pool_key, card_of(one)) for id_, one in self._published(whole) if PARENT not in one.attributes}
+        found = filter(None, map(self._cluster.pools.find, pools))
+        every = [DeviceID(*pool.key, name) for pool in found for name in pool.current.homes]
+        return bool(mine) and all((id_.pool_key, card_of(one)) in mine for id_, one in self._published(every))
+
+    def _published(self, devices: list[DeviceID]) -> Iterator[tuple[DeviceID, Device]]:
+        return ((one, device) for one in devices if (device := self._cluster.pools.device(one)))
+
+    def _pools(self, state: NodeState) -> Iterator[PoolKey]:
+        pools = self._cluster.pools
+        own = (one for one in pools.on_node(state.place) if not pools.is_shared(one.key))
+        return (pool.key for pool in own if any(pool.verdict(one).matching for one in self._criteria))
+
+    def _of_plugin(self, state: NodeState, pod: Pod) -> dict[str, int]:
+        if (charge := state.charges.get(pod.metadata.uid)) is None:
+            return {}
+        return {name: charge.amounts[name] for name in charge.from_plugin if counts_for(self._gpu, name)}
+
+    def _of_pools(self, pools: set[PoolKey], pod: Pod) -> list[DeviceRequestAllocationResult]:
+        claims = self._cluster.claims.of_pod(pod)
+        return [one for claim in claims for one in working_devices(claim) if one.device_id.pool_key in pools]
