@@ -79,6 +79,19 @@ roles:
 # An entry has a `name`, and may have `replicas`, `resources`, `settings` and `pod` in place of the scheduler's.
 shards: []
 
+# The scheduler reads dcgm-exporter's metrics here, and marks the pods whose GPUs are idle.
+prometheus:
+  # Such as http://prometheus-operated.monitoring:9090. Empty: nothing is measured.
+  url: ""
+  # A Secret whose key `token` is sent as a bearer token.
+  tokenSecret: ""
+  # A ConfigMap whose key `ca.crt` verifies the server. Empty: the image's authorities.
+  caConfigMap: ""
+  # Such as X-Scope-OrgID. They show in the Deployment, so keep credentials in the Secret.
+  headers: {}
+  # Replaces the built-in query.
+  query: ""
+
 # For the role cluster-api.
 clusterApi:
   # The Cluster object of this cluster, and its namespace in the management cluster. Required.

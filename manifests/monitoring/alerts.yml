@@ -51,6 +51,13 @@ groups:
       severity: critical
     annotations:
       summary: Many devices turned faulty at once, so their pods are not evicted. dra devices shows the taints.
+  - alert: DraSchedulerGpuUseUnknown
+    expr: sum by (result) (increase(dra_scheduler_gpu_use_reads_total{result!="ok"}[5m])) > 0
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: 'Readings of Prometheus fail, so idle jobs keep their GPUs: {{ $labels.result }}. The log says more.'
   - alert: DraSchedulerCollisions
     expr: sum(increase(dra_scheduler_collisions_total[1h])) > 0 or sum(dra_scheduler_colliding_pods) > 0
     for: 0m

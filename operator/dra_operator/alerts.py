@@ -75,6 +75,13 @@ ALERTS = (
         summary="Many devices turned faulty at once, so their pods are not evicted. dra devices shows the taints.",
     ),
     Alert(
+        name="DraSchedulerGpuUseUnknown",
+        condition='sum by (result) (increase(%gpu_use_reads_total{result!="ok"}[5m])) > 0',
+        minutes=15,
+        severity="warning",
+        summary="Readings of Prometheus fail, so idle jobs keep their GPUs: {{ $labels.result }}. The log says more.",
+    ),
+    Alert(
         name="DraSchedulerCollisions",
         condition="sum(increase(%collisions_total[1h])) > 0 or sum(%colliding_pods) > 0",
         minutes=0,

@@ -1,4 +1,4 @@
-"""What the operator takes from its machine: clocks, ids and a thread. No other module reads them.
+"""What the operator takes from its machine: clocks, ids, a thread and Prometheus. No other module reads them.
 
 `Runtime` is given an `OperatorHost`, and every task that it starts inherits it. So several can run in one process,
 each with clocks of its own, which is how they are tested on a virtual clock.
@@ -15,6 +15,8 @@ from contextlib import suppress
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
+from dra_access.gpu_use.idle_spells import SeriesSource
+from dra_access.gpu_use.prometheus import PrometheusServer
 from dra_operator.process_copy import ProcessCopy, has_memory_for_copy
 from dra_scheduling.model.expiry import YOUNG_OBJECTS, expire_caches
 
@@ -55,6 +57,10 @@ class OperatorHost:
     def new_id(self) -> str:
         """Return 32 hexadecimal digits that nobody else has."""
         return uuid.uuid4().hex
+
+    def gpu_series(self, server: PrometheusServer) -> SeriesSource:
+        """Return the function that asks this Prometheus for the use of GPUs."""
+        return server.series
 
     def new_inbox(self) -> queue.SimpleQueue[Any]:
         """Return the queue on which a thread waits."""

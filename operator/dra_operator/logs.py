@@ -8,7 +8,7 @@ from collections.abc import Sequence
 import structlog
 from structlog.typing import FilteringBoundLogger, Processor
 
-from dra_operator.settings import SETTINGS, LogFormat, Settings, unknown_variables
+from dra_operator.settings import CONFIDENTIAL, SETTINGS, LogFormat, Settings, unknown_variables
 from dra_scheduling import __version__
 
 Log = FilteringBoundLogger
@@ -84,6 +84,7 @@ def announce(settings: Settings) -> None:
     """Log the first line, with version and settings, and a warning for each variable that is no setting."""
     texts = ((one, one.text_in(settings)) for one in SETTINGS)
     shown = {one.field: text for one, text in texts if one.field in ALWAYS_ANNOUNCED or text != one.default}
+    shown |= dict.fromkeys(sorted(shown.keys() & CONFIDENTIAL.keys()), "(set)")
     log("program").info("starting dra-operator", version=__version__, **shown)
     for line in unknown_variables(os.environ):
         log("program").warning("a variable is ignored", problem=line)

@@ -112,6 +112,14 @@ FAULTY_PODS = _gauge(
     "faulty_pods", "Running pods with a faulty device, by its cause: the key of a taint, or Unhealthy.", "cause"
 )
 FAULT_BRAKED_PODS = _gauge("fault_braked_pods", "Pods that are not evicted because many devices turned faulty at once.")
+GPU_USE_READS = _counter(
+    "gpu_use_reads",
+    "Readings of Prometheus: ok, unreachable, slow, huge, partial, failed, or settings for a bad token or CA file.",
+    "result",
+)
+GPU_USE_PODS = _gauge(
+    "gpu_use_pods", "Running pods with GPUs at the last reading: idle, busy, no_data or starting.", "activity"
+)
 COLLISIONS = _counter(
     "collisions", "Bound pods that met another scheduler's, over a device, capacity, counter or node.", "over"
 )

@@ -6,15 +6,16 @@ Those that decisions depend on are declared in `dra_scheduling.settings.table`, 
 import os
 import re
 import socket
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from difflib import get_close_matches
 from enum import StrEnum
 from pathlib import Path
-from typing import Annotated, Literal
+from typing import Annotated, Any, Literal
 
 import msgspec
 from msgspec import Meta
 
+from dra_access.gpu_use.prometheus import DEFAULT_QUERY, PrometheusServer, headers_named, prometheus_url
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import Json
 from dra_operator.host import new_id
@@ -46,6 +47,11 @@ RENAMED: Mapping[str, str] = {"DRA_SCORE_PROFILE": "DRA_SCORING"}
 """Variables of earlier versions, and what stands in their place (empty: nothing does); they are refused."""
 PROGRAM_DEFAULTS: Mapping[str, str] = {"DRA_LEADER_ELECT": "true"}
 """What differs under `dra-operator` and `kopf run` from an operator that another program builds."""
+CONFIDENTIAL: Mapping[str, Callable[[str], object]] = {
+    "prometheus_url": prometheus_url,
+    "prometheus_headers": lambda text: headers_named(text.splitlines()),
+}
+"""The settings that may hold credentials, each with its check. No log line or error quotes them."""
 # kubelet gives a container such variables for each Service of its namespace, and ours begin with `dra-`.
 SERVICE_LINK = re.compile(r"_SERVICE_(HOST|PORT(_\w+)?)$|_PORT(_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)?$")
 
@@ -166,6 +172,27 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
             le=800,
         ),
     ] = 400
+    prometheus_url: Annotated[
+        str, described("Prometheus with dcgm-exporter's metrics, by which the scheduler marks pods with idle GPUs.")
+    ] = ""
+    prometheus_token_file: Annotated[
+        Path | None, described("File with a bearer token for Prometheus. It is read for each request.")
+    ] = None
+    prometheus_ca_file: Annotated[
+        Path | None, described("File with the authorities that verify Prometheus. Without one: the system's.")
+    ] = None
+    prometheus_headers: Annotated[
+        str, described("Further headers for Prometheus, one a line, such as X-Scope-OrgID: gpus.")
+    ] = ""
+    prometheus_query: Annotated[
+        str, described("Replaces the query for each GPU's highest use in percent during $window.")
+    ] = ""
+    prometheus_step_seconds: Annotated[
+        int,
+        duration(
+            "Read Prometheus this often, in whole seconds. At least its scrape interval.", 1, 120, is_advanced=True
+        ),
+    ] = 60
     autoscaler_turn_seconds: Annotated[
         float,
         duration("Pods ask autoscalers for this long before others under the same limit of a queue do.", 10, 86_400),
@@ -288,6 +315,19 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
         return self.own_shard is None or self.own_shard.is_default
 
     @property
+    def prometheus(self) -> PrometheusServer | None:
+        """Where the use of GPUs is read, None if it is not."""
+        if not self.prometheus_url:
+            return None
+        return PrometheusServer(
+            url=self.prometheus_url,
+            token_file=str(self.prometheus_token_file or ""),
+            ca_file=str(self.prometheus_ca_file or ""),
+            headers=headers_named(self.prometheus_headers.splitlines()),
+            query=self.prometheus_query or DEFAULT_QUERY,
+        )
+
+    @property
     def is_managed_elsewhere(self) -> bool:
         """Whether Cluster API's management cluster is reached in another way than this cluster."""
         return bool(self.cluster_api_kubeconfig or self.cluster_api_context)
@@ -308,6 +348,7 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
         given = {name: text for name, text in {**variables, **(flags or {})}.items() if text.strip()}
         _refuse_renamed(given, renamed)
         values = {setting.field: value for setting in SETTINGS if (value := setting.value(given)) is not None}
+        _check_confidential(values)
         if Role.CLUSTER_API in values.get("roles", ()):
             _require(values, Role.CLUSTER_API, "cluster_api_namespace", "cluster_api_cluster", "cluster_api_kinds")
         if "shard" in values and values.setdefault("roles", frozenset({Role.SCHEDULER})) != {Role.SCHEDULER}:
@@ -342,6 +383,15 @@ def _refuse_renamed(given: Mapping[str, str], renamed: Mapping[str, str]) -> Non
         for name, instead in ((old, new), (flag_of(old), new and flag_of(new))):
             if name in given:
                 raise SettingsError(f"{name} is gone: {f'set {instead} instead' if instead else 'leave it out'}")
+
+
+def _check_confidential(values: Mapping[str, Any]) -> None:
+    for field, check in CONFIDENTIAL.items():
+        try:
+            if field in values:
+                check(values[field])
+        except ValueError as error:
+            raise SettingsError(f"DRA_{field.upper()}: {error}") from None
 
 
 def _require(values: Mapping[str, object], role: Role, *fields: str) -> None:

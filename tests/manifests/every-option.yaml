@@ -21,6 +21,12 @@ roles:
   binder: {replicas: 1}
   kwok: {enabled: true}
   cluster-api: {enabled: true}
+prometheus:
+  url: https://mimir.example.com/prometheus
+  tokenSecret: mimir-token
+  caConfigMap: mimir-ca
+  headers: {X-Scope-OrgID: gpus, X-Note: "one, two"}
+  query: max by (UUID, pod, namespace) (max_over_time(use{site="a"}[$window]))
 clusterApi: {cluster: gpu, namespace: default, kinds: [AWSMachine, KubeadmConfig]}
 pod:
   tolerations: [{key: CriticalAddonsOnly, operator: Exists}]

@@ -409,3 +409,20 @@ def test_dra_install_prints_the_same_shards_as_the_chart() -> None:
 def test_shards_without_a_name_of_their_own_are_refused(names: list[str]) -> None:
     with pytest.raises(RefusedValuesError, match="shards"):
         objects({"shards": [{"name": name} for name in names]})
+
+
+def test_only_schedulers_get_prometheus_with_its_token_and_authority() -> None:
+    found = objects({"prometheus": EVERYTHING["prometheus"], "shards": [{"name": "east"}]})
+
+    for name in ("dra-scheduler", "dra-scheduler-east"):
+        deployment = found[f"Deployment/{name}"]
+        server = settings_of(deployment).prometheus
+        folders = {one["name"]: one["mountPath"] for one in container_of(deployment)["volumeMounts"]}
+        token, authority = deployment["spec"]["template"]["spec"]["volumes"]
+        assert {"url": server.url, "headers": server.headers, "query": server.query} | {
+            "tokenSecret": token["secret"]["secretName"],
+            "caConfigMap": authority["configMap"]["name"],
+        } == EVERYTHING["prometheus"]
+        assert server.token_file == f"{folders[token['name']]}/token"
+        assert server.ca_file == f"{folders[authority['name']]}/ca.crt"
+    assert "prometheus" not in json.dumps(container_of(found["Deployment/dra-binder"])).lower()

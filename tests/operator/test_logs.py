@@ -68,3 +68,13 @@ def test_a_kind_that_is_being_initialized_is_no_error_but_an_overloaded_server_i
         return [json.loads(line)["level"] for line in lines(REFUSALS, DRA_LOG_LEVEL=least) if "TooMany" in line]
 
     assert (levels("info"), levels("debug")) == (["error"], ["debug", "error"])
+
+
+def test_the_first_line_quotes_neither_the_url_of_prometheus_nor_its_headers() -> None:
+    given = {"DRA_PROMETHEUS_URL": "https://me:hunter2@prometheus", "DRA_PROMETHEUS_HEADERS": "X-Key: hunter2"}
+    code = f"from dra_operator.logs import announce; announce(Settings.from_environment({given!r}))"
+
+    first = lines(code)[-1]
+
+    assert json.loads(first)["prometheus_url"] == "(set)"
+    assert "hunter2" not in first

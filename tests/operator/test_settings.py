@@ -117,7 +117,7 @@ def test_help_lists_the_advanced_settings_apart(capsys: pytest.CaptureFixture[st
 
     advanced = capsys.readouterr().out.partition("advanced settings:")[2]
     kwok = {f"kwok_{one}_seconds" for one in ("launch", "registration", "slice", "pod")}
-    wanted = {"cycle_pods", "settle_seconds", "watch_silence_seconds", *kwok}
+    wanted = {"cycle_pods", "prometheus_step_seconds", "settle_seconds", "watch_silence_seconds", *kwok}
     assert {one.field for one in SETTINGS if one.variable in advanced} == wanted
 
 
@@ -250,3 +250,11 @@ def test_the_program_answers_without_a_cluster(
 
     assert ended.value.code == code
     assert "".join(capsys.readouterr()).endswith(said)
+
+
+@pytest.mark.parametrize("name", ["DRA_PROMETHEUS_URL", "DRA_PROMETHEUS_HEADERS"])
+def test_a_malformed_setting_that_may_hold_credentials_is_refused_and_not_quoted(name: str) -> None:
+    with pytest.raises(SettingsError, match=f"^{name}: expected") as refusal:
+        Settings.from_environment({name: "hunter2"})
+
+    assert "hunter2" not in str(refusal.value)

@@ -7,9 +7,21 @@
 {{- $pod := deepCopy $values.pod -}}
 {{- range $key, $value := $role.pod }}{{ $_ := set $pod $key $value }}{{ end -}}
 {{- range $key, $value := $shard.pod }}{{ $_ := set $pod $key $value }}{{ end -}}
+{{- $volumes := list -}}
 {{- if and (eq .role "cluster-api") $values.clusterApi.kubeconfigSecret -}}
-  {{- $volume := dict "name" "management-cluster" "secret" (dict "secretName" $values.clusterApi.kubeconfigSecret) -}}
-  {{- $mount := dict "name" "management-cluster" "mountPath" "/etc/management-cluster" "readOnly" true -}}
+  {{- $volumes = append $volumes (dict "name" "management-cluster" "secret" (dict "secretName" $values.clusterApi.kubeconfigSecret)) -}}
+{{- end -}}
+{{- if eq .role "scheduler" -}}
+  {{- /* Optional, so that a missing one costs only the measurement, and not the scheduler. */ -}}
+  {{- with ($values.prometheus | default dict).tokenSecret -}}
+    {{- $volumes = append $volumes (dict "name" "prometheus-token" "secret" (dict "secretName" . "optional" true)) -}}
+  {{- end -}}
+  {{- with ($values.prometheus | default dict).caConfigMap -}}
+    {{- $volumes = append $volumes (dict "name" "prometheus-ca" "configMap" (dict "name" . "optional" true)) -}}
+  {{- end -}}
+{{- end -}}
+{{- range $volume := $volumes -}}
+  {{- $mount := dict "name" $volume.name "mountPath" (printf "/etc/%s" $volume.name) "readOnly" true -}}
   {{- $_ := set $pod "volumes" (append ($pod.volumes | default list) $volume) -}}
   {{- $_ := set $pod "volumeMounts" (append ($pod.volumeMounts | default list) $mount) -}}
 {{- end -}}

@@ -39,6 +39,16 @@ subjects:
 {{- define "dra.settings" -}}
 {{- $values := .root.Values -}}
 {{- $settings := deepCopy ($values.settings | default dict) -}}
+{{- $prometheus := $values.prometheus | default dict -}}
+{{- if eq .role "scheduler" -}}
+  {{- $headers := list -}}
+  {{- range $name, $value := $prometheus.headers }}{{ $headers = append $headers (printf "%s: %s" $name $value) }}{{ end -}}
+  {{- with $prometheus.url }}{{ $_ := set $settings "DRA_PROMETHEUS_URL" . }}{{ end -}}
+  {{- with $prometheus.query }}{{ $_ := set $settings "DRA_PROMETHEUS_QUERY" . }}{{ end -}}
+  {{- with $headers }}{{ $_ := set $settings "DRA_PROMETHEUS_HEADERS" (join "\n" .) }}{{ end -}}
+  {{- if $prometheus.tokenSecret }}{{ $_ := set $settings "DRA_PROMETHEUS_TOKEN_FILE" "/etc/prometheus-token/token" }}{{ end -}}
+  {{- if $prometheus.caConfigMap }}{{ $_ := set $settings "DRA_PROMETHEUS_CA_FILE" "/etc/prometheus-ca/ca.crt" }}{{ end -}}
+{{- end -}}
 {{- range $name, $value := (index $values.roles .role).settings -}}
   {{- $_ := set $settings $name $value -}}
 {{- end -}}

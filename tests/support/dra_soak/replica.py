@@ -13,11 +13,14 @@ from typing import Any, NoReturn
 
 import structlog
 
+from dra_access.gpu_use.idle_spells import SeriesSource
+from dra_access.gpu_use.prometheus import PrometheusServer
 from dra_operator.host import HOST, OperatorHost
 from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS
 from dra_operator.roles.scheduler.scheduling_thread import SchedulingThread
 from dra_operator.runtime import Runtime
 from dra_operator.settings import Settings
+from dra_soak.idleness.prometheus import VirtualPrometheus
 from dra_soak.network import Link, Network, Weather
 from dra_soak.reflector import Reflector
 from dra_soak.virtual_loop import ProcessLoop, VirtualLoop
@@ -48,6 +51,8 @@ class Replica(Weather):
         """Why a process ended by itself, and every exception that it had not expected."""
         self.log: deque[str] = deque(maxlen=LOG_LINES)
         self.wall_offset, self.clock_rate = 0.0, 1.0
+        self.prometheus = VirtualPrometheus(network.loop)
+        """What it reads with DRA_PROMETHEUS_URL."""
         self._dice = Random(dice.getrandbits(64))
         self._lives = 0
         self._life: _Life | None = None
@@ -228,6 +233,9 @@ class _Life(OperatorHost):
 
     def new_id(self) -> str:
         return f"{self._dice.getrandbits(128):032x}"
+
+    def gpu_series(self, _: PrometheusServer) -> SeriesSource:
+        return self.replica.prometheus.series
 
     def new_inbox(self) -> queue.SimpleQueue[Any]:
         return _Inbox()

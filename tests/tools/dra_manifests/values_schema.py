@@ -91,6 +91,13 @@ def values_schema() -> Json:
             kinds={"type": "array", "items": {**TEXT, "pattern": r"^[A-Z][A-Za-z0-9]*(\.[-a-z0-9.]+)?$"}},
             kubeconfigSecret=TEXT,
         ),
+        prometheus=_object(
+            url={**TEXT, "pattern": "^(https?://.+)?$"},
+            tokenSecret=TEXT,
+            caConfigMap=TEXT,
+            headers=LABELS,
+            query=TEXT,
+        ),
         defaultQueue=_object(enabled=FLAG, resources=_object(gpu=amounts, cpu=amounts, memory=amounts)),
         queueWarnings=_object(enabled=FLAG),
         priorityClasses=_object(enabled=FLAG),

@@ -40,6 +40,7 @@ from dra_operator.roles.scheduler.writers.eviction_history import EvictionHistor
 from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecordWriter
 from dra_operator.roles.scheduler.writers.fraction_templates import FractionTemplateWriter
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
+from dra_operator.roles.scheduler.writers.idle_conditions import IdleConditionWriter
 from dra_operator.roles.scheduler.writers.node_marks import NodeMarkWriter
 from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter
 from dra_operator.roles.scheduler.writers.plain_pods import PlainPodBinder
@@ -226,6 +227,7 @@ class SchedulerRole:
         self._days = DailyUsageWriter(api, days=settings.usage_days, may_write=term.has_taken_over, record=record)
         self._templates = FractionTemplateWriter(settings, api, cache, report, may_write=term.is_leading)
         self._resizes = DeferredResizes(settings.scheduler_name, report, may_write=term.is_leading)
+        self._idle = IdleConditionWriter(settings, api, cache, self._show_again, may_write=term.has_taken_over)
         self._writers: tuple[Writer, ...] = (
             self._status,
             self._evictions,
@@ -242,6 +244,7 @@ class SchedulerRole:
             self._usage,
             self._days,
             self._templates,
+            self._idle,
         )
 
     def changed(self, value: KubernetesObject) -> None:
@@ -258,7 +261,7 @@ class SchedulerRole:
                 self._thread.removed(value)
                 self._history.removed(value)
                 return
-        self._thread.changed(value)
+        self._thread.changed(self._idle.changed(value) if isinstance(value, Pod) else value)
         self._status.changed(value)
         self._templates.changed(value)
         self._marks.changed(value)
@@ -327,6 +330,9 @@ class SchedulerRole:
 
     def _remainder_began(self, record: DeviceUsage) -> None:
         self._thread.changed(record)
+
+    def _show_again(self, pod: Pod) -> None:
+        self._thread.changed(pod)
 
     def _bind_request_gone(self, request: BindRequest) -> None:
         self._thread.removed(request)
