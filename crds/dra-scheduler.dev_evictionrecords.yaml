@@ -115,6 +115,20 @@ spec:
                     hasYielded:
                       description: Whether it was evicted for that. Such a job evicts no other.
                       type: boolean
+                idle:
+                  description: The job's GPUs have been idle for half of its queue's maxIdleTime, or for longer.
+                  type: object
+                  properties:
+                    uid:
+                      description: The UID of the idle job.
+                      type: string
+                    time:
+                      description: When an Event last reported that, or it was evicted.
+                      type: string
+                      format: date-time
+                    hasYielded:
+                      description: Whether it was evicted for that. Its new pods evict nobody.
+                      type: boolean
                 evictedFor:
                   description: The last jobs that this one was evicted for.
                   type: array

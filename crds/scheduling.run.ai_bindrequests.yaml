@@ -952,7 +952,7 @@ spec:
                     reason:
                       description: Why the victims have to go.
                       type: string
-                      enum: [Preempt, Reclaim, Consolidate, Overrun]
+                      enum: [Preempt, Reclaim, Consolidate, Overrun, Idle]
                     victims:
                       description: The pods that have to go first.
                       type: array
@@ -972,7 +972,7 @@ spec:
                           reason:
                             description: Why this pod has to go, if not for the reason of the promise.
                             type: string
-                            enum: [Consolidate, Overrun]
+                            enum: [Consolidate, Overrun, Idle]
                           violatesBudget:
                             description: The pod goes even if a PodDisruptionBudget forbids its eviction.
                             type: boolean

@@ -23,10 +23,13 @@ from dra_binder.prechecks import special_claims
 from dra_binder.progress import Progress
 from dra_binder.steps import read_pod
 from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
-from dra_scheduling.model.crds.bindrequests import PENDING, BindPromise, BindRequest, Victim
+from dra_scheduling.extended_resources.resource_names import is_cpu_pod
+from dra_scheduling.model.crds.bindrequests import IDLE, PENDING, BindPromise, BindRequest, Victim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.gpu_idle import pod_idle_since
 from dra_scheduling.model.pods import Pod
 
+EPOCH = "1970-01-01T00:00:00Z"
 NOBODY_EVICTED = "nobody is evicted, since the pod could not be bound afterwards"
 NEEDS_DELETE = "DRA_BUDGETS=best-effort needs a binder that may delete pods (manifests/overlays/best-effort-budgets)"
 
@@ -92,7 +95,7 @@ class EvictionAttempt:
                 pod = await self._read(victim)
             if pod is None or not _is_running(pod):
                 continue
-            if (stop := await self._void()) is not None:
+            if (stop := await self._void() or self._woken(victim, pod)) is not None:
                 return stop
             try:
                 await action(victim, pod)
@@ -115,6 +118,13 @@ class EvictionAttempt:
             return GiveUp(f"the promise expired at {self._promise.expires}")
         node = progress.request.spec.selected_node
         return Retry(f"node {node} does not exist") if self._ports.view.node(node) is None else None
+
+    def _woken(self, victim: Victim, pod: Pod) -> Stop | None:
+        """Return why a victim stays that was chosen for its idleness. The scheduler may not have seen it wake yet."""
+        if self._promise.reason_for(victim) != IDLE or is_cpu_pod(pod):
+            return None
+        is_idle = pod_idle_since(pod, seconds_between(EPOCH, self._ports.clock.now())) is not None
+        return None if is_idle else GiveUp(f"the GPUs of {victim.key} are no longer known to be idle")
 
     async def _dry_run(self, victim: Victim, pod: Pod) -> None:
         if victim.violates_budget:

@@ -6,17 +6,19 @@ from itertools import groupby
 from typing import NamedTuple
 
 from dra_cli.reports.claim_report import claim_report
-from dra_cli.reports.device_census import CORDONED, DeviceCounts, added_counts, closed_state
+from dra_cli.reports.device_census import CORDONED, DeviceCounts, DeviceHolder, added_counts, closed_state
 from dra_cli.reports.device_racks import NodeRack, natural_order, node_racks
 from dra_cli.reports.device_report import NETWORK, DevicesOfNode, device_report, node_devices
+from dra_cli.reports.job_list.overruns import idleness
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.device_filters import STATES, DeviceFilter, model_figures
 from dra_cli.ui.map_cells import CellGrid, CellPart, cell_grid, most_parts
 from dra_cli.ui.page_contract import Paged, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_marks import QueueMarks, queue_marks_of
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.state.maintenance_window import MaintenanceWindow
 
@@ -105,7 +107,16 @@ def map_values(
     everyone = () if field == "queue" else device_report(snapshot).nodes.values()
     namespaces = sorted({user.namespace for node in everyone for user in node.users})
     marks = snapshot.kept(queue_marks_of, Queue) if field == "queue" else QueueMarks(namespaces)
-    return {"colours": {"by": field, "mark": marks, "names": names, "passes": passes}}
+    idle = partial(_idle_since, snapshot) if snapshot.cluster.idle_jobs.pods else None
+    return {"colours": {"by": field, "mark": marks, "names": names, "passes": passes, "idle_since": idle}}
+
+
+def _idle_since(snapshot: Snapshot, holder: DeviceHolder) -> str:
+    """Return since when the jobs of all the holder's pods are idle; empty if one is not."""
+    cluster = snapshot.cluster
+    pods = (cluster.pod(ObjectKey(holder.namespace, name)) for name in holder.pods)
+    found = [idleness(cluster, (pod,)) if pod else None for pod in pods]
+    return time_of(max(one.since for one in found if one)) if found and all(found) else ""
 
 
 def why_closed(snapshot: Snapshot, name: str) -> str:

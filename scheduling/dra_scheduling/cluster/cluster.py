@@ -35,6 +35,7 @@ from dra_scheduling.cluster.driver_admission import DriverAdmission
 from dra_scheduling.cluster.faulty_pods import FaultyPods
 from dra_scheduling.cluster.foreign_pods import ForeignPods
 from dra_scheduling.cluster.gpu_fractions import GpuSharing
+from dra_scheduling.cluster.idle_jobs import IdleJobs
 from dra_scheduling.cluster.karpenter_initialization import ServedNodes
 from dra_scheduling.cluster.run_limits import RunLimits
 from dra_scheduling.cluster.statement import Statement, StatementParts
@@ -189,6 +190,7 @@ class Cluster:
         self.maintenance = PlannedMaintenance(self.jobs, self.clock)
         self.jobs.run_time_rules = lambda: self.queues.run_times
         self.run_limits = RunLimits(self.jobs, self.placements)
+        self.idle_jobs = IdleJobs(self.jobs, self.placements, self.queues)
         self.faults = FaultyPods(self.pools, self.ledger, self.claims, self.placements, self.jobs)
         self._images = NodeImages(self.changes)
         self.inventory = Inventory(features, node_class_groups, delegates=delegates)
@@ -575,7 +577,7 @@ class Cluster:
         if known is None or value is None or known.spec.revision <= value.spec.revision:
             exchange(self.eviction_records, key, value)
         change = self.failed_starts.set_record(key, self.eviction_records.get(key))
-        is_lifted = value is None and known and (known.spec.pauses or known.spec.overrun)
+        is_lifted = value is None and known and (known.spec.pauses or known.spec.overrun or known.spec.idle)
         return change | ClusterEvent.VICTIMS if is_lifted else change
 
     def _set_device_usage(self, key: ObjectKey, value: DeviceUsage | None) -> ClusterEvent:
@@ -609,6 +611,7 @@ class Cluster:
         if change is None:
             change = self.jobs.apply_pod(pod) | self.placements.apply_pod(pod) | self.inventory.apply_pod(pod)
             self.run_limits.pod_changed(pod.key, pod)
+            self.idle_jobs.pod_changed(pod.key, pod)
             if pod.is_rejected and pod.spec.scheduler_name in self.scheduler_names:
                 self.rejections.add(pod)
         self.faults.pod_changed(pod.key, pod)
@@ -617,6 +620,7 @@ class Cluster:
     def _remove_pod(self, key: ObjectKey) -> ClusterEvent:
         self.faults.pod_changed(key, None)
         self.run_limits.pod_changed(key, None)
+        self.idle_jobs.pod_changed(key, None)
         self.jobs.remove_pod(key)
         return self.placements.remove_pod(key) | self.inventory.remove_pod(key)
 

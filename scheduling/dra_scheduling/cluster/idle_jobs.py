@@ -4,7 +4,7 @@ As for `maxRunTime`, a *run* is a gang, or a driver with its workers; any other 
 conditions say what is idle. Nothing is inferred for a pod without one, so a share is idle only if its card is.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from enum import IntEnum
 from math import inf
 from typing import NamedTuple
@@ -49,6 +49,8 @@ class IdleJobs:
         """The runs that are idle for longer than they may be."""
         self.renewed_at = 0.0
         """When a proof was last renewed, which needs no `update`."""
+        self.watchers: list[Callable[[Pod], object]] = []
+        """Each is called with the running pods of a run that is over its limit no more."""
         self._limits: Mapping[str, tuple[float, str]] = {}
         self._run_of: dict[ObjectKey, JobKey] = {}
         self._pods_of: dict[JobKey, set[ObjectKey]] = {}
@@ -103,8 +105,8 @@ class IdleJobs:
             return 0.0
         return self._due.peek()[0] if self._due else None
 
-    def update(self, now: float) -> list[tuple[Pod, Idleness | None, Idleness | None]]:
-        """Follow the time and all changes. Return a pod of each run that has changed, with what it was and is."""
+    def update(self, now: float) -> list[tuple[Pod, Idleness | None, Idleness]]:
+        """Follow the time and all changes. Return a pod of each idle run that has changed, with what it was and is."""
         if self.pods and (limits := self._queues.idle_times) is not self._limits:
             self._touched.update(() if limits == self._limits else self.pods)
             self._limits = limits
@@ -118,7 +120,7 @@ class IdleJobs:
             runs.update(filter(None, (before, run)))
         return [change for run in sorted(runs) if (change := self._follow(run, now))]
 
-    def _follow(self, run: JobKey, now: float) -> tuple[Pod, Idleness | None, Idleness | None] | None:
+    def _follow(self, run: JobKey, now: float) -> tuple[Pod, Idleness | None, Idleness] | None:
         keys, pods = self._pods_of.get(run), self._placements.pods
         found, due = self._read(pods[min(keys)], now) if keys else (None, inf)
         self._due.discard(run)
@@ -126,13 +128,16 @@ class IdleJobs:
             self._due.push(run, due)
         if (before := exchange(self._idle, run, found)) == found:
             return None
-        (self.over.add if found and found.stage is IdleStage.OVER else self.over.discard)(run)
+        was_over, is_over = run in self.over, found is not None and found.stage is IdleStage.OVER
+        (self.over.add if is_over else self.over.discard)(run)
         lone = pods.get(ObjectKey(run.namespace, run.name)) if run.kind == LONE_POD else None
         members = [lone] if lone else list(self._jobs.members(Job(key=run)))
-        if (before is None) != (found is None) or IdleStage.OVER in {one.stage for one in (before, found) if one}:
+        if (before is None) != (found is None) or was_over != is_over:
             self._jobs.retime(pod.key for pod in members)
-        pod = pods[min(keys)] if keys else next(iter(members), None)
-        return (pod, before, found) if pod else None
+        for one in filter(self._holds_devices, members) if was_over and not is_over else ():
+            for watcher in self.watchers:
+                watcher(one)
+        return (pods[min(keys)], before, found) if keys and found else None
 
     def _read(self, pod: Pod, now: float) -> tuple[Idleness | None, float]:
         """Return the idleness of the pod's run, and when time alone changes that."""

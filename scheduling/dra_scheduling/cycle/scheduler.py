@@ -47,7 +47,7 @@ STEPS = (
     steps.review_replacements,  # which places of lost members of gangs stay held
     steps.take_over_holds,  # once, by a replica that has begun to lead
     steps.learn_mix,  # decides nothing: the pods that packing keeps devices usable for
-    steps.check_run_times,  # evicts nobody: jobs that outrun their queue's maximum become possible victims
+    steps.check_run_times,  # evicts nobody: jobs over a maxRunTime or maxIdleTime become possible victims
     steps.evict_for_faults,  # pods on faulty devices; this ends no call
     steps.hold_for_replacements,  # places for the replacements of those that are members of gangs
     steps.choose_lone_leader,  # beside an autoscaler, a leader that starts without room for its gang
@@ -136,6 +136,8 @@ class Scheduler(OldScheduler):
             return
         if now != self._advanced_to:
             self._advance(now)
+        if self.cluster.idle_jobs.pods and self._renews_proof(event, now):
+            return
         if changes_cluster(event):
             # Earlier refusals hold no longer.
             self._loop.attempts.refused.clear()
@@ -231,6 +233,11 @@ class Scheduler(OldScheduler):
         for part in self._hooks.advancing if loop.plan is None else ():
             if change := part.advance(now):
                 loop.wake(change, now)
+
+    def _renews_proof(self, event: Event, now: float) -> bool:
+        """Take in a later proof of a pod's idleness. These come all the time, and concern no part and no cache."""
+        pod = event.value if isinstance(event, ObjectChanged) else None
+        return isinstance(pod, Pod) and self.cluster.idle_jobs.renew(pod, now)
 
     def _take_in(self, event: Event, now: float) -> None:
         if isinstance(event, (ObjectChanged, ObjectRemoved)):

@@ -103,6 +103,8 @@ class Wiring:
         cluster.blocked.restore(known.blocked_since)
         cluster.idle_waits.state.update(known.idle_waits)
         cluster.run_limits.update(known.overruns.checked_at)
+        cluster.idle_jobs.renewed_at = known.overruns.renewed_at
+        cluster.idle_jobs.update(known.overruns.checked_at)
 
         self.vanished = VanishedSlices(cluster, settings.republish_seconds, known.vanished_pools)
         self.pods = pods = PendingPods(cluster, self._forget_pod, known.pending)

@@ -45,11 +45,15 @@ class ServiceOutages:
         lost = self._replicas(pods)
         return self._stopped(lost.values(), lost)
 
+    def caused_by_victims(self, pods: Iterable[Pod]) -> list[ServiceKey]:
+        """Return the same for pods that make room for a job. To stop an idle notebook for that is no outage."""
+        return self.caused_by(filter(self._is_in_use, pods) if self._services else ())
+
     def beyond(self, most: int, parts: Mapping[Part, Sequence[Pod]]) -> dict[Part, str]:
         """Return the parts whose eviction, in this order, would cause more than `most` outages, each with why."""
         found, gone, stopped = dict[Part, str](), dict[ObjectKey, Replica](), set[ServiceKey]()
         for part, pods in parts.items():
-            lost = self._replicas(pod for pod in pods if pod.key not in gone)
+            lost = self._replicas(pod for pod in pods if pod.key not in gone and self._is_in_use(pod))
             more = self._stopped(lost.values(), lost, gone)
             if len(stopped.union(more)) > most:
                 found[part] = _last_of(more[0])
@@ -97,6 +101,10 @@ class ServiceOutages:
             if is_recent or (self._is_leaving(pod.key) and not meta.is_deleting):
                 return True
         return False
+
+    def _is_in_use(self, pod: Pod) -> bool:
+        idle = self._cluster.idle_jobs
+        return not (idle.pods and idle.of(pod, self._cluster.jobs.job_of(pod)))
 
     def _objections(
         self, lost: Mapping[ObjectKey, Replica], gone: Mapping[ObjectKey, Replica], share: float

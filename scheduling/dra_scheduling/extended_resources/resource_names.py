@@ -3,6 +3,7 @@
 from functools import lru_cache
 
 from dra_scheduling.basics.label_syntax import DNS_SUBDOMAIN, NAME_PART
+from dra_scheduling.model.pods import Pod
 
 IMPLICIT_PREFIX = "deviceclass.resource.kubernetes.io/"
 NATIVE_DOMAIN = "kubernetes.io/"
@@ -34,3 +35,14 @@ def is_explicit_name(name: str) -> bool:
     if not slash or NATIVE_DOMAIN in name or name.startswith(QUOTA_PREFIX):
         return False
     return len(domain) <= MAX_DOMAIN and bool(DNS_SUBDOMAIN.fullmatch(domain)) and bool(NAME_PART.fullmatch(rest))
+
+
+def is_cpu_pod(pod: Pod) -> bool:
+    """Whether the pod has neither claims nor extended resources, be they charged to a queue or not."""
+    if pod.spec.resource_claims:
+        return False
+    for one in (*pod.spec.containers, *pod.spec.init_containers):
+        for name, amount in (one.resources.limits | one.resources.requests).items():
+            if amount.nano and is_extended_name(name):
+                return False
+    return True

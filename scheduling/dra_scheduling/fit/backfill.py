@@ -278,7 +278,8 @@ class ReservedNodes(ClockReader, OldReservedNodes):
 
     def _opened_to(self, pod: Pod) -> list[Hold]:
         """Return the holds that await an overrun which the pod may evict, and whose job is not owed their room."""
-        if self._is_waived or self.is_overrun is None or not self.sources.tree.run_times:
+        tree = self.sources.tree
+        if self._is_waived or self.is_overrun is None or not (tree.run_times or tree.idle_times):
             return []
         if self._overruns[0] != self.now:
             holds = (*self._book.of_kind(RESERVATION), *self.quotas.values())

@@ -4,7 +4,7 @@ import re
 from enum import StrEnum
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN, PREEMPT, RECLAIM
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUN, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.events import KubernetesEvent
@@ -27,7 +27,8 @@ class EvictionCause(StrEnum):
     RECLAIM = RECLAIM
     CONSOLIDATE = CONSOLIDATE
     OVERRUN = OVERRUN
-    """These four make room for a pending job, or for the spare of a gang that has lost a member."""
+    IDLE = IDLE
+    """These five make room for a pending job, or for the spare of a gang that has lost a member."""
     STALE = "Stale"
     """The gang has been below its minimum for too long, or is left over from an eviction that was not completed."""
     NEVER_READY = "NeverReady"
@@ -48,6 +49,7 @@ MEANINGS = {
     CONSOLIDATE: "It fits elsewhere, and was moved to make room.",
     EvictionCause.QUEUE_DRAINED.value: "Its queue had the stopPolicy HoldAndDrain.",
     OVERRUN: "It had outrun its queue's maxRunTime or its own estimate, and another job needed the room.",
+    IDLE: "Its GPUs had been idle for longer than its queue's maxIdleTime, and another job needed the room.",
     BY_EVICTION_API: "The Eviction API was called, as for draining a node.",
 }
 

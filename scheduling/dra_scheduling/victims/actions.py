@@ -28,6 +28,7 @@ from dra_scheduling.victims.reclaim_delay import reclaim_delay
 from dra_scheduling.victims.rights import (
     AwaitLeaving,
     EvictPlaceholders,
+    IdleForNode,
     PlaceholdersForNode,
     Preempt,
     Rights,
@@ -163,14 +164,18 @@ def find_placeholders(
     turn: SearchAttempt = FIRST_ATTEMPT,
     is_late: IsLate = never,
 ) -> SearchResult:
-    """Return the placeholders that spare the job a new node, if there are any."""
+    """Return the placeholders, or else the idle jobs, that spare the job a new node, if there are any."""
     occupants.refresh(now)
-    if ineligible(preemptor, now) is not None or not PlaceholdersForNode.may_apply(occupants, preemptor.job):
+    kinds: list[type[Rights]] = [PlaceholdersForNode] if PlaceholdersForNode.may_apply(occupants, preemptor.job) else []
+    if occupants.cluster.idle_jobs.over and not (preemptor.is_system or preemptor.job.manager):
+        kinds.append(IdleForNode)
+    if not kinds or ineligible(preemptor, now) is not None:
         return SearchResult()
     budget = SearchBudget(steps=settings.steps // SMALLEST_PART + MEMBER_STEPS * preemptor.count, is_late=is_late)
     searches = _Searches(occupants, preemptor, settings, now, budget, turn)
-    found = searches.under(PlaceholdersForNode(occupants, preemptor))
-    return SearchResult(victims=found if isinstance(found, Victims) else None, steps=searches.steps)
+    results = (searches.under(kind(occupants, preemptor)) for kind in kinds)
+    found = next((one for one in results if isinstance(one, Victims)), None)
+    return SearchResult(victims=found, steps=searches.steps)
 
 
 def _part(title: str, failure: NoVictims) -> RemarkPart:

@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
-from dra_scheduling.model.crds.bindrequests import OVERRUN
+from dra_scheduling.model.crds.bindrequests import OVERRUN, OVERRUNS
 from dra_scheduling.queues.amounts import NO_AMOUNTS
 from dra_scheduling.queues.reclaim_rights import ReclaimRights
 from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Tier, Unit, occupants_of
@@ -65,7 +65,7 @@ class CombinedRights(Reclaim):
 
     def reason_for(self, unit: Unit) -> str:
         """Return the reason of the ground on which the unit goes."""
-        return ground.reason if (ground := self._ground(unit)) else self.reason
+        return ground.reason_for(unit) if (ground := self._ground(unit)) else self.reason
 
     def protection(self, unit: Unit) -> str:
         """Return why the unit may go on no ground."""
@@ -79,7 +79,7 @@ class CombinedRights(Reclaim):
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
         """Return the units that may not go with the others. Own pods that were put back justify nothing."""
         reclaimed = self._reclaimed(units)
-        overruns = [unit for unit in units if self.reason_for(unit) == OVERRUN]
+        overruns = [unit for unit in units if self.reason_for(unit) in OVERRUNS]
         refused = self._kept_from_borrower([unit for unit in units if unit not in overruns])
         refused = refused or self._beside_overruns(units, overruns, reclaimed)
         return refused or self._refused(self._with_own(units, reclaimed), reclaimed)
@@ -127,8 +127,8 @@ class CombinedRights(Reclaim):
         for ground in self.grounds:
             if (tier := ground.tiers.get(attributes, FREE)) != FREE:
                 is_own = attributes.queue == self._job.queue and not attributes.is_placeholder
-                rank = OVERRUN_RANK if ground.reason == OVERRUN else self._own_rank if is_own else PREEMPT_RANK
-                return tier._replace(queue_rank=rank)
+                rank = self._own_rank if is_own else PREEMPT_RANK
+                return tier._replace(queue_rank=OVERRUN_RANK + tier.queue_rank if ground.reason == OVERRUN else rank)
         if attributes.queue == self._job.queue and self.grounds:
             return self.grounds[-1].verdicts[attributes]
         return super()._verdict(attributes)

@@ -138,8 +138,23 @@ def overrun_of(cluster: Cluster, pod: Pod) -> Overrun | None:
     return overrun if overrun and overrun.uid == job_uid(cluster, pod) else None
 
 
+def idleness_of(cluster: Cluster, pod: Pod) -> Overrun | None:
+    """Return the recorded idleness of the pod's job."""
+    record = cluster.eviction_records.get(record_key(cluster, pod)) if cluster.eviction_records else None
+    idle = record.spec.idle if record else None
+    return idle if idle and idle.uid == job_uid(cluster, pod) else None
+
+
+def was_idle(cluster: Cluster, pod: Pod) -> bool:
+    """Whether the pod's job was evicted for its idleness, and its queue still has a `maxIdleTime`."""
+    idle = idleness_of(cluster, pod) if cluster.queues.idle_times else None
+    return bool(idle and idle.has_yielded and cluster.jobs.job_of(pod).charged_queue in cluster.queues.idle_times)
+
+
 def has_yielded(cluster: Cluster, pod: Pod) -> bool:
-    """Whether the pod's job was evicted for an overrun, and its queue still has a maximum."""
+    """Whether the pod's job was evicted for an overrun of either kind, and its queue still has that maximum."""
+    if was_idle(cluster, pod):
+        return True
     overrun = overrun_of(cluster, pod) if cluster.queues.run_times else None
     return bool(overrun and overrun.has_yielded and cluster.queues.max_run_time(cluster.jobs.job_of(pod).queue))
 
@@ -232,7 +247,8 @@ def is_forgotten(spec: EvictionRecordSpec, now: float) -> bool:
         return False
     times = (*spec.evictions, *(one.time for one in spec.evicted_for))
     last = max(map(seconds_of, (spec.spared_until, *times)))
-    return not (spec.under_way or spec.readiness or spec.overrun) and (not times or last + WINDOW_SECONDS <= now)
+    is_kept = spec.under_way or spec.readiness or spec.overrun or spec.idle
+    return not is_kept and (not times or last + WINDOW_SECONDS <= now)
 
 
 def _owner(pod: Pod) -> OwnerReference:

@@ -19,7 +19,7 @@ from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
 from dra_scheduling.jobs.members.readiness import has_been_ready
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN, PREEMPT, RECLAIM
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUNS, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.pods import Pod
@@ -210,8 +210,12 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     moved = rights.moved_among(units)
     yield from (f"{one.pod.key}: {NO_PLACE}" for one in occupants_of(moved) if one.uid not in found.moves)
     for unit in (unit for unit in units if unit not in moved):
-        if (found.reason_for(unit.occupants[0].uid) == OVERRUN) != (rights.reason_for(unit) == OVERRUN):
-            yield f"{unit.occupants[0].pod.key}: its maxRunTime has changed"
+        claimed, actual = found.reason_for(unit.occupants[0].uid), rights.reason_for(unit)
+        if claimed != actual and (claimed in OVERRUNS or actual in OVERRUNS):
+            limit = "maxIdleTime" if IDLE in {claimed, actual} else "maxRunTime"
+            yield f"{unit.occupants[0].pod.key}: its {limit} has changed"
+    idle = (one.pod for one in running if one.uid in found.idle and one.hold is None)
+    yield from (f"{pod.key} is not idle for its maxIdleTime" for pod in cluster.idle_jobs.not_over(idle, now))
     for job, pods in _by_job(running):
         yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
     may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and not rights.keeps_budgets
@@ -337,7 +341,7 @@ def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
     preemptor = replace(eviction.preemptor, minimum=[one.pod for one in found.assignments])
     if reason == CONSOLIDATE:
         return Consolidate(occupants, preemptor)
-    if reason == OVERRUN and not found.moves:
+    if reason in OVERRUNS and not found.moves:
         return EvictOverruns(occupants, preemptor)
     if reason == PREEMPT and not (found.moves or found.overruns):
         return preemption_rights(occupants, preemptor)
@@ -345,8 +349,8 @@ def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
     if reason == RECLAIM and not (found.moves or found.overruns or has_own):
         return Reclaim(occupants, preemptor)
     # A ground counts only if the eviction names it, since the victims' jobs are told why they go.
-    grounds = overrun_grounds(occupants, preemptor) if reason == OVERRUN or found.overruns else []
-    grounds += [Preempt(occupants, preemptor)] if reason != OVERRUN else []
+    grounds = overrun_grounds(occupants, preemptor) if reason in OVERRUNS or found.overruns else []
+    grounds += [Preempt(occupants, preemptor)] if reason not in OVERRUNS else []
     own = [one for one in victims if one.job.queue == preemptor.job.queue and one.uid not in found.moves]
     rights = CombinedRights(occupants, preemptor, own, grounds)
     return ReclaimAndMove(occupants, preemptor, rights).moving(found.moves) if found.moves else rights

@@ -14,6 +14,8 @@ from dra_scheduling.model.pods import Pod
 class Harm(IntEnum):
     """The least first. Several pods together can cause an outage that none does alone, which `ServiceOutages` finds."""
 
+    IDLE = -1
+    """Its job's GPUs do no work."""
     RESTART = 0
     UNREADY_REPLICA = 1
     FEWER_REPLICAS = 2

@@ -78,6 +78,13 @@ class VictimAttributes(NamedTuple):
     is_placeholder: bool = False
     is_late_backfill: bool = False
     """Whether it has backfilled and outlived its estimate. It is an overrun only to the job whose room it took."""
+    is_over_idle_time: bool = False
+    """Whether its job has been idle for longer than its queue's `maxIdleTime`."""
+
+    @property
+    def is_over_a_limit(self) -> bool:
+        """Whether it is over its queue's `maxRunTime` or `maxIdleTime`."""
+        return self.is_overrun or self.is_over_idle_time
 
     @property
     def may_move(self) -> bool:
@@ -102,7 +109,10 @@ class Occupant:
         is_running = state is OccupantState.RUNNING and hold is None
         key, protected = pod.key, cluster.charges.protection
         is_overrun, protection = cluster.run_limits.is_over(pod, job), protected.reason(pod, job)
-        late = cluster.reservations.overruns
+        late, is_idle = (
+            cluster.reservations.overruns,
+            state is OccupantState.RUNNING and cluster.idle_jobs.is_over(pod, job),
+        )
         self.attributes = VictimAttributes(
             state,
             job.queue,
@@ -115,12 +125,13 @@ class Occupant:
             is_cpu_pod(pod),
             job.names_priority,
             is_in_quota=key in protected.in_quota,
-            harm=harm_of(cluster.jobs, pod, job) if is_running else Harm.RESTART,
+            harm=_harm(cluster, pod, job) if is_running else Harm.RESTART,
             is_overrun=is_overrun,
-            is_exchangeable=is_running and not is_overrun and key in protected.exchangeable,
+            is_exchangeable=is_running and not (is_overrun or is_idle) and key in protected.exchangeable,
             protection=protection,
             is_placeholder=job.is_placeholder,
             is_late_backfill=bool(late) and any(pod.metadata.uid in uids for uids in late.values()),
+            is_over_idle_time=is_idle,
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
@@ -454,12 +465,12 @@ class Occupants:
 
     def _outdate_touched(self) -> None:
         """Outdate the held places of changed groups, and the replicas that have become the last, or are so no more."""
-        cluster, jobs = self.cluster, self.cluster.jobs
+        cluster = self.cluster
         while self._touched_groups:
             self._stale.update(one.node for one in cluster.holds.held_for(self._touched_groups.pop()))
         for one in self.of(filter(None, map(cluster.pod, self._harm_changes.take()))):
             known = one.attributes
-            if known.state is OccupantState.RUNNING and known.harm is not harm_of(jobs, one.pod, one.job):
+            if known.state is OccupantState.RUNNING and known.harm is not _harm(cluster, one.pod, one.job):
                 self._jobs_changed((one.pod,))
 
     def _drop(self, node: str) -> dict[str, Occupant]:
@@ -536,6 +547,10 @@ def _used(tables: dict[Hashable, Table], key: Hashable, new: Callable[[], Table]
     if len(tables) > KEPT_TABLES:
         del tables[next(iter(tables))]
     return table
+
+
+def _harm(cluster: Cluster, pod: Pod, job: Job) -> Harm:
+    return Harm.IDLE if cluster.idle_jobs.of(pod, job) else harm_of(cluster.jobs, pod, job)
 
 
 def _as_pod(hold: Hold, pod: Pod) -> Pod:

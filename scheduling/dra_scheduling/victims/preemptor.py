@@ -23,7 +23,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 from dra_scheduling.state.assignments import Outcome, OutOfBudget, Refused, Unschedulable
 from dra_scheduling.state.kubelet_rejections import SUSPECT
-from dra_scheduling.victims.eviction_backoff import has_yielded
+from dra_scheduling.victims.eviction_backoff import has_yielded, was_idle
 from dra_scheduling.victims.search.bounds import PodDemand
 
 NEVER = "Never"
@@ -59,6 +59,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether only a rollout lets them exceed the quota."""
     has_yielded: bool = False
     """Whether it was evicted for an overrun. If it evicted in turn, such jobs would restart each other for ever."""
+    was_idle: bool = False
+    """Whether that overrun was of the `maxIdleTime`."""
     has_overruns: bool = False
     """Whether pods have backfilled in its reservation, and outlived their estimates."""
     gone_by: float = inf
@@ -116,7 +118,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         if self.is_surge:
             return "not tried, because a rollout borrows only idle room above the quota"
         if self.has_yielded:
-            return "not tried, because it was evicted for outrunning its queue's maxRunTime"
+            cause = "its idle GPUs" if self.was_idle else "outrunning its queue's maxRunTime"
+            return f"not tried, because it was evicted for {cause}"
         if self.is_suspect:
             return f"not tried, because {SUSPECT}"
         overrides = job.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP} and job.preemption_policy
@@ -192,6 +195,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         minimum=minimum,
         is_suspect=any(map(cluster.rejections.is_suspect, pods)),
         has_yielded=has_yielded(cluster, pods[0]),
+        was_idle=was_idle(cluster, pods[0]),
         has_overruns=job.key in cluster.reservations.overruns,
     )
     return with_present_quota(cluster, preemptor)

@@ -13,7 +13,7 @@ from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.disruption.service_outages import START_SECONDS, ServiceOutages
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, BindPromise, Victim
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, BindPromise, Victim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.victims.group_claims import freed_group_claims
@@ -108,6 +108,7 @@ def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
         or any(seconds_of(one.expires) <= now for one in terms)
         or bool(staying and not (terms[0].reason == CONSOLIDATE and _awaits_turn(cluster, staying)))
         or moves_last_replica(cluster, promises)
+        or has_woken_victim(cluster, promises, now)
         or not all(cluster.blocked.keeps_promise(one.assignment.pod) for one in promises)
     )
 
@@ -133,6 +134,15 @@ def moves_last_replica(cluster: Cluster, promises: Sequence[Promise]) -> bool:
     moved = (victim.uid for one in terms for victim in one.victims if one.reason_for(victim) == CONSOLIDATE)
     pods = list(filter(None, map(cluster.placements.pod_with, moved)))
     return bool(pods and ServiceOutages(cluster, undecided=pods).caused_by(pods))
+
+
+def has_woken_victim(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
+    """Whether a pod that has yet to be evicted for its idleness is no longer known to be over its `maxIdleTime`."""
+    at, terms = cluster.placements, [one.assignment.promise for one in promises if one.assignment.promise]
+    idle = [victim.uid for one in terms for victim in one.victims if one.reason_for(victim) == IDLE]
+    pods = [pod for uid in idle if at.takes_room(uid) and not at.is_terminating(uid) and (pod := at.pod_with(uid))]
+    # The rest of a job whose eviction has begun does no work, whatever is measured.
+    return bool(pods) and not is_half_evicted(cluster, promises) and bool(cluster.idle_jobs.not_over(pods, now))
 
 
 def has_lost_node(cluster: Cluster, promise: Promise) -> bool:

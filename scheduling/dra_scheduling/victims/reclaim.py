@@ -186,7 +186,7 @@ class Reclaim(Rights):
         lost = sorted((one.attributes.priority, one.job.queue) for one in occupants_of(self._reclaimed(instead_of)))
         highest = {queue: priority for priority, queue in lost if queue in short}
         above = (one for one in self.victim_attributes if one.priority > highest.get(one.queue, one.priority))
-        keeping = self.without({one: f"{RANKED_ABOVE} priority" for one in above if not one.is_overrun})
+        keeping = self.without({one: f"{RANKED_ABOVE} priority" for one in above if not one.is_over_a_limit})
         keeping._keeps_quotas, keeping._protections = True, {}  # noqa: SLF001 - its own copy
         return keeping
 

@@ -11,9 +11,10 @@ from dra_scheduling.charges.protection import Protection
 from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.jobs.job import GUESTS, Job
 from dra_scheduling.jobs.priority_classes import has_default_class
-from dra_scheduling.model.crds.bindrequests import OVERRUN, PREEMPT, RECLAIM
+from dra_scheduling.model.crds.bindrequests import IDLE, OVERRUN, OVERRUNS, PREEMPT, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.victims.eviction_backoff import record_key
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
 from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.occupants import Occupants, OccupantState, VictimAttributes
@@ -29,6 +30,8 @@ GUEST = "guests, which are outside the queues"
 LAST_REPLICA = "the last ready replica of their service"
 NO_PLACEHOLDER = "of priority 0 or higher"
 RANKED_ABOVE = "ranked above the victims by"
+IDLE_RANK = -1
+"""Idle jobs go before overruns that work."""
 _EXEMPTIONS = {Protection.QUOTA: IN_QUOTA, Protection.CLASS: NOT_PREEMPTIBLE, Protection.INFRASTRUCTURE: INFRASTRUCTURE}
 
 
@@ -98,9 +101,14 @@ class Rights:
     def reason_of(self, lost: Sequence[Unit]) -> tuple[str, frozenset[str]]:
         """Return the reason of an eviction of units that do not move, and the UIDs of overruns beside other victims."""
         reasons = {unit: self.reason_for(unit) for unit in lost if unit.tier != FREE}
-        found = next((one for one in (RECLAIM, PREEMPT, OVERRUN) if one in reasons.values()), self.reason)
-        overruns = (unit for unit, reason in reasons.items() if reason == OVERRUN != found)
+        found = next((one for one in (RECLAIM, PREEMPT, *OVERRUNS) if one in reasons.values()), self.reason)
+        overruns = (unit for unit, reason in reasons.items() if reason in OVERRUNS and reason != found)
         return found, frozenset(one.uid for unit in overruns for one in unit.occupants)
+
+    def idle_among(self, lost: Sequence[Unit]) -> frozenset[str]:
+        """Return the UIDs of the pods that go for their idleness, of units that do not move."""
+        paid = (unit for unit in lost if unit.tier != FREE) if self._cluster.idle_jobs.over else ()
+        return frozenset(one.uid for unit in paid if self.reason_for(unit) == IDLE for one in unit.occupants)
 
     def must_move(self, unit: Unit) -> bool:  # noqa: ARG002 - by default all victims are alike
         """Whether the unit may go only if it has another place, whoever else goes."""
@@ -296,7 +304,7 @@ class SystemPreempt(Preempt):
 
 
 class EvictOverruns(Rights):
-    """The right to evict jobs that have outrun their queue's `maxRunTime`. Priority and quota protect them no more.
+    """The right to evict jobs over their queue's `maxRunTime` or `maxIdleTime`, whatever their priority and quota.
 
     To a reserving job, so are unprotected pods that have backfilled in its room and outlived their own estimates.
     """
@@ -310,38 +318,65 @@ class EvictOverruns(Rights):
 
     @staticmethod
     def may_apply(occupants: Occupants) -> bool:
-        """Whether any job has outrun its maximum."""
-        return bool(occupants.cluster.run_limits.pods) and any(one.is_overrun for one in occupants.attribute_counts)
+        """Whether any job is over a maximum."""
+        has_any = occupants.cluster.run_limits.pods or occupants.cluster.idle_jobs.over
+        return bool(has_any) and any(one.is_over_a_limit for one in occupants.attribute_counts)
 
     @property
     def keeps_budgets(self) -> bool:
         """Always: the waiting job need not be urgent."""
         return True
 
+    def reason_for(self, unit: Unit) -> str:
+        """Return whether the unit goes for its idleness, or for its run time."""
+        return IDLE if self._is_idle(unit) and not self._is_own(unit) else OVERRUN
+
     def protection(self, unit: Unit) -> str:
         """Spare the job that the waiting pod works for. Of a submitter's job only the namespace is known."""
-        if not all(one.attributes.is_overrun or one.is_leaving or one.uid in self._backfills for one in unit.occupants):
+        is_late = (one.attributes.is_overrun or one.is_leaving or one.uid in self._backfills for one in unit.occupants)
+        if self.reason_for(unit) != IDLE and not all(is_late):
+            if any(one.attributes.is_over_idle_time for one in unit.occupants):
+                return "idle, but of the same job" if self._is_idle(unit) else "idle only in part"
             return "over their estimates, but entitled to the room"
         jobs, pod = self._cluster.jobs, self._preemptor.pods[0]
         may_be_served = jobs.serves_running_job(pod) and unit.job.key.namespace == pod.metadata.namespace
         drivers = jobs.drivers.possible_drivers(pod)
         return "the pod may work for them" if may_be_served or any(one.key in drivers for one in unit.pods) else ""
 
+    def _is_idle(self, unit: Unit) -> bool:
+        staying = [one for one in unit.occupants if not one.is_leaving] if self._cluster.idle_jobs.over else ()
+        return bool(staying) and all(one.attributes.is_over_idle_time for one in staying)
+
+    def _is_own(self, unit: Unit) -> bool:
+        """Whether the unit's new pods would be of the waiting job, which then gains nothing."""
+        cluster = self._cluster
+        return record_key(cluster, unit.occupants[0].pod) == record_key(cluster, self._preemptor.pods[0])
+
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         if self._job.manager:
             return "not evicted for a job without a queue"
+        if attributes.is_over_idle_time:
+            return IDLE_RANK
         if attributes.is_overrun or (attributes.is_late_backfill and self._backfills):
             return 0
-        return (
-            "not over a maxRunTime, nor over an estimate by which they backfilled"
-            if self._backfills
-            else "not over a maxRunTime"
-        )
+        why = "not over a maxRunTime or maxIdleTime" if self._cluster.idle_jobs.over else "not over a maxRunTime"
+        return f"{why}, nor over an estimate by which they backfilled" if self._backfills else why
 
     def _exemption(self, attributes: VictimAttributes) -> str:
-        if attributes.is_late_backfill and not attributes.is_overrun:
+        if attributes.is_late_backfill and not attributes.is_over_a_limit:
             return _EXEMPTIONS.get(attributes.protection, NOT_PREEMPTIBLE) if attributes.protection else ""
         return INFRASTRUCTURE if attributes.is_infrastructure else ""
+
+
+class IdleForNode(EvictOverruns):
+    """The right to idle jobs alone, in place of a new node. That may come sooner than other terminating pods go."""
+
+    def protection(self, unit: Unit) -> str:
+        """Spare what would go only for its run time."""
+        return super().protection(unit) if self.reason_for(unit) == IDLE else "not idle"
+
+    def _verdict(self, attributes: VictimAttributes) -> Tier | str:
+        return super()._verdict(attributes) if attributes.is_over_idle_time else "not idle"
 
 
 class AwaitLeaving(Rights):

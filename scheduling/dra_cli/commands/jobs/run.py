@@ -3,13 +3,14 @@
 import argparse
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from itertools import tee
 
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.scheduler_absence import scheduler_absence
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.reports.explain.workload_pods import job_selection
-from dra_cli.reports.job_list.overruns import OVERRUN_TEXT, OVERRUN_TITLE, has_overrun
+from dra_cli.reports.job_list.overruns import IDLE_TITLE, OVERRUN_TEXT, OVERRUN_TITLE, has_overrun, idle_text, idleness
 from dra_cli.reports.job_list.workload_rows import (
     STATES,
     WorkloadRow,
@@ -25,6 +26,7 @@ from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import Named
 from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Table
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.group_status import PENDING
 from dra_scheduling.jobs.job import JobKey
@@ -116,7 +118,10 @@ def _item(
     job, own = row.whole, (places[one.key] for one in row.parts if one.key in places)
     title, message = (job.cause.title, job.message) if job.cause else row.troubles[0] if row.troubles else ("", "")
     pods = (pod for one in row.parts for pod in job_summaries(snapshot).pods_of(one.key))
-    is_overrun = has_overrun(snapshot.cluster, pods)
+    for_run_time, for_idleness = tee(pods)
+    is_overrun, idle = has_overrun(snapshot.cluster, for_run_time), idleness(snapshot.cluster, for_idleness)
+    if idle and not title:
+        title, message = IDLE_TITLE, f"it {idle_text(idle)}"
     if is_overrun and not title:
         title, message = OVERRUN_TITLE, f"it {OVERRUN_TEXT}"
     return {
@@ -136,6 +141,7 @@ def _item(
         "summary": title or None,
         "message": message or None,
         "overrun": is_overrun,
+        "idleSince": time_of(idle.since) if idle else None,
     }
 
 

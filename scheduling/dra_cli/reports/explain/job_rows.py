@@ -112,6 +112,7 @@ def _search(kept: ExplainCache, tried: JobPlacement, settings: EvictionSettings,
     if preemptor is None:
         return SearchResult()
     cluster.run_limits.update(now)
+    cluster.idle_jobs.update(now)
     result, pending = find_victims(kept.occupants, preemptor, settings, now), kept.cluster.pending
     if result.delay and (work := result.delay.spared_work):
         then = "It takes room that comes free until then, and otherwise evicts (DRA_RECLAIM_DELAY_SECONDS)"

@@ -42,7 +42,7 @@ from dra_cli.reports.explain.quota_waits import quota_wait_of
 from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
 from dra_cli.reports.explain.workload_pods import ignored_keys
 from dra_cli.reports.instance_type_tables import reasons_text
-from dra_cli.reports.job_list.overruns import OVERRUN_TEXT, has_overrun
+from dra_cli.reports.job_list.overruns import OVERRUN_TEXT, has_overrun, idle_text, idleness
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.allocation.claims.validation import CLASS_MISSING
@@ -193,7 +193,7 @@ def without_scheduler(summary: WaitSummary, absence: str) -> WaitSummary:
 
 
 def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
-    """Return a mistake in the pod's Job, the loss of a member or of room, an uncounted fraction, an overrun."""
+    """Return a mistake in the pod's Job, a lost member or room, an uncounted fraction, an overrun, idle GPUs."""
     gang = cluster.jobs.job_of(pod)
     job = cluster.jobs.batch_job_of(pod) if gang.is_gang else None
     mistake = job and job_at_risk(cluster.jobs, pod, job)
@@ -203,8 +203,10 @@ def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
     losing = (written := written_reason([pod])) and written_loss(written.message)
     is_over = cluster.run_limits.pods and has_overrun(cluster, (pod, *cluster.jobs.members(gang)))
     overrun = is_over and f"{cluster.jobs.name_of(gang.key)} {OVERRUN_TEXT}"
+    run = (pod, *cluster.jobs.members(gang)) if cluster.idle_jobs.pods and gang.is_one_run else (pod,)
+    idle = (spell := idleness(cluster, run)) and f"{cluster.jobs.name_of(gang.key)} {idle_text(spell)}"
     in_part = (hint := partial_job(cluster, pod)) and hint.text("runs")
-    found = mistake, in_part, loss, losing, is_uncounted and UNCOUNTED_FRACTION, overrun
+    found = mistake, in_part, loss, losing, is_uncounted and UNCOUNTED_FRACTION, overrun, idle
     return tuple(str(one) for one in found if one)
 
 

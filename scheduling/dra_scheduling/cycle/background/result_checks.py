@@ -92,6 +92,7 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
         violating=tuple(sorted(one.uid for one in found.violating)),
         moved=() if found.reason == CONSOLIDATE else tuple(sorted(found.moves)),
         overruns=tuple(sorted(found.overruns)),
+        idle=tuple(sorted(found.idle)),
         later=tuple(sorted(found.later)),
         outages=len(found.outages),
         spared=dict(found.spared),
@@ -152,7 +153,7 @@ def checked_victims(
     occupants.refresh(now)
     units = list(_units(occupants, found))
     pods = occupants_of(units)
-    outages = ServiceOutages(cluster).caused_by(one.pod for one in pods if one.uid not in found.later)
+    outages = ServiceOutages(cluster).caused_by_victims(one.pod for one in pods if one.uid not in found.later)
     if _has_changed(units, found) or (found.outages is not None and len(outages) > found.outages):
         return None
     bounds = _bounds(occupants, preemptor, found.places[0].node, units)
@@ -187,6 +188,7 @@ def checked_victims(
         spared=found.spared,
         outages=outages,
         overruns=frozenset(found.overruns),
+        idle=frozenset(found.idle),
         later=frozenset(found.later),
     )
     return SearchResult(victims=victims, steps=found.steps)

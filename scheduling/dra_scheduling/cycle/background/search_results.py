@@ -51,7 +51,9 @@ class FoundVictims(Value, frozen=True, kw_only=True):
     moved: tuple[str, ...] = ()
     """The victims of a reclaim that need another place. In a consolidation all do."""
     overruns: tuple[str, ...] = ()
-    """The victims that go for outrunning a `maxRunTime`, if others go for another reason."""
+    """The victims that go for a `maxRunTime` or `maxIdleTime`, if others go for another reason."""
+    idle: tuple[str, ...] = ()
+    """All victims that go for a `maxIdleTime`."""
     later: tuple[str, ...] = ()
     """The replicas that move in their turn."""
     outages: int | None = None

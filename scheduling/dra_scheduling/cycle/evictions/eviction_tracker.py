@@ -19,7 +19,7 @@ from dra_scheduling.jobs.job import DisruptionMode, JobKey
 from dra_scheduling.jobs.run_times import work_since
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.crds import eviction_records
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUN
 from dra_scheduling.model.crds.eviction_records import DecidedEviction, EvictionRecord, EvictionRecordSpec
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
@@ -29,6 +29,7 @@ from dra_scheduling.victims.final_check import Stranded, below_minimum, eviction
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 BRAKED, REFUSED, OUTRUN = "EvictionBrake", "EvictionFailed", "MaxRunTimeExceeded"
+GPUS_IDLE = "GPUsIdle"
 CHECK_SECONDS = 1.0
 SETTLE_SECONDS = 5.0
 """So long after the end of a promise an eviction may still show up, or a replacement make the gang whole again."""
@@ -206,6 +207,8 @@ class DecidedEvictions(LoopPart):
         cluster = self._cluster
         if reason == OVERRUN:
             self.note_overrun(pod, now)
+        elif reason == IDLE:
+            self.note_idle(pod, now, has_yielded=True)
         elif reason == CONSOLIDATE and now - work_since(cluster.jobs, pod, now) > eviction_backoff.SETBACK_SECONDS:
             key = eviction_backoff.record_key(cluster, pod)
             spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(cluster, pod))
@@ -233,6 +236,18 @@ class DecidedEvictions(LoopPart):
     def forget_overrun(self, key: ObjectKey, now: float) -> None:
         """Take the overrun out of a record."""
         self._set(key, replace(self._records[key].spec, overrun=None), now)
+
+    def note_idle(self, pod: Pod, now: float, *, has_yielded: bool) -> None:
+        """Store that the pod's job is idle, and whether it has been evicted for that."""
+        cluster, key = self._cluster, eviction_backoff.record_key(self._cluster, pod)
+        spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(cluster, pod))
+        uid = eviction_backoff.job_uid(cluster, pod)
+        idle = eviction_records.Overrun(uid=uid, time=time_of(now // 1), has_yielded=has_yielded)
+        self._set(key, replace(spec, idle=idle), now)
+
+    def forget_idle(self, key: ObjectKey, now: float) -> None:
+        """Take the idleness out of a record."""
+        self._set(key, replace(self._records[key].spec, idle=None), now)
 
     def passes(self, gang: EvictionRequest, now: float) -> bool:
         """Whether the eviction passes the last check. If it does, it counts as decided."""
@@ -336,4 +351,4 @@ class DecidedEvictions(LoopPart):
 def _is_stored(spec: EvictionRecordSpec) -> bool:
     units = () if spec.under_way is None else spec.under_way.units
     lasting = spec.evictions or spec.evicted_for or spec.readiness or spec.lone_start.failures or spec.overrun
-    return bool(lasting or spec.setback or spec.lone_start.leaders) or any(unit[1:] for unit in units)
+    return bool(lasting or spec.idle or spec.setback or spec.lone_start.leaders) or any(unit[1:] for unit in units)

@@ -163,9 +163,10 @@ class Preemption(LoopPart):
         return _as_delayed(noted, result.delay) if result.is_delayed else noted, result.steps
 
     def before_new_node(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> tuple[Sequence[Outcome], int]:
-        """Like `search`, but only for placeholders. Without any, the outcomes stay as they are."""
+        """Like `search`, but only for placeholders and idle jobs. Without any, the outcomes stay as they are."""
         cluster = self._cluster
-        if self.settings.mode is not EvictionMode.ON or cluster.placements.lowest_priority >= 0:
+        has_any = cluster.placements.lowest_priority < 0 or cluster.idle_jobs.over
+        if self.settings.mode is not EvictionMode.ON or not has_any:
             return refused, 0
         if (preemptor := preemptor_of(cluster, refused)) is None:
             return refused, 0

@@ -24,7 +24,7 @@ from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.gangs.job_placement import may_ignore_room
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.bindrequests import IDLE, BindRequest
 from dra_scheduling.model.crds.holds import MOVE, Hold
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.storage import VolumeAttachment
@@ -84,6 +84,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self._are_moves_checked = False
         cluster.jobs.services.watchers.append(self._service_changed)
         cluster.jobs.time_watchers.append(self._retry_refused)
+        cluster.idle_jobs.watchers.append(self._victim_woke)
         self.retries: dict[str, float] = {}
         """By pod UID, when a pod is tried again even if nothing happens."""
 
@@ -152,6 +153,11 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
     def _retry_refused(self, pods: Sequence[Pod]) -> None:
         for one in self.held_by(pods):
             if not self._cluster.blocked.keeps_promise(one.assignment.pod) or has_lost_node(self._cluster, one):
+                self._pods.queue.retry_at(one.assignment.pod.metadata.uid, 0.0)
+
+    def _victim_woke(self, pod: Pod) -> None:
+        for one in self._placements.plans.awaiting(pod.metadata.uid):
+            if (terms := one.assignment.promise) and IDLE in map(terms.reason_for, terms.victims):
                 self._pods.queue.retry_at(one.assignment.pod.metadata.uid, 0.0)
 
     def _service_changed(self, _: object) -> None:

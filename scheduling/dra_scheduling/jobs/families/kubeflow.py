@@ -19,7 +19,7 @@ JOB_ROLE = "training.kubeflow.org/job-role"
 MASTER, LAUNCHER, WORKER = "master", "launcher", "worker"
 Parts = Mapping[str, WorkloadPart]
 _ABSENT = WorkloadPart(replicas=0)
-NOTEBOOK = "Notebook"
+NOTEBOOK, NOTEBOOK_LABEL = "Notebook", "notebook-name"
 
 
 def _kind(kind: str, versions: tuple[str, ...] = ("v1",)) -> OwnerKind:

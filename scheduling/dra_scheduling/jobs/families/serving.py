@@ -29,6 +29,7 @@ KNATIVE_SERVICE = OwnerKind(
     is_relayed=True,
     routes_traffic=True,
 )
+JUPYTER_MARKS = dict.fromkeys(("component", "app.kubernetes.io/component"), "singleuser-server")
 
 
 class Serving(WorkloadFamily):
@@ -50,7 +51,7 @@ class Serving(WorkloadFamily):
     )
     lifetimes: ClassVar[dict[tuple[str, str], Lifetime]] = {(one.group, one.kind): Lifetime.SERVICE for one in kinds}
     works_below_minimum = True
-    service_marks = dict.fromkeys(("component", "app.kubernetes.io/component"), "singleuser-server")
+    service_marks = JUPYTER_MARKS
 
     def replica(self, given: family.ReplicaInput) -> tuple[family.Replica, int]:
         """Return a replica of Knative's Service, which has a Deployment for each revision, or else of the owner."""

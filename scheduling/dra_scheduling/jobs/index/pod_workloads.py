@@ -3,7 +3,6 @@
 from dra_scheduling.jobs.drivers import DriverIndex
 from dra_scheduling.jobs.families.built_in import keeps_its_place
 from dra_scheduling.jobs.families.family import BUILD, Lifetime, MemberPlace, Replacement
-from dra_scheduling.jobs.families.kubeflow import NOTEBOOK
 from dra_scheduling.jobs.index.job_lookup import JobLookup
 from dra_scheduling.jobs.job import (
     JobKey,
@@ -15,7 +14,7 @@ from dra_scheduling.jobs.members.membership import (
 from dra_scheduling.jobs.members.replicas import lifetime_of
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import OwnerKey
-from dra_scheduling.jobs.owners.owner_kinds import is_vital, owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import is_notebook, is_vital, owner_kind
 from dra_scheduling.jobs.pod_replacements import (
     batch_job_of,
     evictions_survived,
@@ -150,7 +149,7 @@ class PodWorkloads(JobLookup):
         lineage, job = self._owners.lineage(pod), self.job_of(pod)
         if job.is_placeholder or lineage.kind.is_node_agent or is_system_pod(pod):
             return True
-        if lineage.top is not None and lineage.top.kind == NOTEBOOK:
+        if is_notebook(pod.metadata, lineage.top):
             return (lineage.terms.serves or OwnerTerms.of(pod.metadata).serves) == "true"
         return self.serves(pod) or (job.is_guest and self.lifetime(pod) is Lifetime.SERVICE)
 

@@ -1,20 +1,11 @@
 """Tells jobs without any devices from the launchers and drivers of jobs that have some."""
 
-from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.pods import Pod
 
-
-def is_cpu_pod(pod: Pod) -> bool:
-    """Whether the pod has neither claims nor extended resources, be they charged to a queue or not."""
-    if pod.spec.resource_claims:
-        return False
-    for one in (*pod.spec.containers, *pod.spec.init_containers):
-        for name, amount in (one.resources.limits | one.resources.requests).items():
-            if amount.nano and is_extended_name(name):
-                return False
-    return True
+__all__ = ["is_cpu_job", "is_cpu_pod", "is_foreign_launcher"]
 
 
 def is_cpu_job(jobs: JobIndex, job: Job) -> bool:

@@ -8,10 +8,10 @@ from dra_scheduling.jobs.families.built_in import BuiltIn
 from dra_scheduling.jobs.families.family import TRAIN, Lifetime, OwnerKind, WorkloadFamily
 from dra_scheduling.jobs.families.grove import Grove
 from dra_scheduling.jobs.families.jobset import JobSets
-from dra_scheduling.jobs.families.kubeflow import Kubeflow
+from dra_scheduling.jobs.families.kubeflow import NOTEBOOK, NOTEBOOK_LABEL, Kubeflow
 from dra_scheduling.jobs.families.leader_worker_set import LeaderWorkerSets
 from dra_scheduling.jobs.families.ray import Ray
-from dra_scheduling.jobs.families.serving import Serving
+from dra_scheduling.jobs.families.serving import JUPYTER_MARKS, Serving
 from dra_scheduling.jobs.families.spark import Spark
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.expiry import expiring
@@ -101,6 +101,12 @@ def lifetime_by_kind(meta: ObjectMeta, top: OwnerReference | None) -> Lifetime |
     if any(meta.labels.get(label) == value for label, value in _SERVICE_MARKS):
         return Lifetime.SERVICE
     return Lifetime.JOB if application_of(meta) else None
+
+
+def is_notebook(meta: ObjectMeta, top: OwnerReference | None) -> bool:
+    """Whether a pod is a notebook of Kubeflow or a server of JupyterHub."""
+    is_kubeflows = NOTEBOOK_LABEL in meta.labels or (top is not None and top.kind == NOTEBOOK)
+    return is_kubeflows or any(meta.labels.get(label) == value for label, value in JUPYTER_MARKS.items())
 
 
 def is_never_stale(owner: OwnerReference, serves: str) -> bool:

@@ -25,6 +25,9 @@ PREEMPT = "Preempt"
 RECLAIM = "Reclaim"
 CONSOLIDATE = "Consolidate"
 OVERRUN = "Overrun"
+IDLE = "Idle"
+OVERRUNS = (OVERRUN, IDLE)
+"""The reasons for which a job goes whatever its priority and quota."""
 
 EVICTION_REFUSED = "the API server refused the eviction of"
 """The binder names such a victim in `status.reason`, because KAI's CRD would prune a field of its own."""
@@ -72,7 +75,7 @@ class Victim(Value, frozen=True):
     uid: str
     violates_budget: bool = False
     reason: str = ""
-    """Why it goes, if not for the reason of the promise: `CONSOLIDATE` or `OVERRUN` beside other victims."""
+    """Why it goes, if not for the reason of the promise: `CONSOLIDATE` or one of `OVERRUNS` beside others."""
 
     @property
     def key(self) -> ObjectKey:

@@ -96,6 +96,8 @@ class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     lone_start: LoneStart = LoneStart()
     overrun: Overrun | None = None
     setback: Setback | None = None
+    idle: Overrun | None = None
+    """The same as `overrun`, for the `maxIdleTime`."""
 
 
 class EvictedPod(Value, frozen=True, kw_only=True):

@@ -4,11 +4,11 @@
 stopped, so it is void without a recent proof.
 """
 
+from datetime import UTC, datetime
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.pods import GPU_IDLE, Pod, PodCondition
 
 PROOF_SECONDS = 900.0
@@ -46,8 +46,8 @@ def idle_spell(pod: Pod) -> IdleSpell | None:
     said = idle_condition(pod)
     if said is None or said.status != "True" or not pod.spec.node_name or pod.is_finished:
         return None
-    spell = IdleSpell(seconds_of(said.last_transition_time), seconds_of(said.last_probe_time or ""))
-    return spell if 0 < seconds_of(pod.status.start_time) <= spell.since <= spell.proved else None
+    spell = IdleSpell(_seconds(said.last_transition_time), _seconds(said.last_probe_time or ""))
+    return spell if 0 < _seconds(pod.status.start_time) <= spell.since <= spell.proved else None
 
 
 def pod_idle_since(pod: Pod, now: float) -> float | None:
@@ -60,7 +60,7 @@ def with_idle_spell(pod: Pod, spell: IdleSpell | None) -> Pod:
     """Return the pod with this spell in whole seconds, or with None without the condition."""
     conditions = tuple(one for one in pod.status.conditions if one.type != GPU_IDLE)
     if spell is not None:
-        since, proved = time_of(spell.since // 1), time_of(spell.proved // 1)
+        since, proved = (f"{datetime.fromtimestamp(one // 1, UTC):%Y-%m-%dT%H:%M:%SZ}" for one in spell)
         conditions += (PodCondition(GPU_IDLE, "True", last_transition_time=since, last_probe_time=proved),)
     return replace(pod, status=replace(pod.status, conditions=conditions))
 
@@ -72,3 +72,12 @@ def differs_only_in_proof(before: Pod, pod: Pod) -> bool:
         return False
     before = replace(before, metadata=replace(before.metadata, resource_version=pod.metadata.resource_version))
     return with_idle_spell(before, None) == with_idle_spell(pod, None)
+
+
+def _seconds(time: str) -> float:
+    """Return the seconds of RFC 3339 text, else 0. The binder reads this module too, and sees no `basics`."""
+    try:
+        parsed = datetime.fromisoformat(time)
+    except ValueError:
+        return 0.0
+    return parsed.timestamp() if parsed.tzinfo else 0.0

@@ -10,7 +10,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.gangs.gang_search import PLACEMENT_STEPS
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.bindrequests import OVERRUN, PREEMPT
+from dra_scheduling.model.crds.bindrequests import OVERRUNS, PREEMPT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions
 from dra_scheduling.victims.actions import find_victims
@@ -67,7 +67,7 @@ class LaterAttempt:
         return LaterPlace(
             nodes=tuple(sorted({one.node for one in found.assignments if one.node in self._cluster.nodes})),
             victims=tuple(sorted(one.uid for one in found.pods if not one.is_leaving)),
-            needs_quota=found.reason not in {PREEMPT, OVERRUN},
+            needs_quota=found.reason not in {PREEMPT, *OVERRUNS},
         )
 
     def _beside_new_nodes(self, job: Preemptor, gone: Sequence[Occupant]) -> Victims | None:

@@ -21,7 +21,7 @@ import msgspec
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import AT_THE_LIMIT, ClusterEvent, Refusal, fold, in_short
 from dra_scheduling.jobs.services import ServiceKey
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, OVERRUN
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUN
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_units import (
@@ -76,12 +76,16 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     outages: Sequence[ServiceKey] = ()
     """The services that lose their last ready replica."""
     overruns: frozenset[str] = frozenset()
-    """The UIDs of those that go for outrunning a `maxRunTime`, if others go for another `reason`."""
+    """The UIDs of those that go for a `maxRunTime` or `maxIdleTime`, if others go for another `reason`."""
+    idle: frozenset[str] = frozenset()
+    """The UIDs of all that go for a `maxIdleTime`."""
     later: frozenset[str] = frozenset()
     """The UIDs of the replicas that are not evicted yet. Each moves in its turn."""
 
     def reason_for(self, uid: str) -> str:
         """Return why one of the pods goes."""
+        if uid in self.idle:
+            return IDLE
         return CONSOLIDATE if uid in self.moves else OVERRUN if uid in self.overruns else self.reason
 
     @property
@@ -496,17 +500,18 @@ class VictimSearch:
         if later and (blocked := _awaiting_later(moved, moves, later)):
             return dict.fromkeys(blocked, NO_PLACE)
         violating = frozenset(self._budgets.violations(due))
-        reason, overruns = rights.reason_of([unit for unit in solution.units if unit not in moved])
+        reason, overruns = rights.reason_of(lost := [unit for unit in solution.units if unit not in moved])
         return Victims(
             reason=reason,
             overruns=overruns,
+            idle=rights.idle_among(lost),
             pods=pods,
             units=solution.units,
             assignments=solution.assignments,
             cost=cost_of(solution.units, self._now, len(violating)),
             violating=violating,
             moves=moves,
-            outages=rights.outages.caused_by(one.pod for one in due),
+            outages=rights.outages.caused_by_victims(one.pod for one in due),
             later=later,
         )
 

@@ -156,6 +156,7 @@ class NodesWithVictims:
         victims = self.victims = Victims(
             reason=reason,
             overruns=overruns,
+            idle=rights.idle_among(units),
             pods=pods,
             units=units,
             assignments=tuple(Assignment(pod=one.pod, node=one.node or one.node_claim) for one in result.nominations),

@@ -1,0 +1,233 @@
+"""Jobs with idle GPUs, from the condition to the eviction."""
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.gpu_worlds import NOW
+from dra_builders.shorthand import merged
+from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cluster.idle_jobs import IdleJobs
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.metadata.gpu_idle import IdleSpell, pod_idle_since, with_idle_spell
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
+from dra_scheduling.wire import read, write
+
+HOUR = 3600
+RUNS = {"gpus": 4, "queue": "own", "runs": "a", "started": 9 * HOUR}
+WAITS = {"gpus": 4, "queue": "other"}
+HALF = RUNS | {"gpus": 2}
+JUPYTER = {"metadata": {"labels": {"component": "singleuser-server"}}}
+
+
+def owned(name, pod, kind="StatefulSet", version="apps/v1"):
+    owner = {"apiVersion": version, "kind": kind, "name": name, "uid": name, "controller": True}
+    return merged(pod, {"metadata": {"ownerReferences": [owner]}})
+
+
+def notebook(name, pod):
+    return merged(owned(name, pod), {"metadata": {"labels": {"notebook-name": name}}})
+
+
+def world_of(pods, limit="2h", **more):
+    """Only idleness gives the queue `other` a right to evict."""
+    quotas = {"own": {"quota": 8, "spec": {"maxIdleTime": limit} if limit else {}}, "other": 0}
+    said = {"nodes": {"a": {"gpus": 4}}, "quotas": quotas, "pods": pods, **more}
+    return VictimWorld(objects_of(said), SchedulerSettings(eviction=EvictionSettings(budgets=BudgetPolicy.BEST_EFFORT)))
+
+
+def idle(world, *names, since=3 * HOUR, age=0):
+    for name in names:
+        world.put(with_idle_spell(world.find(Pod, name), IdleSpell(NOW - since, world.now - age)))
+
+
+def keep_idle(world, seconds, *names, since=3 * HOUR):
+    for _ in range(seconds // 300):
+        world.run(300)
+        idle(world, *names, since=since)
+    world.run(3)
+
+
+def reasons(world, name="job"):
+    promise = world.requests[name].spec.promise
+    return {one.name: promise.reason_for(one) for one in promise.victims}
+
+
+@pytest.mark.parametrize(
+    ("since", "age", "holds"),
+    [
+        (3 * HOUR, 899, True),
+        (3 * HOUR, 900, False),
+        (9 * HOUR, 0, True),
+        (9 * HOUR + 1, 0, False),
+        (3 * HOUR, -60, False),
+        (-60, 0, False),
+    ],
+)
+def test_the_condition_needs_a_recent_proof_and_dates_between_the_start_and_now(since, age, holds):
+    world = world_of({"old": RUNS, "job": WAITS})
+    idle(world, "old", since=since, age=age)
+    assert pod_idle_since(read(write(world.find(Pod, "old"))), NOW) == (NOW - since if holds else None)
+    world.run()
+    assert world.victims == ["old"] * holds
+
+
+def test_an_idle_job_is_warned_once_at_half_time_and_goes_only_for_a_job_that_would_start():
+    world = world_of({"old": RUNS | {"priority": 1000}, "large": WAITS | {"gpus": 5}})
+    keep_idle(world, HOUR - 300, "old", since=0)
+    assert world.notices == []
+    keep_idle(world, 300, "old", since=0)
+    world.restart()
+    keep_idle(world, 3 * HOUR, "old", since=0)
+    [notice] = world.notices
+    assert notice.startswith("GPUsIdle: ")
+    assert "maxIdleTime of queue own (2h)" in notice
+    assert world.victims == []
+
+    world.put(*objects({"pods": {"job": WAITS}}))
+    world.run(3)
+    assert reasons(world) == {"old": "Idle"}
+
+
+def test_a_waiting_job_is_woken_when_the_time_is_over_or_the_limit_is_set():
+    timed, edited = world_of({"old": RUNS, "job": WAITS}), world_of({"old": RUNS, "job": WAITS}, "")
+    idle(timed, "old", since=2 * HOUR - 30)
+    idle(edited, "old")
+    for world in (timed, edited):
+        world.run()
+        world.run(20)
+        assert world.victims == []
+    queue = edited.find(Queue, "own")
+    edited.put(replace(queue, spec=replace(queue.spec, max_idle_time="1h")))
+    for world in (timed, edited):
+        world.run(12)
+        assert world.victims == ["old"]
+
+
+def test_the_least_limit_on_the_path_holds():
+    quotas = {"top": {"quota": 8, "spec": {"maxIdleTime": "2h"}}, "other": 0}
+    quotas["own"] = {"quota": 8, "spec": {"parentQueue": "top", "maxIdleTime": "9h"}}
+    world = world_of({}, quotas=quotas)
+    assert world.cluster.queues.idle_times == {"top": (2 * HOUR, "top"), "own": (2 * HOUR, "top")}
+
+
+def test_a_renewed_proof_wakes_nobody_and_outdates_nothing():
+    world = world_of({"old": RUNS, "job": WAITS}, "9h")
+    idle(world, "old")
+    world.run()
+    world.run(10)
+    before = world.cluster.changes.end, world.cluster.shares.revisions, world.scheduler.next_time()
+    idle(world, "old")
+    assert (world.cluster.changes.end, world.cluster.shares.revisions, world.scheduler.next_time()) == before
+    assert world.cluster.idle_jobs.read(world.find(Pod, "old"), NOW + 905)
+    world.assert_consistent()
+
+
+@pytest.mark.parametrize(("priority", "victim"), [(1, "old"), (2, "young")])
+@pytest.mark.parametrize("kind", [{}, JUPYTER])
+def test_without_a_limit_it_is_only_the_first_among_equals(priority, victim, kind):
+    pods = {"old": HALF | {"priority": priority} | kind, "young": HALF | {"started": 60, "priority": 1}}
+    world = world_of(pods | {"job": {"gpus": 2, "queue": "own", "priority": 50}}, "", quotas={"own": 0})
+    idle(world, "old")
+    world.run()
+    assert (reasons(world), world.notices) == ({victim: "Preempt"}, [])
+
+
+@pytest.mark.parametrize(("names", "victims"), [("x", ""), ("xy", "cxy")])
+def test_a_gang_is_idle_only_if_all_its_gpus_are(names, victims):
+    member = {"gpus": 2, "group": "g", "runs": "a", "started": 9 * HOUR}
+    pods = {"x": member, "y": member, "c": member | {"gpus": 0}, "job": WAITS | {"gpus": 2}}
+    world = world_of(pods, groups={"g": {"min": 3, "queue": "own"}})
+    idle(world, *names)
+    world.run()
+    assert sorted(world.victims) == list(victims)
+
+
+@pytest.mark.parametrize(
+    ("pod", "goes"),
+    [
+        (RUNS | {"replicaOf": "web"}, False),
+        (owned("set", RUNS), False),
+        (RUNS | {"budget": "none"}, False),
+        (notebook("lab", RUNS), True),
+        (RUNS | JUPYTER, True),
+        (merged(RUNS | JUPYTER, {"metadata": {"labels": {"dra-scheduler.dev/serves": "true"}}}), False),
+    ],
+)
+def test_services_and_budgets_stay_and_notebooks_go(pod, goes):
+    world = world_of({"old": pod, "job": WAITS}, budgets={"none": 0})
+    idle(world, "old")
+    world.run()
+    assert world.victims == ["old"] * goes
+
+
+def test_it_goes_beside_a_borrower_each_for_its_own_reason():
+    quotas = {"own": {"quota": 4, "spec": {"maxIdleTime": "2h"}}, "other": 0, "team": 8}
+    pods = {"old": HALF, "near": HALF | {"queue": "other"}, "job": {"gpus": 4, "queue": "team"}}
+    world = world_of(pods, quotas=quotas)
+    idle(world, "old")
+    world.run()
+    assert reasons(world) == {"old": "Idle", "near": "Reclaim"}
+
+
+@pytest.mark.parametrize("restart", ["none", "with the record", "before the record is written"])
+def test_two_idle_notebooks_do_not_evict_each_other_in_turn(restart):
+    pods = {"one": notebook("one", RUNS), "two": notebook("two", RUNS | {"runs": "b"}), "job": WAITS}
+    world = world_of(pods, nodes={"a": {"gpus": 4}, "b": {"gpus": 4}})
+    idle(world, "one")
+    world.run()
+    if restart != "none":
+        world.restart([one for one in world.objects if restart[0] == "w" or not isinstance(one, EvictionRecord)])
+        world.run()
+    world.finish_evictions()
+    world.run(3)
+    world.carry_out(world.requests["job"])
+    world.put(*objects({"pods": {"again": notebook("one", {"gpus": 4, "queue": "own"})}}))
+    keep_idle(world, 3 * HOUR, "two")
+
+    assert world.victims == ["one"]
+    assert "it was evicted for its idle GPUs" in world.says["again"]
+
+    world.ends("again")
+    keep_idle(world, 2 * HOUR, "two")
+    assert [one.spec.job.name for one in world.objects if isinstance(one, EvictionRecord)] == ["two"]
+
+
+@pytest.mark.parametrize("change", ["wakes", "lapses"])
+def test_a_promise_ends_if_its_victim_is_no_longer_known_to_be_idle(change):
+    world = world_of({"old": notebook("lab", RUNS), "job": WAITS})
+    idle(world, "old", age=895 if change == "lapses" else 0)
+    world.run()
+    assert reasons(world) == {"old": "Idle"}
+    if change == "wakes":
+        world.put(with_idle_spell(world.find(Pod, "old"), None))
+    world.run(5)
+    assert not world.requests
+    assert not any(one.spec.idle.has_yielded for one in world.objects if isinstance(one, EvictionRecord))
+
+
+def test_the_last_check_reads_the_conditions_again(monkeypatch):
+    world = world_of({"old": RUNS})
+    idle(world, "old")
+    world.run()
+    monkeypatch.setattr(IdleJobs, "next_time", lambda _: None)
+    monkeypatch.setattr(IdleJobs, "update", lambda *_: [])
+    world.put(*objects({"pods": {"job": WAITS}}))
+    world.run(1000)
+    assert world.victims == []
+    assert "is not idle for its maxIdleTime" in world.says["job"]
+
+
+@pytest.mark.parametrize(("hours", "victims", "planned"), [(3, ["old"], []), (1, [], ["job"])])
+def test_an_idle_victim_comes_before_a_new_node(hours, victims, planned):
+    quotas = {"own": {"quota": 8, "spec": {"maxIdleTime": "2h"}}, "other": 0}
+    supply = {"pools": {"default": {}}, "types": {"t": {"devices": [{"driver": "a", "count": 4}]}}}
+    said = {"nodes": {"a": {"gpus": 4}}, "quotas": quotas, "pods": {"old": RUNS, "job": WAITS}, **supply}
+    world = VictimWorld(objects_of(said), SchedulerSettings(plan=PlanSettings()))
+    idle(world, "old", since=hours * HOUR)
+    orders = [order for seconds in (0, 15) for decisions in world.run(seconds) for order in decisions.node_claims]
+    assert (world.victims, [one.pod.key.name for order in orders for one in order.nominated]) == (victims, planned)
