@@ -1,12 +1,13 @@
-"""The one table of everything that can hold a GPU or wait for one. A world has two to four of its rows."""
+"""The one table of everything that can hold a GPU or wait for one. A world has two to five of its rows."""
 
 from collections.abc import Callable
 from typing import NamedTuple
 
 from dra_guarantee.draft import CLAIM, EDIT, FILL, LAST, TEAM, WAIT, Draft
 from dra_histories.checker.events import DEFAULT_QUEUE, HOLD, UNLIMITED, QueueSet
+from dra_histories.idle_plans import with_idleness
 from dra_histories.maintenance_plans import ANNOUNCE
-from dra_histories.plans import GUEST, PLACEHOLDER, RIVAL, TRAIN, Rival, Wish
+from dra_histories.plans import GUEST, PLACEHOLDER, RIVAL, TRAIN, Plan, Rival, Wish
 
 Make = Callable[[Draft, str, int], Wish]
 """Returns a workload of this queue, with at most so many GPUs if it can."""
@@ -15,6 +16,7 @@ Make = Callable[[Draft, str, int], Wish]
 class Kind(NamedTuple):
     """`before` changes the cluster, `make` gives work and claims, and `after` has the work that is there by then.
 
+    A kind that is `added` to the finished plan has dice of its own, so that a seed keeps the rest of its world.
     `families` and `holds` name what it covers of the product's workload families and kinds of holds.
     """
 
@@ -23,6 +25,7 @@ class Kind(NamedTuple):
     after: Callable[[Draft], None] = lambda _: None
     families: tuple[str, ...] = ()
     holds: tuple[str, ...] = ()
+    added: Callable[[Plan, int], Plan] | None = None
 
 
 def _training(draft: Draft, name: str, kind: str, queue: str, **fields) -> Wish:
@@ -270,6 +273,7 @@ KINDS = {
     "a reservation above quota": Kind(after=_above_quota, holds=("reservation", "quota")),
     "a reservation that may not evict": Kind(after=_never_evicts),
     "a restart": Kind(after=lambda it: it.act(it.dice.choice([FILL, LAST, CLAIM, CLAIM]), "restart")),
+    "idle GPUs": Kind(added=with_idleness),
 }
 NOT_DRAWN = {
     "Argo": "its pods are lone pods that do not come back, like those among the plain Jobs",

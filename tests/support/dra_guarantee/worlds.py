@@ -9,11 +9,13 @@ from dra_histories.checker.events import DEFAULT_QUEUE, NodeSet, QueueSet
 from dra_histories.plans import RIVAL, TRAIN, Plan, Wish
 
 MOST_FILLERS = 5
+ADDED_SHARE = 0.12
 
 
 def kinds_of(seed: int) -> list[str]:
     dice = Random(f"kinds {seed}")
-    return dice.sample([*KINDS], dice.randint(2, 4))
+    drawn = dice.sample([name for name, one in KINDS.items() if not one.added], dice.randint(2, 4))
+    return drawn + [name for name, one in KINDS.items() if one.added and dice.random() < ADDED_SHARE]
 
 
 def world_of(seed: int) -> Plan:
@@ -40,7 +42,10 @@ def world_of(seed: int) -> Plan:
         for wish in dice.sample(ours, len(ours) // 2):
             draft.change(wish, has_claims=True)
     _add_split_gpus(draft, Random(f"split {seed}"))
-    return with_obstacle(draft.plan(), seed)
+    plan = with_obstacle(draft.plan(), seed)
+    for add in filter(None, (one.added for one in kinds)):
+        plan = add(plan, seed)
+    return plan
 
 
 def _fill(draft: Draft, makers: list[Make], idle: int) -> None:

@@ -15,6 +15,7 @@ from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import CRASH, judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
+from dra_histories.idle_plans import FIRST_IDLE
 from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, plan_of
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.rival_plans import FIRST_SHARED
@@ -58,6 +59,8 @@ def with_mixed(seeds: range) -> Iterator[int]:
             yield FIRST_PLATFORMS + seed // 8
         if seed < FIRST_MIXED and seed % 8 == 6:
             yield FIRST_TWO_WAYS + seed // 8
+        if seed < FIRST_MIXED and seed % 8 == 4:
+            yield FIRST_IDLE + seed // 8
         if seed < FIRST_MIXED:
             yield OTHER_SORTS[seed % 8] + seed // 8
 

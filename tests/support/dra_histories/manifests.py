@@ -131,6 +131,7 @@ def queue_object(queue: QueueSet) -> dict:
     runtimes = {"preemptMinRuntime": queue.preempt_after, "reclaimMinRuntime": queue.reclaim_after}
     runtimes |= {"consolidationMinRuntime": queue.move_after}
     runtimes |= {"defaultRunTime": queue.default_run_time, "maxRunTime": queue.max_run_time}
+    runtimes |= {"maxIdleTime": queue.max_idle_time}
     resources = ("gpu", "cpu", "memory") if queue.quota == UNLIMITED else ("gpu",)
     spec = {"parentQueue": queue.parent, "resources": dict.fromkeys(resources, terms)}
     spec |= {name: f"{seconds}s" for name, seconds in runtimes.items() if seconds is not None}

@@ -10,6 +10,7 @@ from dra_histories.day_two_plans import FIRST_DAY_TWO, with_day_two
 from dra_histories.failed_starts import FIRST_UNLUCKY, with_failed_starts
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
 from dra_histories.guest_plans import FIRST_GUESTS, with_guests
+from dra_histories.idle_plans import FIRST_IDLE, with_idleness
 from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
 from dra_histories.namespace_plans import with_namespace_queue
 from dra_histories.plans import Plan, Step, Wish, leaves_of, random_plan, random_queues, random_steps, random_wish
@@ -38,6 +39,9 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 def plan_of(seed: int) -> Plan:
     if seed >= FIRST_TWO_WAYS:
         return with_two_ways(random_plan(seed), seed)
+    if seed >= FIRST_IDLE:
+        first = (0, FIRST_MIXED, FIRST_SERVICES, FIRST_DAY_TWO, FIRST_SLOW, FIRST_GUESTS)[seed % 6]
+        return with_idleness(plan_of(first + (seed - FIRST_IDLE) // 6), seed)
     return with_obstacle(_of_range(seed), seed)
 
 

@@ -20,6 +20,8 @@ from dra_histories.controllers.serving_platforms import KnativeService, MultiNod
 from dra_histories.controllers.spark import SparkApplication
 from dra_histories.controllers.stateful_sets import StatefulSet
 from dra_histories.controllers.workload import Workload
+from dra_histories.idle_plans import VERBS as IDLE_VERBS
+from dra_histories.idle_plans import IdleKeeper
 from dra_histories.maintenance_plans import ANNOUNCE, REOPEN, maintained
 from dra_histories.manifests import mig_classes, queue_object
 from dra_histories.plans import Plan, Step
@@ -104,6 +106,7 @@ class Outside:
         self._parents = {one.name: one.parent for one in plan.queues}
         self._wishes = {one.name: one for one in plan.wishes}
         self._workloads: dict[str, Workload] = {}
+        self._idle = IdleKeeper(world)
         for node in plan.nodes:
             world.set_node(node)
         for queue in plan.queues:
@@ -134,7 +137,7 @@ class Outside:
             workload.take_back() if step.verb == "take back" else workload.kueue.set_taken_back(is_taken_back=False)
             workload.wake()
         elif workload is not None and not workload.is_stopped:
-            self._on_workload(step, workload)
+            self._idle.act(step.verb, workload) if step.verb in IDLE_VERBS else self._on_workload(step, workload)
 
     def _unknown_to_checker(self, step: Step) -> None:
         world = self._world

@@ -34,6 +34,8 @@ class Member:
     is_ready: bool = False
     run: tuple[float, float] = (inf, inf)
     """When its gang started, and the maximum run time then."""
+    idle: tuple[float, float] = (inf, inf)
+    """From when until when its GPUs are known to be idle."""
     lost_promise: tuple[float, float] = (-inf, 0)
     """When the other scheduler last bound a pod on the node that was promised to it, and that pod's GPUs."""
     went_before: set["Gang"] = field(default_factory=set)
@@ -137,7 +139,7 @@ def gpus(pods) -> float:
 
 
 class Books:
-    def __init__(self) -> None:
+    def __init__(self) -> None:  # noqa: PLR0915  a line for each field
         self.now = 0.0
         self.queues: dict[str, ev.QueueSet] = {}
         self._mistyped: set[str] = set()
@@ -168,6 +170,8 @@ class Books:
         self.started: set[str] = set()
         self.yielded: dict[Gang, float] = {}
         """When each gang was first evicted for an overrun."""
+        self.idled: dict[Gang, float] = {}
+        """When each gang was last evicted for its idleness."""
         self.shrunk_at = -inf
         """When a node or a queue last lost GPUs."""
         self.colliding: list[Member] = []
@@ -203,6 +207,8 @@ class Books:
                 self._bind(self.pods[event.pod], event)
             case ev.Ready():
                 self.pods[event.pod].is_ready = True
+            case ev.Idles():
+                self.pods[event.pod].idle = event.since, event.until
             case ev.Rolls():
                 self.rollouts[event.workload] = event
             case ev.Rolled():
@@ -216,6 +222,8 @@ class Books:
             case ev.Evicted():
                 if event.reason == ev.OVERRUN and self.is_over_maximum(self.pods[event.pod]):
                     self.yielded.setdefault(self.pods[event.pod].gang, self.now)
+                if event.reason == ev.IDLE:
+                    self.idled[self.pods[event.pod].gang] = self.now
                 self.evictions.append((self.pods[event.pod], self.known.get(event.preemptor)))
                 self._leave(self.pods[event.pod])
             case ev.Deleted():
@@ -268,6 +276,15 @@ class Books:
         queues = () if job.is_service or job.never_ends or job.is_system else self.path(job.queue)
         return min((one.max_run_time or inf for one in queues), default=inf)
 
+    def max_idle_time(self, job: ev.Submitted) -> float:
+        is_exempt = (job.serves and not job.is_notebook) or job.is_system or job.is_guest or job.is_kueues
+        return min((one.max_idle_time or inf for one in (() if is_exempt else self.path(job.queue))), default=inf)
+
+    def idle_since(self, pods: list[Member]) -> float:
+        """Return since when all GPUs of these pods are known to be idle; infinite if they are not, or have none."""
+        spells = [one.idle for one in pods if one.made.gpus]
+        return max((since if self.now < until else inf for since, until in spells), default=inf)
+
     def is_over_maximum(self, pod: Member) -> bool:
         start, limit = pod.run
         return self.now + EDIT_SECONDS >= start + max(limit, self.max_run_time(pod.gang.workload))
@@ -292,7 +309,7 @@ class Books:
 
     def has_yielded(self, job: ev.Submitted) -> bool:
         """Whether it has lost its right to evict by an overrun."""
-        return any(one.workload is job for one in self.yielded)
+        return any(one.workload is job for one in (*self.yielded, *self.idled))
 
     def is_detached(self, job: ev.Submitted) -> bool:
         """Whether its queue's parent was mistyped while it was idle or no scheduler ran. Else the old one holds."""

@@ -38,12 +38,13 @@ class QueueSet(NamedTuple):
     default_run_time: int | None = None
     max_run_time: int | None = None
     move_after: int | None = None
+    max_idle_time: int | None = None
 
     def terms(self, model: str) -> ModelTerms:
         return next((one for one in self.models if one.name == model), ModelTerms(model))
 
 
-OVERRUN = "Overrun"
+OVERRUN, IDLE = "Overrun", "Idle"
 FAULTY = "DeviceFault"
 COLLISION = "Collision"
 COLLIDE, PART, REJECT = "collide with", "part from", "reject"
@@ -153,6 +154,7 @@ class Submitted(NamedTuple):
     """The grace period of its pods."""
     is_pinned: bool = False
     """It is not safe to disrupt."""
+    is_notebook: bool = False
 
 
 SMALL_SECONDS = 600
@@ -202,6 +204,14 @@ class Ready(NamedTuple):
     """A pod of a service has got ready, later than it was bound."""
 
     pod: str
+
+
+class Idles(NamedTuple):
+    """The pod's GPUs are known to be idle from `since` until its proof lapses. Both are infinite once it has woken."""
+
+    pod: str
+    since: float
+    until: float
 
 
 class Rolls(NamedTuple):
@@ -348,6 +358,7 @@ Event = (
     | Created
     | Bound
     | Ready
+    | Idles
     | Rolls
     | Routed
     | Rolled

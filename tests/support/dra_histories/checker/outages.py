@@ -21,8 +21,8 @@ def outages(books: Books, victims: Mapping[Member, ev.Evicted]) -> Iterator[tupl
 
 def _is_demanded(books: Books, pod: Member, eviction: ev.Evicted) -> bool:
     """Whether the pod goes for a priority that a user has named, or has borrowed its room."""
-    if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED, ev.DRAINED}:
-        return eviction.reason == ev.DRAINED
+    if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED, ev.DRAINED, ev.IDLE}:
+        return eviction.reason == ev.DRAINED or (eviction.reason == ev.IDLE and pod.gang.workload.is_notebook)
     by = books.known[eviction.preemptor].gang
     service, job = pod.gang.workload, by.workload
     if job.is_system:

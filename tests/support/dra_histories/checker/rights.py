@@ -11,7 +11,7 @@ from dra_histories.checker.outages import outages
 from dra_histories.checker.reclaim_delays import must_spare
 from dra_histories.checker.rivals import collisions
 from dra_histories.checker.room import packs, serves
-from dra_histories.checker.run_limits import overrun_faults
+from dra_histories.checker.run_limits import idleness_faults, overrun_faults, return_faults
 from dra_histories.checker.services import is_safe, is_safe_in_quota, may_cede, may_surge
 
 GRACE_SECONDS = 60.0
@@ -103,10 +103,13 @@ class Evictions:
         elif now < gang.waits_until:
             yield "right", "while its owner backs off"
 
-    def _for_job(self, pod: Member, eviction: ev.Evicted) -> Iterator[tuple[str, str]]:  # noqa: C901  one case a right
+    def _for_job(self, pod: Member, eviction: ev.Evicted) -> Iterator[tuple[str, str]]:  # noqa: C901, PLR0912  one case a right
         books, victim = self._books, pod.gang.workload
-        preemptor = books.known[eviction.preemptor]
+        if (preemptor := books.known.get(eviction.preemptor)) is None:
+            yield "right", "for nobody"
+            return
         job = preemptor.gang.workload
+        yield from return_faults(books, preemptor)
         if preemptor.node and not preemptor.gang.is_in_part:
             yield "right", f"for the replacement of {eviction.preemptor}, whose gang needs none"
         if books.yielded.get(preemptor.gang, inf) < preemptor.created_at:
@@ -117,6 +120,8 @@ class Evictions:
             yield "right", "for its own gang"
         elif eviction.reason == ev.OVERRUN:
             yield from overrun_faults(books, pod, preemptor)
+        elif eviction.reason == ev.IDLE:
+            yield from idleness_faults(books, pod, preemptor)
         elif victim.is_guest or job.is_guest:
             yield from self._with_guest(eviction, job, victim)
         elif not is_exempt and is_safe(books, pod.gang, preemptor.gang) and not self._is_marked_surplus(pod):
@@ -190,7 +195,7 @@ class Evictions:
 
     def _is_reclaimed(self, pod: Member) -> bool:
         eviction = self._victims[pod]
-        if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED, ev.DRAINED, ev.OVERRUN}:
+        if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED, ev.DRAINED, ev.OVERRUN, ev.IDLE}:
             return False
         return not _may_preempt(self._books, self._books.known[eviction.preemptor].gang.workload, pod.gang.workload)
 

@@ -68,6 +68,7 @@ class Workload:
                 cpus=wish.cpus,
                 user=wish.user,
                 is_pinned=wish.is_pinned,
+                is_notebook=wish.kind == "Notebook",
                 serves=self.serves,
                 never_ends=wish.kind in SERVICES - GANGS,
                 names_priority=bool(wish.priority),

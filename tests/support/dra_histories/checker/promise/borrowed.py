@@ -129,7 +129,18 @@ class Borrowed:
 
 
 def overrun_at(books: Books, pod: Member) -> float:
-    """Return from when on the pod has surely outrun its queue's maximum. An edit may leave it its old terms."""
+    """Return from when on the pod is surely over its queue's maximum run time or idle time."""
+    job = pod.gang.workload
+    if (limit := books.max_idle_time(job)) == inf:
+        return _outrun_at(books, pod)
+    run = [one for one in books.pods.values() if one.runs and one.gang.workload is job]
+    # A proof that will lapse may do so before anybody has the room.
+    since = books.idle_since(run) if all(one.idle[1] == inf for one in run) else inf
+    return min(since + limit + ROUNDING, _outrun_at(books, pod))
+
+
+def _outrun_at(books: Books, pod: Member) -> float:
+    """An edit may leave the pod its old terms."""
     job = pod.gang.workload
     if (limit := books.max_run_time(job)) == inf or any(one.name in books.limited_at for one in books.path(job.queue)):
         return inf

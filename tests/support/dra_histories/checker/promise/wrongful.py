@@ -62,9 +62,13 @@ class Wrongs:
         return [Decision(self, by, victims) for by, victims in found.items()]
 
     def _is_wanted(self, pod: Member, job: ev.Submitted) -> bool:
-        """Whether it is real work within its run time, and does not go for a system pod."""
+        """Whether it is real work within its run time and idle time, and does not go for a system pod."""
         has_overrun = self.books.now + ROUNDING >= sum(pod.run)
+        has_overrun |= self.books.now >= self._idle_since(pod) + self.books.max_idle_time(pod.gang.workload)
         return not (job.is_system or has_overrun or is_placeholder(pod.gang.workload))
+
+    def _idle_since(self, pod: Member) -> float:
+        return self.books.idle_since([pod] if pod.made.gpus else pod.gang.running)
 
     def is_own(self, pod: Member) -> bool:
         """Whether it goes for a job of its own pool."""
