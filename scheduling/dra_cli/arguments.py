@@ -14,6 +14,7 @@ from dra_cli.commands.doctor.flags import DOCTOR
 from dra_cli.commands.dump.flags import DUMP
 from dra_cli.commands.explain.flags import EXPLAIN
 from dra_cli.commands.gangs.flags import GANGS
+from dra_cli.commands.idle.flags import IDLE
 from dra_cli.commands.import_queues.flags import IMPORT
 from dra_cli.commands.install.flags import INSTALL
 from dra_cli.commands.instancetype.flags import INSTANCETYPE
@@ -38,6 +39,7 @@ _ON_A_CLUSTER = (
     CLAIMS,
     QUEUES,
     USAGE,
+    IDLE,
     GANGS,
     NODECLAIMS,
     MAINTENANCE,
@@ -66,6 +68,7 @@ LATER_FLAGS = (
     {"--reclaim-delay-seconds"},
     {"--maintenance-lead-seconds"},
     {"--tenants"},
+    {"--prometheus", "--token-file", "--ca-file", "--header", "--query", "--query-timeout"},
 )
 """Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
 _RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}

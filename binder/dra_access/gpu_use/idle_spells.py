@@ -16,6 +16,7 @@ from typing import NamedTuple
 from dra_access.gpu_use.held_gpus import GpuHolder
 from dra_access.gpu_use.prometheus import GpuSeries, PrometheusError
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.devices.pool_shares import ONE, part_of_resource
 from dra_scheduling.model.pods import Pod
 
 BUSY_PERCENT = 0.1
@@ -52,6 +53,8 @@ class PodGpuUse(NamedTuple):
     """Its GPUs without data, in words. A busy pod can have some too."""
     may_be_longer: bool = False
     """Whether the reading ended before it found the beginning."""
+    cards: Mapping[_Card, float] = MappingProxyType({})
+    """The UUID and MIG instance of each of its cards, and which part of a GPU that is."""
 
 
 class GpuUseReading(NamedTuple):
@@ -83,7 +86,8 @@ async def read_use(
     pods, followed = {}, {}
     for holder in holders:
         uid = holder.pod.metadata.uid
-        pods[uid], cards = _newest(holder, names, steps, last, step)
+        use, cards = _newest(holder, names, steps, last, step)
+        pods[uid] = use._replace(cards={one: names.sizes.get(one, 1) for one in cards})
         if pods[uid].activity is GpuActivity.IDLE:
             followed[uid] = cards
     size = max(NEWEST_STEPS, min(_POINTS_A_REPLY // (len(series) + 1), _MOST_STEPS)) * step
@@ -130,8 +134,11 @@ class _CardNames:
     def __init__(self, series: Iterable[GpuSeries]) -> None:
         self._of_pod = defaultdict[tuple[str, str], list[GpuSeries]](list)
         self._of_device = defaultdict[tuple[str, str], list[GpuSeries]](list)
+        self.sizes: dict[_Card, float] = {}
         for one in series:
             if one.values and (label := one.metric.get)("UUID"):
+                if profile := label("GPU_I_PROFILE"):
+                    self.sizes[_card_of(one.metric)] = part_of_resource(f"nvidia.com/mig-{profile}") / ONE
                 # Without honorLabels, `pod` and `namespace` are the exporter's own.
                 namespace = label("exported_namespace") or label("pod_namespace") or label("namespace", "")
                 self._of_pod[namespace, label("exported_pod") or label("pod_name") or label("pod", "")].append(one)
@@ -153,7 +160,8 @@ def _first_step(pod: Pod, step: int) -> float:
 
 def _newest(holder: GpuHolder, names: _CardNames, steps: _Steps, last: int, step: int) -> tuple[PodGpuUse, set[_Card]]:
     """Return the reading of the last step alone, and the pod's cards."""
-    begin = _first_step(holder.pod, step)
+    # The exporter may go on naming a predecessor's cards for one more scrape.
+    begin = _first_step(holder.pod, step) + step
     if last < begin < inf:
         return PodGpuUse(holder, GpuActivity.STARTING), set()
     devices = {

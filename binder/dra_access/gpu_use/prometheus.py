@@ -19,7 +19,7 @@ WINDOW = "$window"
 """Stands in a query for two steps, so that every sample is seen and one late scrape makes no gap."""
 _LABELS = (
     "UUID, GPU_I_ID, pod, namespace, exported_pod, exported_namespace, pod_name, pod_namespace, pod_uid, "
-    "dra_pool_name, dra_device_name"
+    "GPU_I_PROFILE, dra_pool_name, dra_device_name"
 )
 _PERCENTS = (
     # Under MIG it is 0 whatever runs.

@@ -5,12 +5,14 @@ import argparse
 from dra_cli.commands.command import Command
 from dra_cli.commands.install.flags import settle_namespace
 from dra_cli.commands.shared_flags import add_namespace, add_output
+from dra_cli.sources.prometheus_flags import add_prometheus
 
 
 def _add_doctor(doctor: argparse.ArgumentParser) -> None:
     doctor.add_argument("--pre", action="store_true", help="before installing: what is not installed yet is no error")
     add_namespace(doctor, "the operator's namespace (default: that of its Deployments, or dra-scheduler-system)")
     add_output(doctor)
+    add_prometheus(doctor)
 
 
 DOCTOR = Command(

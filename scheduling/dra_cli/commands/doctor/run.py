@@ -5,6 +5,7 @@ import asyncio
 import sys
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
 from http import HTTPStatus
 
 import msgspec
@@ -18,6 +19,7 @@ from dra_cli.commands.doctor.device_checks import check_devices
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.field_checks import check_fields
 from dra_cli.commands.doctor.fraction_checks import check_fractions
+from dra_cli.commands.doctor.gpu_use_checks import check_gpu_use
 from dra_cli.commands.doctor.job_checks import check_gangs, check_queues, check_quotas, check_resources
 from dra_cli.commands.doctor.karpenter_checks import check_karpenter
 from dra_cli.commands.doctor.leader_checks import check_leaders
@@ -32,6 +34,7 @@ from dra_cli.commands.doctor.stranded_checks import check_stranded
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, installation_in
 from dra_cli.sources.live_cluster import LiveCluster
+from dra_cli.sources.prometheus_flags import prometheus_of
 from dra_cli.terminal.output import Block, Table, counted, emit
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.errors import ApiError
@@ -69,14 +72,17 @@ Found = Sequence[tuple[str, Diagnosis]]
 
 def run_doctor(arguments: argparse.Namespace) -> int:
     """Print every finding; 1 if one is an error. Raises `UnusableInputError` where the cluster cannot be asked."""
+    checks = {**CHECKS, "gpu-use": partial(check_gpu_use, prometheus_of(arguments))}
     cluster = ExaminedCluster(LiveCluster(arguments.context, arguments.kubeconfig))
-    found = asyncio.run(_examine(cluster, arguments.namespace, is_expected=not arguments.pre))
+    found = asyncio.run(_examine(cluster, arguments.namespace, is_expected=not arguments.pre, checks=checks))
     plain = [{"check": name, **msgspec.to_builtins(one), "details": list(one.details)} for name, one in found]
     emit(plain, _blocks(found), arguments.output, sys.stdout)
     return int(any(one.status is Health.ERROR for _, one in found))
 
 
-async def _examine(cluster: ExaminedCluster, namespace: str | None, *, is_expected: bool) -> Found:
+async def _examine(
+    cluster: ExaminedCluster, namespace: str | None, *, is_expected: bool, checks: Mapping[str, Check] = CHECKS
+) -> Found:
     try:
         # Everybody who is logged in may ask this.
         await cluster.request("GET", "/apis")
@@ -85,8 +91,8 @@ async def _examine(cluster: ExaminedCluster, namespace: str | None, *, is_expect
         raise UnusableInputError(InputProblem("cluster", cluster.live.server, "-", str(error))) from error
     except SettingsError as error:
         raise UnusableInputError(InputProblem("environment", "setting", "-", str(error))) from error
-    results = await asyncio.gather(*(_result(check, cluster, installation) for check in CHECKS.values()))
-    return [(name, one) for name, result in zip(CHECKS, results, strict=True) for one in result]
+    results = await asyncio.gather(*(_result(check, cluster, installation) for check in checks.values()))
+    return [(name, one) for name, result in zip(checks, results, strict=True) for one in result]
 
 
 async def _result(check: Check, cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:

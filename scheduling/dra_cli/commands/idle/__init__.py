@@ -1,0 +1,1 @@
+"""`dra idle`: the jobs that hold GPUs and do not use them."""

@@ -1,0 +1,133 @@
+"""`dra idle`: joins the running pods of a cluster or of a dump with Prometheus' history, and changes nothing."""
+
+import argparse
+import asyncio
+import sys
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from dra_access.gpu_use.held_gpus import gpu_holders
+from dra_access.gpu_use.idle_spells import GpuActivity, PodGpuUse, read_use
+from dra_access.gpu_use.prometheus import PrometheusError
+from dra_cli.commands.command import DONE
+from dra_cli.commands.idle.flags import COLUMNS
+from dra_cli.reports.job_list.idle_runs import NO_DATA_ADVICE, IdleRun, idle_runs
+from dra_cli.sources.prometheus_flags import prometheus_of
+from dra_cli.sources.snapshots import ReadScope, snapshots
+from dra_cli.terminal.escaping import escaped
+from dra_cli.terminal.output import Block, Table, chosen_format, counted, emit, some_of, span_text, write_csv
+from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.slices import ResourceSlice
+
+Row = dict[str, Any]
+JOB_COLUMNS = ("namespace", "kind", "name", "queue", "gpus", "idleSince", "idleSeconds", "idleGpuHours")
+JOB_COLUMNS_OF_CSV = (*JOB_COLUMNS, "mayBeLonger", "service")
+SUM_COLUMNS = ("jobs", "gpus", "idleGpuHours")
+SHOWN_WITHOUT_DATA = 10
+
+
+def run_idle(arguments: argparse.Namespace) -> int:
+    """Print the idle jobs, their sums and the GPUs without data. Raises `UnusableInputError`."""
+    if (server := prometheus_of(arguments)) is None:
+        raise UnusableInputError(InputProblem("--prometheus", "", "", "expected a URL, here or in DRA_PROMETHEUS_URL"))
+    snapshot = next(snapshots(arguments, (Pod,), scope=ReadScope.PERMITTED))
+    raise_if_any(snapshot.problems)
+    claims, slices = snapshot.by_key(ResourceClaim), snapshot.of(ResourceSlice)
+    holders = gpu_holders(snapshot.of(Pod), claims.get, slices, snapshot.settings.gpu)
+    now, step = seconds_of(snapshot.now), int(arguments.step)
+    try:
+        reading = asyncio.run(read_use(server.series, holders, now, look_back=arguments.look_back, step=step))
+    except PrometheusError as error:
+        raise UnusableInputError(InputProblem("--prometheus", "", "", str(error))) from None
+    runs = [
+        one
+        for one in idle_runs(snapshot, reading.pods)
+        if arguments.namespace in {None, one.name.namespace} and one.until - one.since >= arguments.min_idle
+    ]
+    runs.sort(key=lambda one: (-one.gpu_hours, one.pods[0].key))
+    uses = [one for one in reading.pods.values() if arguments.namespace in {None, one.holder.pod.metadata.namespace}]
+    _print(arguments, snapshot.now, [_job_row(one) for one in runs], uses)
+    if reading.problem:
+        message = f"older history is missing, so jobs and hours may be too: {reading.problem}"
+        raise UnusableInputError(InputProblem("--prometheus", "", "", message))
+    return DONE
+
+
+def _job_row(run: IdleRun) -> Row:
+    names = (run.name.namespace, run.name.kind, run.name.name, run.queue or None)
+    amounts = (round(run.gpus, 3), time_of(run.since), int(run.until - run.since), round(run.gpu_hours, 3))
+    row = dict(zip(JOB_COLUMNS_OF_CSV, (*names, *amounts, run.may_be_longer, run.is_service), strict=True))
+    return row | {"pods": [one.metadata.name for one in run.pods]}
+
+
+def _sums(jobs: Sequence[Row], by: Sequence[str]) -> list[Row]:
+    sums: list[Row] = []
+    for names, some in grouped_by(jobs, lambda one: tuple(one[name] for name in by)).items():
+        amounts = {name: round(sum(one[name] for one in some), 3) for name in SUM_COLUMNS[1:]}
+        sums.append({**dict(zip(by, names, strict=True)), "jobs": len(some), **amounts})
+    return sorted(sums, key=lambda one: -one["idleGpuHours"])
+
+
+def _print(arguments: argparse.Namespace, now: str, jobs: Sequence[Row], uses: Sequence[PodGpuUse]) -> None:
+    by, form = arguments.by or COLUMNS, chosen_format(arguments.output, sys.stdout)
+    sums, unseen = _sums(jobs, by), [_unseen_row(one) for one in uses if one.missing]
+    notes = list(_notes(jobs, uses, arguments.min_idle))
+    if form == "csv":
+        columns, rows = ((*by, *SUM_COLUMNS), sums) if arguments.by else (JOB_COLUMNS_OF_CSV, jobs)
+        write_csv(columns, ([_csv_cell(row[name]) for name in columns] for row in rows), sys.stdout)
+        sys.stderr.writelines(f"{escaped(one)}\n" for one in notes)
+        return
+    shown = unseen if form == "wide" else unseen[:SHOWN_WITHOUT_DATA]
+    more = [f"`-o wide` lists all {len(unseen)} pods without data."] if len(shown) < len(unseen) else []
+    blocks: list[Block] = [] if arguments.by else [_job_table(jobs)]
+    blocks += [_sum_table(sums, by), _unseen_table(shown), *notes, *more]
+    plain = {"time": now, **({} if arguments.by else {"jobs": jobs}), "sums": sums, "withoutData": unseen}
+    emit(plain, blocks, form, sys.stdout)
+
+
+def _csv_cell(value: str | float | None) -> str | float:
+    return str(value).lower() if isinstance(value, bool) else "" if value is None else value
+
+
+def _unseen_row(use: PodGpuUse) -> Row:
+    pod = use.holder.pod
+    return {"namespace": pod.key.namespace, "pod": pod.key.name, "node": pod.spec.node_name, "gpus": list(use.missing)}
+
+
+def _job_table(jobs: Sequence[Row]) -> Table:
+    rows = tuple(
+        (
+            *(one["namespace"], f"{one['kind'].lower()}/{one['name']}" + " (service)" * one["service"]),
+            *(one["queue"] or "-", f"{one['gpus']:g}", ">" * one["mayBeLonger"] + span_text(one["idleSeconds"])),
+            *(f"{one['idleGpuHours']:,.1f}", one["idleSince"], some_of(one["pods"])),
+        )
+        for one in jobs
+    )
+    return Table(headers=("NAMESPACE", "JOB", "QUEUE", "GPUS", "IDLE", "GPU HOURS", "SINCE", "PODS"), rows=rows, wide=2)
+
+
+def _sum_table(sums: Sequence[Row], by: Sequence[str]) -> Table:
+    rows = tuple(
+        (*(one[name] or "-" for name in by), str(one["jobs"]), f"{one['gpus']:g}", f"{one['idleGpuHours']:,.1f}")
+        for one in sums
+    )
+    return Table(headers=(*map(str.upper, by), "JOBS", "GPUS", "GPU HOURS"), rows=rows)
+
+
+def _unseen_table(unseen: Sequence[Row]) -> Table:
+    rows = tuple((one["namespace"], one["pod"], one["node"], some_of(one["gpus"])) for one in unseen)
+    return Table(headers=("NAMESPACE", "POD", "NODE", "GPUS WITHOUT DATA"), rows=rows)
+
+
+def _notes(jobs: Sequence[Row], uses: Sequence[PodGpuUse], least: float) -> Iterator[str]:
+    hours, states = sum(one["idleGpuHours"] for one in jobs), Counter(one.activity for one in uses)
+    pods = ", ".join(f"{states[one]} {one}" for one in GpuActivity if states[one]) or "none"
+    found = f"{counted(len(jobs), 'job')} idle for {span_text(least)} or longer, with {hours:,.1f} GPU hours"
+    yield f"{found}. Running pods with GPUs: {pods}."
+    if unseen := [str(one.holder.pod.key) for one in uses if one.missing]:
+        yield f"GPUs without data never count as idle ({some_of(unseen)}): {NO_DATA_ADVICE}."

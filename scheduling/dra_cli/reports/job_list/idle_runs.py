@@ -1,0 +1,86 @@
+"""The idle jobs of any scheduler, from the readings of their pods.
+
+The unit is the scheduler's (`cluster/idle_jobs.py`): a gang, or a driver with its workers, is one run, and idle since
+its last pod is. Any other pod is a run by itself.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from dra_access.gpu_use.idle_spells import GpuActivity, PodGpuUse
+from dra_cli.sources.snapshots import Snapshot
+from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.job_names import WorkloadName
+from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.kueue import QUEUE_NAME_LABEL
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.pods import Pod
+
+_QUEUE_KEYS = (QUEUE_NAME_LABEL, "kueue.x-k8s.io/local-queue-name", "scheduling.volcano.sh/queue-name")
+NO_DATA_ADVICE = (
+    "check that dcgm-exporter runs on these nodes, is scraped, and names pods; with DRA it needs "
+    "KUBERNETES_ENABLE_DRA for MIG, and MIG needs DCGM_FI_PROF_GR_ENGINE_ACTIVE"
+)
+
+
+class IdleRun(NamedTuple):
+    """A run whose GPUs are all idle. In `gpus`, the pods on one card divide it among them."""
+
+    name: WorkloadName
+    queue: str
+    pods: Sequence[Pod]
+    gpus: float
+    since: float
+    until: float
+    may_be_longer: bool
+    is_service: bool
+
+    @property
+    def gpu_hours(self) -> float:
+        """Of the present spell."""
+        return self.gpus * (self.until - self.since) / 3_600
+
+
+def idle_runs(snapshot: Snapshot, uses: Mapping[str, PodGpuUse]) -> Iterator[IdleRun]:
+    """Yield the idle runs among the readings, which are by pod UID."""
+    jobs = snapshot.cluster.jobs
+    users = Counter(card for one in uses.values() for card in one.cards)
+    owners = {one.metadata.uid: one.metadata for one in snapshot.objects}
+
+    def run_of(use: PodGpuUse) -> JobKey:
+        job = jobs.job_of(use.holder.pod)
+        return job.key if job.is_one_run else JobKey(*use.holder.pod.key, LONE_POD)
+
+    for key, some in grouped_by(uses.values(), run_of).items():
+        pods = sorted((one.holder.pod for one in some), key=lambda pod: pod.key)
+        job, top = jobs.job_of(pods[0]), jobs.top_owner(pods[0])
+        is_starting = key.kind != LONE_POD and any(map(_is_starting, jobs.members(job)))
+        if is_starting or any(one.activity is not GpuActivity.IDLE for one in some):
+            continue
+        last = max(some, key=lambda one: (one.since, not one.may_be_longer))
+        labelled = filter(None, (top and owners.get(top.uid), pods[0].metadata))
+        yield IdleRun(
+            name=WorkloadName(LONE_POD, *pods[0].key) if key.kind == LONE_POD else jobs.name_of(key),
+            queue=_queue_of(job, labelled, has_default=jobs.is_ours(pods[0]) and bool(snapshot.cluster.queues)),
+            pods=pods,
+            gpus=sum(size / users[card] for one in some for card, size in one.cards.items()),
+            since=last.since,
+            until=last.until,
+            may_be_longer=last.may_be_longer,
+            is_service=any(map(jobs.may_idle, pods)),
+        )
+
+
+def _is_starting(pod: Pod) -> bool:
+    """Whether a member has devices but does not run yet, and so has no reading."""
+    return bool(pod.spec.node_name) and pod.status.phase != "Running" and not pod.is_finished and not is_cpu_pod(pod)
+
+
+def _queue_of(job: Job, labelled: Iterable[ObjectMeta], *, has_default: bool) -> str:
+    if job.charged_queue and (has_default or job.queue != DEFAULT_QUEUE):
+        return job.queue
+    named = (one.labels.get(key) or one.annotations.get(key) for one in labelled for key in _QUEUE_KEYS)
+    return next(filter(None, named), "")
