@@ -29,6 +29,7 @@ nav:
       - use/models.md
       - use/gangs.md
       - use/failures.md
+      - use/idle-gpus.md
       - use/waiting.md
       - use/workloads.md
       - use/serving.md

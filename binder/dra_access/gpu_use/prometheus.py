@@ -87,7 +87,7 @@ class PrometheusServer:
     """Where and how to ask. The files are read for each request, so they may be rotated."""
 
     url: str = field(repr=False)
-    token_file: str = ""
+    token_file: str = field(default="", repr=False)
     ca_file: str = ""
     headers: Mapping[str, str] = field(default_factory=dict, repr=False)
     query: str = DEFAULT_QUERY

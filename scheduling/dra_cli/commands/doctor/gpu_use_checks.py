@@ -12,6 +12,7 @@ from dra_cli.sources.installation import Installation
 from dra_cli.terminal.output import counted
 from dra_operator.settings import Role
 from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
@@ -31,7 +32,8 @@ async def check_gpu_use(
     objects = cluster.objects(Pod, ResourceClaim, ResourceSlice)
     claims = {one.key: one for one in objects if isinstance(one, ResourceClaim)}
     slices = (one for one in objects if isinstance(one, ResourceSlice))
-    holders = gpu_holders((one for one in objects if isinstance(one, Pod)), claims.get, slices, settings.gpu)
+    gpu = gpu_named(settings.gpu)
+    holders = gpu_holders((one for one in objects if isinstance(one, Pod)), claims.get, slices, gpu)
     step = settings.prometheus_step_seconds
     try:
         uses = (await read_use(server.series, holders, time.time(), look_back=0, step=step)).pods.values()

@@ -11,7 +11,10 @@ from typing import NamedTuple
 from dra_access.gpu_use.idle_spells import GpuActivity, PodGpuUse
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.jobs.families.family import Lifetime
+from dra_scheduling.jobs.families.kubeflow import NOTEBOOK
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.job_names import WorkloadName
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.model.base import ObjectMeta
@@ -70,8 +73,15 @@ def idle_runs(snapshot: Snapshot, uses: Mapping[str, PodGpuUse]) -> Iterator[Idl
             since=last.since,
             until=last.until,
             may_be_longer=last.may_be_longer,
-            is_service=any(map(jobs.may_idle, pods)),
+            is_service=any(_is_service(jobs, pod) for pod in pods),
         )
+
+
+def _is_service(jobs: JobIndex, pod: Pod) -> bool:
+    """Whether it is the pod's task to wait. The index knows the replicas only of our own services."""
+    if jobs.is_ours(pod) or ((top := jobs.top_owner(pod)) and top.kind == NOTEBOOK):
+        return jobs.may_idle(pod)
+    return jobs.lifetime(pod) is Lifetime.SERVICE
 
 
 def _is_starting(pod: Pod) -> bool:
