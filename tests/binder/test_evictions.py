@@ -7,9 +7,20 @@ from msgspec.structs import replace
 
 from dra_binding.gang_world import GangWorld
 from dra_binding.world import NAMESPACE, NODE
-from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, RECLAIM, BindGang, BindPromise, BindRequest, Victim
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.model.crds.bindrequests import (
+    FAILED,
+    IDLE,
+    PENDING,
+    RECLAIM,
+    BindGang,
+    BindPromise,
+    BindRequest,
+    Victim,
+)
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.metadata.gpu_idle import IdleSpell, with_idle_spell
+from dra_scheduling.model.pods import Node, PodResourceClaim
 from dra_simulator.testing.faults import TRANSIENT_FAULTS, Fault, FaultRule
 
 DRY_RUN, EVICTION, STATUS = "dry-run pods/eviction", "create pods/eviction", "patch bindrequests/status"
@@ -141,3 +152,18 @@ def test_a_victim_that_is_always_refused_is_named_if_the_server_answers(verb: st
     refused = [one.refused_victim for one in requests if one is not None and one.phase == FAILED]
     assert {one[0].name if one else "" for one in refused} == {"" if fault is Fault.RESET_UNAPPLIED else "y"}
     assert world.terminating() == ("" if verb == DRY_RUN else "wx")
+
+
+@pytest.mark.parametrize(("age", "evicted"), [(899, "cx"), (900, ""), (None, "")])
+def test_an_idle_victim_stays_once_it_has_woken_or_its_proof_has_lapsed(age: int | None, evicted: str) -> None:
+    world, now = GangWorld(), seconds_of("2026-01-01T00:00:00Z")
+    victims = world.add_victim("c"), world.add_victim("x")
+    pod = world.pod("x")
+    spec = replace(pod.spec, resource_claims=(PodResourceClaim("gpu"),))
+    pod = replace(pod, spec=spec, status=replace(pod.status, start_time="2025-01-01T00:00:00Z"))
+    world.server.put(with_idle_spell(pod, age and IdleSpell(now - 9000, now - age)))
+    world.add_member("a", None, promise=replace(promise(*victims), reason=IDLE))
+
+    world.finish()
+
+    assert world.terminating() == evicted

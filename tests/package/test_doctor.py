@@ -197,7 +197,7 @@ def test_a_right_that_a_role_lacks_is_named(plane) -> None:
         eventually(plane, "rights error", "dra-binder cannot act as binder: no permission to create pods/binding")
 
 
-NOT_OF_KAI = ("stopPolicy", "fairSharing", "defaultRunTime", "maxRunTime", "deviceResources")
+NOT_OF_KAI = ("stopPolicy", "fairSharing", "defaultRunTime", "maxRunTime", "maxIdleTime", "deviceResources")
 
 
 @pytest.mark.parametrize(

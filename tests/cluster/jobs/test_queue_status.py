@@ -25,6 +25,7 @@ REFUSED: dict[str, Json] = {
     "fairSharing.label": {"fairSharing": {"by": "Label", "label": "a b"}},
     "defaultRunTime.*such as 90m": {"defaultRunTime": "1d"},
     "maxRunTime.*at least 1s": {"maxRunTime": "0s"},
+    "maxIdleTime.*at least 1s": {"maxIdleTime": "0s"},
     "belong in spec.resources": {"deviceResources": [{"name": "gpu"}]},
     "need deviceClasses": {"deviceResources": [{"name": "x", "counter": "memory"}]},
     "Duplicate": {"deviceResources": [{"name": "x"}, {"name": "x"}]},

@@ -38,6 +38,7 @@ PROBLEMS = {
     "False InvalidSpec: reclaimMinRuntime: expected a duration": [queue("q", reclaim_min_runtime="1d")],
     "False InvalidSpec: stopPolicy: expected None, Hold or": [queue("q", stop_policy="hold")],
     "False InvalidSpec: fairSharing: expected": [queue("q", fair_sharing=FairSharing("Label"))],
+    "False InvalidSpec: maxIdleTime: expected a duration": [queue("q", max_idle_time="0s")],
     "False InvalidSpec: defaultRunTime: expected a duration": [queue("q", default_run_time="1d")],
     "False InvalidSpec: maxRunTime: expected a duration of at least 1s": [queue("q", max_run_time="0")],
     "False InvalidSpec: expected a JSON list": [annotated("fpga=2")],

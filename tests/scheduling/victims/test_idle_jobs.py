@@ -231,3 +231,18 @@ def test_an_idle_victim_comes_before_a_new_node(hours, victims, planned):
     idle(world, "old", since=hours * HOUR)
     orders = [order for seconds in (0, 15) for decisions in world.run(seconds) for order in decisions.node_claims]
     assert (world.victims, [one.pod.key.name for order in orders for one in order.nominated]) == (victims, planned)
+
+
+def test_a_recording_that_begins_after_a_renewal_knows_the_idle_job():
+    world = world_of({"old": RUNS})
+    idle(world, "old")
+    world.run()
+    world.now += 300
+    idle(world, "old")
+    due = world.scheduler.next_time()
+    world.resume()
+    assert world.cluster.idle_jobs.over
+    assert world.cluster.idle_jobs.next_time() >= due == NOW + 900
+    world.put(*objects({"pods": {"job": WAITS}}))
+    world.run(700)
+    assert (reasons(world), len(world.notices)) == ({"old": "Idle"}, 1)
