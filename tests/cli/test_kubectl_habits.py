@@ -15,6 +15,7 @@ from dra_cli.arguments import ALL_COMMANDS, parser
 from dra_cli.terminal.label_selectors import parse_selector
 from dra_cli.terminal.output import Table, show
 from dra_controlplane.client import ApiClient, ApiError
+from dra_prometheus.canned import Canned, answering
 from dra_scheduling import __version__
 
 pytestmark = pytest.mark.slow
@@ -220,12 +221,13 @@ def test_an_example_of_the_help_works(example: str, tmp_path: Path, monkeypatch:
     Path("new-job.yaml").write_text(json.dumps(JOB))
     Path("week.csv").write_text("submit,duration,gpus\n0,1h,1\n")
     hours = str(Path(__file__).parents[2] / "docs/examples/device-usage.yaml")
-    with HttpFront(json.loads(dra("dump", "-f", "cluster.yaml", "-f", hours, "-o", "json").out)["items"]) as server:
+    objects = json.loads(dra("dump", "-f", "cluster.yaml", "-f", hours, "-o", "json").out)["items"]
+    with HttpFront(objects) as server, answering(Canned()) as prometheus:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         server.add_kind("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicy", "mutatingadmissionpolicies")
         text = ""
         for words in calls:
-            code, text, err = dra(*words, text=text)
+            code, text, err = dra(*(prometheus.url if "://" in one else one for one in words), text=text)
             assert (code, bool(text)) == (int("--fail-on-pending" in words), True), err
 
 

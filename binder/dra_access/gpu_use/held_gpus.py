@@ -28,7 +28,7 @@ class GpuHolder(NamedTuple):
     unknown_claims: tuple[str, ...] = ()
 
     @property
-    def count(self) -> int:
+    def total(self) -> int:
         """How many must report."""
         return self.of_plugin + len(self.devices)
 

@@ -186,9 +186,9 @@ def _missing(
     yield from (f"those of claim {one}, which is not known" for one in holder.unknown_claims)
     names = {card: name for name, some in devices.items() for card in some}
     yield from sorted(names.get(one) or "/".join(filter(None, one)) for one in cards - reporting)
-    if (unnamed := holder.count - len(cards)) > 0:
+    if (unnamed := holder.total - len(cards)) > 0:
         unseen = [name for name, some in devices.items() if not some]
-        yield from unseen if len(unseen) == unnamed else [f"{unnamed} of {holder.count} on {holder.pod.spec.node_name}"]
+        yield from unseen if len(unseen) == unnamed else [f"{unnamed} of {holder.total} on {holder.pod.spec.node_name}"]
 
 
 def _followed_back(

@@ -72,7 +72,7 @@ Found = Sequence[tuple[str, Diagnosis]]
 
 def run_doctor(arguments: argparse.Namespace) -> int:
     """Print every finding; 1 if one is an error. Raises `UnusableInputError` where the cluster cannot be asked."""
-    checks = {**CHECKS, "gpu-use": partial(check_gpu_use, prometheus_of(arguments))}
+    checks: dict[str, Check] = {**CHECKS, "gpu-use": partial(check_gpu_use, prometheus_of(arguments))}
     cluster = ExaminedCluster(LiveCluster(arguments.context, arguments.kubeconfig))
     found = asyncio.run(_examine(cluster, arguments.namespace, is_expected=not arguments.pre, checks=checks))
     plain = [{"check": name, **msgspec.to_builtins(one), "details": list(one.details)} for name, one in found]

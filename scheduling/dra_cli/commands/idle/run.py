@@ -90,8 +90,10 @@ def _print(arguments: argparse.Namespace, now: str, jobs: Sequence[Row], uses: S
     emit(plain, blocks, form, sys.stdout)
 
 
-def _csv_cell(value: str | float | None) -> str | float:
-    return str(value).lower() if isinstance(value, bool) else "" if value is None else value
+def _csv_cell(value: str | float | bool | None) -> str | float:  # noqa: FBT001  a cell, not a switch
+    if value is None:
+        return ""
+    return str(value).lower() if value is True or value is False else value
 
 
 def _unseen_row(use: PodGpuUse) -> Row:

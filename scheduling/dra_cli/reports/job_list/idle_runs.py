@@ -64,7 +64,7 @@ def idle_runs(snapshot: Snapshot, uses: Mapping[str, PodGpuUse]) -> Iterator[Idl
         if is_starting or any(one.activity is not GpuActivity.IDLE for one in some):
             continue
         last = max(some, key=lambda one: (one.since, not one.may_be_longer))
-        labelled = filter(None, (top and owners.get(top.uid), pods[0].metadata))
+        labelled = [*([owners[top.uid]] if top and top.uid in owners else []), pods[0].metadata]
         yield IdleRun(
             name=WorkloadName(LONE_POD, *pods[0].key) if key.kind == LONE_POD else jobs.name_of(key),
             queue=_queue_of(job, labelled, has_default=jobs.is_ours(pods[0]) and bool(snapshot.cluster.queues)),
