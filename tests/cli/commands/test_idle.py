@@ -176,6 +176,19 @@ def test_hours_are_summed_by_queue_and_namespace(report) -> None:
     assert research == {"queue": "research", "namespace": "team", "jobs": 2, "gpus": 4, "idleGpuHours": 9.866}
 
 
+def test_the_workers_of_another_schedulers_training_are_one_job(url) -> None:
+    owner = {"apiVersion": "kubeflow.org/v1", "kind": "PyTorchJob", "name": "train", "uid": "train", "controller": True}
+    labels = {"training.kubeflow.org/job-name": "train", "training.kubeflow.org/replica-type": "worker"}
+
+    def listed(*names):
+        pods = as_list(pod(name, ownerReferences=[owner], labels=labels) for name in names)
+        ended = dra("idle", "--prometheus", url, "--now", time_of(NOW), "-f", "-", text=pods)
+        return [(one["kind"], one["name"], one["gpus"]) for one in json.loads(ended.out)["jobs"]]
+
+    assert listed("gang-0", "gang-1") == [("PyTorchJob", "train", 2)]
+    assert listed("working-0", "working-1") == listed("gang-0", "unseen") == []
+
+
 def test_a_users_text_stays_text(url) -> None:
     table, jobs, sums = (
         idle(url, "-o", *words).out for words in (["table"], ["csv"], ["csv", "--by", "queue", "--min-idle", "5h"])
