@@ -17,6 +17,7 @@ from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.job_names import WorkloadName
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
+from dra_scheduling.jobs.members.membership import GroupSource
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.kueue import QUEUE_NAME_LABEL
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
@@ -52,16 +53,11 @@ def idle_runs(snapshot: Snapshot, uses: Mapping[str, PodGpuUse]) -> Iterator[Idl
     jobs = snapshot.cluster.jobs
     users = Counter(card for one in uses.values() for card in one.cards)
     owners = {one.metadata.uid: one.metadata for one in snapshot.objects}
-
-    def run_of(use: PodGpuUse) -> JobKey:
-        job = jobs.job_of(use.holder.pod)
-        return job.key if job.is_one_run else JobKey(*use.holder.pod.key, LONE_POD)
-
-    for key, some in grouped_by(uses.values(), run_of).items():
+    starting = {_run_of(jobs, pod) for pod in snapshot.by_key(Pod).values() if _is_starting(pod)}
+    for key, some in grouped_by(uses.values(), lambda one: _run_of(jobs, one.holder.pod)).items():
         pods = sorted((one.holder.pod for one in some), key=lambda pod: pod.key)
         job, top = jobs.job_of(pods[0]), jobs.top_owner(pods[0])
-        is_starting = key.kind != LONE_POD and any(map(_is_starting, jobs.members(job)))
-        if is_starting or any(one.activity is not GpuActivity.IDLE for one in some):
+        if key in starting or any(one.activity is not GpuActivity.IDLE for one in some):
             continue
         last = max(some, key=lambda one: (one.since, not one.may_be_longer))
         labelled = [*([owners[top.uid]] if top and top.uid in owners else []), pods[0].metadata]
@@ -75,6 +71,14 @@ def idle_runs(snapshot: Snapshot, uses: Mapping[str, PodGpuUse]) -> Iterator[Idl
             may_be_longer=last.may_be_longer,
             is_service=any(_is_service(jobs, pod) for pod in pods),
         )
+
+
+def _run_of(jobs: JobIndex, pod: Pod) -> JobKey:
+    if (member := jobs.membership(pod)) and member.job not in jobs.groups and member.source is not GroupSource.MEMORY:
+        # Without the operator no PodGroup says how many pods a training needs, so take it for a gang.
+        return member.job
+    job = jobs.job_of(pod)
+    return job.key if job.is_one_run else JobKey(*pod.key, LONE_POD)
 
 
 def _is_service(jobs: JobIndex, pod: Pod) -> bool:
