@@ -13,7 +13,7 @@ from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.service_plans import FIRST_SERVICES
 from dra_histories.two_way_plans import FIRST_TWO_WAYS
 from dra_soak.__main__ import main
-from dra_soak.plans import FIRST_MIXED, FIRST_SHARDED
+from dra_soak.plans import FIRST_MEASURED, FIRST_MIXED, FIRST_SHARDED
 from dra_soak.planted import PLANTED
 
 COMMAND = [sys.executable, "-m", "dra_soak", "--workers", "1"]
@@ -47,6 +47,13 @@ def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:
 
     assert done.returncode == 0, done.stdout + done.stderr
     assert "0 of 1 seeds fail" in done.stdout
+
+
+def test_the_invariants_hold_in_a_seed_in_which_an_idle_pod_gives_way() -> None:
+    done = soak("--first", FIRST_MEASURED + 6, "--seeds", 1)
+
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert re.search(r"^evicted .*\d Idle", done.stdout, re.MULTILINE)
 
 
 def test_a_failing_seed_prints_a_command_that_breaks_the_same_thing_at_the_same_moment() -> None:

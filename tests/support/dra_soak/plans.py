@@ -30,6 +30,7 @@ from dra_histories.plans import (
 from dra_histories.rival_plans import FIRST_SHARED, with_rival
 from dra_histories.service_plans import FIRST_SERVICES, serving_plan, with_placeholders, with_services
 from dra_histories.two_way_plans import FIRST_TWO_WAYS, with_two_ways
+from dra_soak.idleness.use_plans import UsePlan, with_measured_use
 from dra_soak.network import WATCH_FAULTS, WRITE_FAULTS
 from dra_soak.storage.storage_plans import StoragePlan, provisioner_faults, random_storage
 
@@ -57,6 +58,9 @@ FIRST_AUTOSCALED = 4_000_000
 """From this one on, the seeds without a NodePool have Cluster Autoscaler."""
 FIRST_WITH_GUESTS = 7_000_000
 """From this one on, there are guests and fractions under Kueue, one shard, and the second scheduler in even seeds."""
+FIRST_MEASURED = 30_000_000
+"""From this one on, the operator reads Prometheus. The rest is that of an earlier seed, of each sort in turn."""
+SORTS = (0, FIRST_DAY_TWO, FIRST_FULL, FIRST_SHARDED, FIRST_AUTOSCALED, FIRST_WITH_GUESTS, FIRST_TWO_WAYS)
 REFUSING = "DRA_KUEUE_FRACTIONS", "refuse"
 GROUPS = {KUBERNETES, VOLCANO, COSCHEDULING}
 
@@ -124,16 +128,18 @@ class SoakPlan(NamedTuple):
     """The workloads whose terminating pods are deleted by force."""
     node_group: NodeGroup | None = None
     optional_classes: tuple[str, ...] = (TRAIN,)
+    use: UsePlan | None = None
+    like: int | None = None
+    """The earlier seed to whose plan it adds."""
 
     @property
     def is_sharded(self) -> bool:
-        return FIRST_SHARDED <= self.seed < FIRST_MIXED or (
-            FIRST_SHARED <= self.seed < FIRST_WITH_GUESTS and self.seed % 6 == 3
-        )
+        seed = self.seed if self.like is None else self.like
+        return FIRST_SHARDED <= seed < FIRST_MIXED or (FIRST_SHARED <= seed < FIRST_WITH_GUESTS and seed % 6 == 3)
 
     @property
     def is_mixed(self) -> bool:
-        return FIRST_MIXED <= self.seed < FIRST_TWO_WAYS and not self.is_sharded
+        return FIRST_MIXED <= (self.seed if self.like is None else self.like) < FIRST_TWO_WAYS and not self.is_sharded
 
     @property
     def refused(self) -> tuple[str, ...]:
@@ -143,6 +149,10 @@ class SoakPlan(NamedTuple):
 
 
 def soak_plan(seed: int) -> SoakPlan:
+    if seed >= FIRST_MEASURED:
+        number, sort = divmod(seed - FIRST_MEASURED, len(SORTS))
+        like = SORTS[sort] + number % 500_000
+        return with_measured_use(soak_plan(like), seed)._replace(seed=seed, like=like)
     if seed >= FIRST_TWO_WAYS:
         return with_two_ways(_waves(seed), seed)
     if seed >= FIRST_MODELS:

@@ -17,17 +17,20 @@ from dra_histories.service_plans import FIRST_SERVICES
 from dra_histories.two_way_plans import FIRST_TWO_WAYS
 from dra_kube.errors import UnclearError
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
+from dra_operator.roles.scheduler.writers.idle_conditions import IdleConditionWriter
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.jobs.members.remainder_terms import RemainderTerms
 from dra_scheduling.jobs.sources.kueue_workloads import _why_stopped
 from dra_scheduling.volumes.node_volumes import NodeVolumes
-from dra_soak.plans import FIRST_AUTOSCALED, FIRST_FULL, FIRST_MIXED, FIRST_WITH_GUESTS
+from dra_soak.plans import FIRST_AUTOSCALED, FIRST_FULL, FIRST_MEASURED, FIRST_MIXED, FIRST_WITH_GUESTS
 
 _WRITE_HOLDS = HoldWriter._replace
 _COUNT_VOLUMES = NodeVolumes._count  # noqa: SLF001  it is replaced
 _TAKE_TURNS = PodStatusWriter.take_turns
 _MARKS = "dra_operator.roles.scheduler.writers.node_marks"
+_IDLE_WRITER = "dra_operator.roles.scheduler.writers.idle_conditions.IdleConditionWriter"
+_TAKE_READING = IdleConditionWriter._take  # noqa: SLF001  it is replaced
 _IS_WARNED = "dra_operator.roles.scheduler.samplers.gang_jobs.has_uncounted_fraction"
 _PROTECTION = "dra_scheduling.charges.protected_pods.ProtectedPods"
 _REMAINDER = "dra_scheduling.jobs.members.remainder_terms"
@@ -61,6 +64,11 @@ def _no_guest_for(module: str) -> dict[str, object]:
 
 def _nothing(*_, **__) -> None:
     return None
+
+
+def _ignore_failed_readings(writer, reading) -> None:
+    if reading.problem is None:
+        _TAKE_READING(writer, reading)
 
 
 def _only_begin_turns(writer, asks) -> None:
@@ -293,6 +301,13 @@ PLANTED = {
         {"dra_scheduling.fit.two_ways.TwoWays.classes_for": lambda *_: {}},
         FIRST_TWO_WAYS,
     ),
+    "old-proof": Plant(
+        "a proof of idleness outlasts a failed reading",
+        {f"{_IDLE_WRITER}._take": _ignore_failed_readings},
+        FIRST_MEASURED,
+    ),
+    "unseen-use": Plant("no use counts", {"dra_access.gpu_use.idle_spells.BUSY_PERCENT": inf}, FIRST_MEASURED),
+    "never-idle": Plant("no pod is marked idle", {f"{_IDLE_WRITER}._enqueue": _nothing}, FIRST_MEASURED),
     "no-surge": Plant("a rollout borrows nothing", {f"{_PROTECTION}.is_surge": lambda *_: False}, FIRST_SERVICES),
     "unsafe-service": Plant("no quota protects a replica", {f"{_PROTECTION}._fits": lambda *_: False}, FIRST_SERVICES),
 }

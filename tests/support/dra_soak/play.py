@@ -19,6 +19,8 @@ from dra_soak.autoscaler import SoakAutoscaler
 from dra_soak.checker.loose_ends import idle_jobs, leftovers
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.division import TwoShards
+from dra_soak.idleness.gpu_users import GpuUsers
+from dra_soak.idleness.prometheus import VirtualPrometheus
 from dra_soak.late_scheduler import LateScheduler
 from dra_soak.network import Network
 from dra_soak.outside import SoakOutside
@@ -99,6 +101,16 @@ class _Game:
         if plan.node_group:
             SoakAutoscaler(self._world, plan, self._counts)
         self._storms = Storms(self._world, self._network, plan, self._checker, self._outside)
+        if plan.use:
+            self._measure()
+
+    def _measure(self) -> None:
+        prometheus = VirtualPrometheus(self._loop)
+        self._checker.judge_idleness(
+            GpuUsers(self._world, prometheus, self._plan.use, self._plan.seed).tracks, prometheus
+        )
+        for replica in self._storms.replicas:
+            replica.prometheus = prometheus
 
     def play(self) -> Outcome:
         try:
@@ -112,6 +124,7 @@ class _Game:
         for step in plan.steps:
             world.after(step.time, self._act, step)
         last = max((one.time + one.number for one in plan.steps), default=0)
+        last = max([last, *(one.end for one in plan.use.outages)]) if plan.use else last
         while world.now <= max(last, self._storms.ends_at) and not checker.violation:
             await self._look()
         self._storms.end_ambushes()

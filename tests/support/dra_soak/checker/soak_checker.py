@@ -15,6 +15,7 @@ from dra_soak.checker.admissions import AdmissionJudge
 from dra_soak.checker.autoscaling import excess_demand, wrong_marks
 from dra_soak.checker.cooldowns import COOLDOWN_SECONDS, CooldownJudge
 from dra_soak.checker.daily_hours import DailyHoursJudge
+from dra_soak.checker.idle_pods import IdleJudge
 from dra_soak.checker.kueue_fractions import FractionJudge
 from dra_soak.checker.loose_ends import loose_ends
 from dra_soak.checker.records import braked, held
@@ -22,6 +23,7 @@ from dra_soak.checker.safety import Safety
 from dra_soak.checker.trouble import Trouble
 from dra_soak.checker.volumes import VolumeJudge, can_mount
 from dra_soak.checker.waiting import Waiting
+from dra_soak.idleness.prometheus import GpuTrack, VirtualPrometheus
 from dra_soak.storage.storage_plans import StoragePlan
 from dra_soak.virtual_loop import EPOCH
 
@@ -33,6 +35,7 @@ INVARIANTS = {
     "fraction": "a fraction that Kueue does not count starts with a warning, or waits if the setting refuses it",
     "limit": "no queue and no NodePool exceeds its limit",
     "right": "every eviction has a right",
+    "idle": "a pod is marked idle, and evicted for that, only if it is, and while Prometheus proves it",
     "part": "no gang starts in part, or stays so",
     "leak": "no claim, BindRequest, hold or machine is left over",
     "demand": "no queue asks autoscalers for more than its limit",
@@ -54,7 +57,8 @@ SHOWN_SECONDS = 30.0
 
 class SoakChecker:
     def __init__(self, world, counts: Counter, settings: Mapping[str, str] | None = None) -> None:
-        self._world = world
+        self._world, self._counts = world, counts
+        self._idleness: IdleJudge | None = None
         self.trouble = Trouble()
         world.books.oldest_view = self.trouble.oldest_view
         self.violation: ev.Violation | None = None
@@ -87,6 +91,12 @@ class SoakChecker:
         self._world.readers.append(self._judge_stale_gang)
         self._world.stored.listen("HoldSet", self._holds_changed)
 
+    def judge_idleness(self, tracks: Mapping[str, list[GpuTrack]], prometheus: VirtualPrometheus) -> None:
+        """Add the invariant about idle pods. `tracks` has the true use of each pod's GPUs."""
+        self._idleness = IdleJudge(
+            self._world, tracks, prometheus, trouble=self.trouble, broken=self.broken, counts=self._counts
+        )
+
     def broken(self, invariant: str, text: str) -> None:
         self.violation = self.violation or ev.Violation(invariant, self._world.now, text)
 
@@ -109,6 +119,8 @@ class SoakChecker:
                 self.broken(invariant, f"{text}, since {since:.0f}s")
         for invariant, text in (*self._fractions.unwarned(), *(self.waiting.faults(now) if self.waiting else ())):
             self.broken(invariant, text)
+        for fault in self._idleness.faults() if self._idleness else ():
+            self.broken(*fault)
 
     def _awaits_launch(self, gang: Gang) -> bool:
         # A new leader begins to wait anew.

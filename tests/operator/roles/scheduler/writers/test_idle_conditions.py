@@ -2,12 +2,16 @@
 
 from asyncio import sleep
 from math import inf
+from unittest.mock import patch
 
 import pytest
 
-from dra_histories.manifests import NAMESPACE
+from dra_histories.checker.events import DEFAULT_QUEUE, QueueSet
+from dra_histories.manifests import NAMESPACE, queue_object
 from dra_kube.api import STRATEGIC_PATCH
+from dra_operator.concurrency import wait_until
 from dra_operator.metrics import REGISTRY
+from dra_operator.roles.scheduler.writers.idle_conditions import IdleConditionWriter
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.pods import GPU_IDLE
 from dra_soak.idleness.prometheus import GpuTrack, Outage, VirtualPrometheus
@@ -191,5 +195,28 @@ def test_a_condition_that_somebody_removes_or_backdates_is_put_right() -> None:
             )
             await sleep(1)
             assert _of(site.notebook) == right
+
+    MeasuredSite().run(story)
+
+
+@pytest.mark.parametrize("trouble", ["restart", "lost writes"])
+def test_a_stored_proof_evicts_nobody_unless_the_leader_has_borne_it_out(trouble: str) -> None:
+    async def story(site: MeasuredSite) -> None:
+        site.server.put(queue_object(QueueSet(DEFAULT_QUEUE, 2, max_idle_time=60)))
+        await sleep(400)
+        site.prometheus.outages.append(Outage("slow", *site.during(200)))
+        with patch(f"{IdleConditionWriter.__module__}.patch_status"):
+            if trouble == "restart":
+                site.replicas[0].stop()
+                await wait_until(lambda: "scheduler" in site.replicas[1].leads, 100, 0.5)
+                assert "scheduler" in site.replicas[1].leads
+            else:
+                await sleep(91)
+            site.add_pod("job", 2)
+            await sleep(25)
+            assert site.status == "True"
+            assert "job" not in {name for _, name in site.server.objects("bindrequests")}
+        await sleep(280)
+        assert "deletionTimestamp" in site.notebook["metadata"]
 
     MeasuredSite().run(story)
