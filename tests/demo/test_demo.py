@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from dra_controlplane.build import is_at_least
+from dra_prometheus.server import find_prometheus
 
 SWITCHES = ("KEEP", "EMPTY", "JOBSET", "KUEUE")
 ENVIRONMENT = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path), **dict.fromkeys(SWITCHES, "")}
@@ -35,6 +36,7 @@ def test_everything_that_the_demo_shows_is_true() -> None:
     assert "are gone" in done.stdout
     assert "training: 2 pods run, 0 wait" in done.stdout
     assert done.stdout.count("experiments: 4 pods run, 0 wait") == 2
+    assert ("✓ forgotten-notebook was evicted with the reason Idle" in done.stdout) == bool(find_prometheus())
     assert f"✓ dra doctor finds no error{' and no warning' * is_at_least('1.36')}" in done.stdout
     assert not folder_in(done.stdout).exists()
 

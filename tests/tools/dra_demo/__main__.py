@@ -1,7 +1,7 @@
 """`make demo`: a control plane, the operator with its own rights, every kind of pod, a new node, and two queues.
 
 It compiles Kubernetes only if `DRA_KUBERNETES` asks for that, and uses the server in memory if there is no other.
-In a terminal it ends with the web view.
+Where Prometheus is installed, an idle notebook gives way too. In a terminal it ends with the web view.
 
 `KEEP=1` leaves it running. `EMPTY=1` leaves only a cluster with nodes and drivers, for the manual's steps. `JOBSET=1`
 and `KUEUE=1` add these controllers. `NODE=real` runs the pods of the first half on real nodes.
@@ -39,7 +39,7 @@ from dra_controlplane.installation import (
 )
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.server import Ending as PlaneEnding
-from dra_demo import doctor, kubelets, manual_nodes, real_nodes, reclaim, zones
+from dra_demo import doctor, idle_notebook, kubelets, manual_nodes, real_nodes, reclaim, zones
 from dra_demo.add_ons import ADD_ONS, AddOn
 from dra_demo.memory_plane import memory_plane
 from dra_demo.newnode import NewNode
@@ -157,7 +157,10 @@ def _run(screen: Screen, add_ons: Sequence[AddOn], *, keeps: bool) -> int:
         plane = _started_plane(stack, screen, keeps=keeps)
         api = plane.client()
         _install(plane, screen)
-        operator, provider = (_program(plane, *which, keeps=keeps) for which in PROGRAMS)
+        measuring = stack.enter_context(ExitStack())
+        measured = idle_notebook.start_prometheus(measuring, plane.folder)
+        operator = _program(plane, SCHEDULER_ACCOUNT, SETTINGS | measured, keeps=keeps)
+        provider = _program(plane, KWOK_ACCOUNT, PROVIDER_SETTINGS, keeps=keeps)
         _start(stack, screen, operator, provider)
         play = Play(api, operator, screen)
         play.set_up()
@@ -166,13 +169,15 @@ def _run(screen: Screen, add_ons: Sequence[AddOn], *, keeps: bool) -> int:
         is_true = zones.run(api, operator, screen) and is_true
         is_true = NewNode(api, plane.kubeconfig, (operator, provider), screen).run() and is_true
         is_true = reclaim.run(api, operator, screen) and is_true
+        is_true = (not measured or idle_notebook.run(api, operator, screen)) and is_true
         is_true = doctor.run(plane.kubeconfig, screen) and is_true
         if not is_true:
             screen.say(f"{operator.end_of_log()}\n{provider.end_of_log()}")
         looks = (*LOOKS, *_furnish(plane, screen, add_ons, keeps=keeps))
-        if ADD_ONS["KUEUE"] in add_ons:
-            # It would end by itself for Kueue's new CRDs, and no Deployment restarts it here.
+        if ADD_ONS["KUEUE"] in add_ons or (keeps and measured):
+            # It would end by itself for Kueue's new CRDs, and no Deployment restarts it here. Prometheus is not kept.
             operator.stop()
+            measuring.close()
             operator = stack.enter_context(_program(plane, SCHEDULER_ACCOUNT, SETTINGS, keeps=keeps))
             operator.wait_until_ready()
         screen.heading("To follow the manual on a cluster without this scheduler, pods and Queues: make demo EMPTY=1")
@@ -194,8 +199,9 @@ def _run_in_memory(screen: Screen) -> int:
         kubeconfig = stack.enter_context(memory_plane())
         screen.say(f"  For dra, export KUBECONFIG={kubeconfig}")
         api = ApiClient.from_kubeconfig(kubeconfig)
+        measured = idle_notebook.start_prometheus(stack, kubeconfig.parent)
         operator, provider = (
-            Operator(kubeconfig, kubeconfig.with_name(f"{name}.log"), Ending.WITH_OWNER, settings)
+            Operator(kubeconfig, kubeconfig.with_name(f"{name}.log"), Ending.WITH_OWNER, settings | measured)
             for name, settings in PROGRAMS
         )
         _start(stack, screen, operator, provider)
@@ -204,7 +210,8 @@ def _run_in_memory(screen: Screen) -> int:
         play.run()
         is_true = play.check(None)
         is_true = NewNode(api, kubeconfig, (operator, provider), screen).run() and is_true
-        if not (reclaim.run(api, operator, screen) and is_true):
+        is_true = reclaim.run(api, operator, screen) and is_true
+        if not ((not measured or idle_notebook.run(api, operator, screen)) and is_true):
             screen.say(f"{operator.end_of_log()}\n{provider.end_of_log()}")
             return 1
         screen.heading(IN_MEMORY)
