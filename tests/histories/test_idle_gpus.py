@@ -75,3 +75,8 @@ def test_the_invariants_hold_in_a_sample():
     judgements = [judged(plan_of(seed)) for seed in range(FIRST_IDLE, FIRST_IDLE + 36, 6)]
     assert [found for _, found in judgements if found] == []
     assert any(ev.IDLE in reasons(history) for history, _ in judgements)
+
+
+def test_a_job_evicts_nobody_although_a_relabelled_namespace_gives_its_new_pods_another_group():
+    history, found = judged(plan_of(FIRST_IDLE + 85))
+    assert (ev.IDLE in reasons(history), found) == (True, [])

@@ -576,6 +576,7 @@ class Cluster:
             value = replace(value, spec=replace(value.spec, lone_start=start, setback=setback))
         if known is None or value is None or known.spec.revision <= value.spec.revision:
             exchange(self.eviction_records, key, value)
+        self.idle_jobs.set_record(key, self.eviction_records.get(key))
         change = self.failed_starts.set_record(key, self.eviction_records.get(key))
         is_lifted = value is None and known and (known.spec.pauses or known.spec.overrun or known.spec.idle)
         return change | ClusterEvent.VICTIMS if is_lifted else change

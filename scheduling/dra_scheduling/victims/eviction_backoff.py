@@ -147,8 +147,9 @@ def idleness_of(cluster: Cluster, pod: Pod) -> Overrun | None:
 
 def was_idle(cluster: Cluster, pod: Pod) -> bool:
     """Whether the pod's job was evicted for its idleness, and its queue still has a `maxIdleTime`."""
-    idle = idleness_of(cluster, pod) if cluster.queues.idle_times else None
-    return bool(idle and idle.has_yielded and cluster.jobs.job_of(pod).charged_queue in cluster.queues.idle_times)
+    yielded = cluster.idle_jobs.yielded
+    is_marked = bool(yielded) and job_uid(cluster, pod) in yielded
+    return is_marked and cluster.jobs.job_of(pod).charged_queue in cluster.queues.idle_times
 
 
 def has_yielded(cluster: Cluster, pod: Pod) -> bool:
