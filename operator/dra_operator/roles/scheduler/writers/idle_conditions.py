@@ -49,7 +49,7 @@ _log = log("idle")
 
 
 class IdleConditionWriter(Writer):
-    """The writer of the condition. `show` passes a pod to the loop. Without DRA_PROMETHEUS_URL it does nothing."""
+    """The writer of the condition. `show` passes a pod to the loop. Without DRA_PROMETHEUS_URL it shows none."""
 
     def __init__(
         self, settings: Settings, api: Api, cache: Cache, show: Callable[[Pod], None], *, may_write: Callable[[], bool]
@@ -88,7 +88,7 @@ class IdleConditionWriter(Writer):
 
     def changed(self, pod: Pod) -> Pod:
         """Take note of a pod's new state, and return it as the loop is to see it."""
-        if self._server is None or not self._matters(pod, self._proven):
+        if not self._matters(pod, self._proven):
             return pod
         self._enqueue(pod)
         return pod if self._is_borne_out(pod) else with_idle_spell(pod, None)

@@ -12,7 +12,7 @@ from dra_kube.api import STRATEGIC_PATCH
 from dra_operator.concurrency import wait_until
 from dra_operator.metrics import REGISTRY
 from dra_operator.roles.scheduler.writers.idle_conditions import IdleConditionWriter
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.pods import GPU_IDLE
 from dra_soak.idleness.prometheus import GpuTrack, Outage, VirtualPrometheus
 from dra_soak.small_site import SmallSite
@@ -99,6 +99,21 @@ def test_nothing_is_written_without_the_setting_or_on_a_pod_of_another_scheduler
         assert (site.writes, bool(site.prometheus.requests)) == ([], not settings)
 
     MeasuredSite(**settings).run(story)
+
+
+def test_a_proof_that_outlasts_the_setting_evicts_nobody() -> None:
+    async def story(site: MeasuredSite) -> None:
+        site.server.put(queue_object(QueueSet(DEFAULT_QUEUE, 2, max_idle_time=60)))
+        await sleep(90)
+        times = {"lastTransitionTime": site.notebook["status"]["startTime"]}
+        left = {"type": GPU_IDLE, "status": "True", "lastProbeTime": time_of(EPOCH + site.loop.now // 1), **times}
+        site.server.call("PATCH", STATUS, {"status": {"conditions": [left]}}, STRATEGIC_PATCH)
+        site.add_pod("job", 2)
+        await sleep(25)
+        assert site.status == "True"
+        assert "deletionTimestamp" not in site.notebook["metadata"]
+
+    MeasuredSite(DRA_PROMETHEUS_URL="").run(story)
 
 
 def test_a_short_wake_ends_the_condition_with_one_write_and_starts_the_time_anew() -> None:
