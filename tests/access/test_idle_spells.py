@@ -6,6 +6,7 @@ from dra_access.gpu_use.held_gpus import gpu_holders
 from dra_access.gpu_use.idle_spells import GpuActivity, read_use
 from dra_access.gpu_use.prometheus import GpuSeries, PrometheusError
 from dra_prometheus.gpu_pods import decoded, gpu_pod
+from dra_scheduling.basics.times import time_of
 
 NOW, HOUR, DAY = 1_800_000_000, 3_600, 86_400
 
@@ -26,8 +27,10 @@ class History:
             for n, card in enumerate(self.cards)
         ]
 
-    def read(self, started=NOW - 9 * DAY, now=NOW, look_back=7 * DAY, **more):
-        holders = gpu_holders([decoded(gpu_pod("p", started, len(self.cards)))], {}.get, ())
+    def read(self, started=NOW - 9 * DAY, now=NOW, look_back=7 * DAY, init_states=(), **more):
+        pod = gpu_pod("p", started, len(self.cards))
+        pod["status"]["initContainerStatuses"] = [{"state": one} for one in init_states]
+        holders = gpu_holders([decoded(pod)], {}.get, ())
         try:
             read_use(self, holders, now, look_back=look_back, **more).send(None)
         except StopIteration as end:
@@ -70,6 +73,15 @@ def test_a_known_spell_from_before_the_start_is_not_continued() -> None:
     use, _ = History(lambda _: "0").read(NOW - HOUR, known={"uid-p": (NOW - DAY, NOW - 60)})
 
     assert use.since == NOW - HOUR + 120
+
+
+def test_a_long_download_in_an_init_container_is_no_idleness() -> None:
+    def after(seconds):
+        ended = [{"terminated": {"finishedAt": one}} for one in (None, time_of(NOW - seconds))]
+        return History(lambda _: "0").read(NOW - 3 * HOUR, init_states=[{"running": {}}, *ended])[0]
+
+    assert after(30).activity is GpuActivity.STARTING
+    assert after(HOUR).since == NOW - HOUR + 120
 
 
 def test_use_in_the_unfinished_step_ends_the_spell() -> None:

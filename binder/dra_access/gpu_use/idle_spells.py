@@ -3,7 +3,7 @@
 The newest steps say which cards a pod has: those that carry its name, or the UUID or name of a device of its claims.
 From there the reading goes back, step by step, while every one of them has a value and is idle. A card's value is the
 highest of all its series, whichever pod they name, so a share is idle only if its card is. A MIG instance is a card of
-its own. Steps whose window begins before the pod's start are not read.
+its own. Steps whose window begins before the pod's start, or the end of its init containers, are not read.
 """
 
 from collections import defaultdict
@@ -154,8 +154,10 @@ class _CardNames:
 
 
 def _first_step(pod: Pod, step: int) -> float:
-    """Return the time from which a window holds only samples of this pod."""
-    return (seconds_of(pod.status.start_time) or inf) + 2 * step
+    """Return the time from which a window holds only samples of this pod, and none of its init containers."""
+    states = (one.state.terminated for one in pod.status.init_container_statuses)
+    ends = (seconds_of(one.finished_at or "") for one in states if one)
+    return max((seconds_of(pod.status.start_time) or inf, *ends)) + 2 * step
 
 
 def _newest(holder: GpuHolder, names: _CardNames, steps: _Steps, last: int, step: int) -> tuple[PodGpuUse, set[_Card]]:

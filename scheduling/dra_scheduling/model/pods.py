@@ -255,10 +255,17 @@ class ContainerStateRunning(Value, frozen=True):
     """Present while a container runs."""
 
 
+class ContainerStateTerminated(Value, frozen=True):
+    """Present once a container has ended."""
+
+    finished_at: str | None = None
+
+
 class ContainerState(Value, frozen=True):
-    """The state of a container; only whether it runs is read."""
+    """The state of a container; only whether it runs is read, and when an init container has ended."""
 
     running: ContainerStateRunning | None = None
+    terminated: ContainerStateTerminated | None = None
 
 
 class ActualResources(Value, frozen=True):
