@@ -39,6 +39,7 @@ from dra_scheduling.cluster.idle_jobs import IdleJobs
 from dra_scheduling.cluster.karpenter_initialization import ServedNodes
 from dra_scheduling.cluster.run_limits import RunLimits
 from dra_scheduling.cluster.statement import Statement, StatementParts
+from dra_scheduling.cluster.yielded_jobs import YieldedJobs
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.indexed_slice import EVERY_NODE, Reach
 from dra_scheduling.devices.ledger import Cooldown, Ledger
@@ -248,6 +249,7 @@ class Cluster:
         self.node_signatures = self._new_node_signatures()
         self.runs = Runs(self.node_signatures)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
+        self.yielded = YieldedJobs()
         self.eviction_records: dict[ObjectKey, EvictionRecord] = {}
         self.refused_evictions, self.idle_waits = RefusedEvictions(), IdleWaits()
         self.reached_minimums: dict[JobKey, ReachedMinimums] = {}
@@ -576,7 +578,7 @@ class Cluster:
             value = replace(value, spec=replace(value.spec, lone_start=start, setback=setback))
         if known is None or value is None or known.spec.revision <= value.spec.revision:
             exchange(self.eviction_records, key, value)
-        self.idle_jobs.set_record(key, self.eviction_records.get(key))
+        self.yielded.set_record(key, self.eviction_records.get(key))
         change = self.failed_starts.set_record(key, self.eviction_records.get(key))
         is_lifted = value is None and known and (known.spec.pauses or known.spec.overrun or known.spec.idle)
         return change | ClusterEvent.VICTIMS if is_lifted else change

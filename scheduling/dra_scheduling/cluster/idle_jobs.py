@@ -14,7 +14,6 @@ from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
-from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.gpu_idle import SKEW_SECONDS, IdleSpell, differs_only_in_proof, idle_spell
 from dra_scheduling.model.pods import Pod
@@ -52,9 +51,6 @@ class IdleJobs:
         """When a proof was last renewed, which needs no `update`."""
         self.watchers: list[Callable[[Pod], object]] = []
         """Each is called with the running pods of a run that is over its limit no more."""
-        self.yielded: dict[str, set[ObjectKey]] = {}
-        """By job UID, the records which say that it was evicted as idle. Its next pods may have another group."""
-        self._yielded_uids: dict[ObjectKey, str] = {}
         self._limits: Mapping[str, tuple[float, str]] = {}
         self._run_of: dict[ObjectKey, JobKey] = {}
         self._pods_of: dict[JobKey, set[ObjectKey]] = {}
@@ -91,11 +87,6 @@ class IdleJobs:
         elif key in self.pods:
             self.pods.remove(key)
             (self._touched.add if key in self._run_of else self._touched.discard)(key)
-
-    def set_record(self, key: ObjectKey, record: EvictionRecord | None) -> None:
-        """Take note of an EvictionRecord's new state, or with None of its removal."""
-        uid = idle.uid if record and (idle := record.spec.idle) and idle.has_yielded else None
-        move_member(self.yielded, key, exchange(self._yielded_uids, key, uid), uid)
 
     def renew(self, pod: Pod, now: float) -> bool:
         """Take over a pod if it only has a later proof of a spell that holds, and return whether it does."""

@@ -7,7 +7,7 @@ off.
 """
 
 import re
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from functools import cached_property, lru_cache
 from hashlib import sha256
 
@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.yielded_jobs import YieldMarks
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.eviction_records import (
@@ -147,8 +148,7 @@ def idleness_of(cluster: Cluster, pod: Pod) -> Overrun | None:
 
 def was_idle(cluster: Cluster, pod: Pod) -> bool:
     """Whether the pod's job was evicted for its idleness, and its queue still has a `maxIdleTime`."""
-    yielded = cluster.idle_jobs.yielded
-    is_marked = bool(yielded) and job_uid(cluster, pod) in yielded
+    is_marked = bool(_marked(cluster, cluster.yielded.idle, pod))
     return is_marked and cluster.jobs.job_of(pod).charged_queue in cluster.queues.idle_times
 
 
@@ -156,8 +156,16 @@ def has_yielded(cluster: Cluster, pod: Pod) -> bool:
     """Whether the pod's job was evicted for an overrun of either kind, and its queue still has that maximum."""
     if was_idle(cluster, pod):
         return True
-    overrun = overrun_of(cluster, pod) if cluster.queues.run_times else None
-    return bool(overrun and overrun.has_yielded and cluster.queues.max_run_time(cluster.jobs.job_of(pod).queue))
+    marked = _marked(cluster, cluster.yielded.overrun, pod)
+    return bool(marked and cluster.queues.max_run_time(cluster.jobs.job_of(pod).queue))
+
+
+def records_of(cluster: Cluster, pods: Iterable[Pod]) -> set[ObjectKey]:
+    """Return the names of the records of the pods' jobs, also those under which they have yielded in another group."""
+    found, marks = set[ObjectKey](), (cluster.yielded.overrun, cluster.yielded.idle)
+    for pod in pods:
+        found.update((record_key(cluster, pod),), *(_marked(cluster, one, pod) for one in marks))
+    return found
 
 
 def is_set_back(cluster: Cluster, pod: Pod, now: float) -> bool:
@@ -250,6 +258,10 @@ def is_forgotten(spec: EvictionRecordSpec, now: float) -> bool:
     last = max(map(seconds_of, (spec.spared_until, *times)))
     is_kept = spec.under_way or spec.readiness or spec.overrun or spec.idle
     return not is_kept and (not times or last + WINDOW_SECONDS <= now)
+
+
+def _marked(cluster: Cluster, marks: YieldMarks, pod: Pod) -> Collection[ObjectKey]:
+    return marks.of(pod.metadata.namespace, job_uid(cluster, pod)) if marks else ()
 
 
 def _owner(pod: Pod) -> OwnerReference:

@@ -54,7 +54,7 @@ class DecidedEvictions(LoopPart):
         self._records |= {one.key: one for one in state.records}
         for one in state.records:
             cluster.failed_starts.set_record(one.key, one)
-            cluster.idle_jobs.set_record(one.key, one)
+            cluster.yielded.set_record(one.key, one)
         self._deadlines = dict(state.deadlines)
         """For each eviction under way, when it is finished or given up unless a promise carries it on."""
         self._next_check, self._next_sweep = state.next_look, 0.0
@@ -347,7 +347,7 @@ class DecidedEvictions(LoopPart):
             self._starts.index(key, spec)
             if _is_stored(spec):
                 self._changed[key] = self._records[key]
-        self._cluster.idle_jobs.set_record(key, self._records.get(key))
+        self._cluster.yielded.set_record(key, self._records.get(key))
 
 
 def _is_stored(spec: EvictionRecordSpec) -> bool:

@@ -13,7 +13,7 @@ from dra_scheduling.jobs.run_times import queue_run_times
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.victims.eviction_backoff import WINDOW_SECONDS, idleness_of, overrun_of, record_key
+from dra_scheduling.victims.eviction_backoff import WINDOW_SECONDS, idleness_of, overrun_of, record_key, records_of
 
 
 class OverrunState(Value, frozen=True):
@@ -102,7 +102,7 @@ class OverrunJobs(LoopPart):
                 self._evictions.note_idle(pod, now, has_yielded=False)
 
     def _waiting_jobs(self) -> set[ObjectKey]:
-        return {record_key(self._cluster, pod) for pod in self._cluster.placements.unbound.values()}
+        return records_of(self._cluster, self._cluster.placements.unbound.values())
 
     def _is_sweep_due(self, now: float) -> bool:
         return bool(self._cluster.eviction_records) and self._swept_at + WINDOW_SECONDS <= now
@@ -111,7 +111,7 @@ class OverrunJobs(LoopPart):
         """Forget the jobs without pods at two sweeps in a row: a controller may take minutes to recreate them."""
         cluster, at = self._cluster, self._cluster.placements
         if idle := {key for key, one in cluster.eviction_records.items() if one.spec.overrun}:
-            idle.difference_update(record_key(cluster, at.pods[key]) for key in (*at.unbound, *cluster.run_limits.pods))
+            idle -= records_of(cluster, (at.pods[key] for key in (*at.unbound, *cluster.run_limits.pods)))
         for key in sorted(idle.intersection(self._idle)):
             self._evictions.forget_overrun(key, now)
         self._swept_at, self._idle = now, tuple(sorted(idle))
@@ -123,6 +123,6 @@ class OverrunJobs(LoopPart):
         noted = ((key, one.spec.idle) for key, one in cluster.eviction_records.items() if one.spec.idle)
         if old := {key for key, idle in noted if seconds_of(idle.time) + WINDOW_SECONDS <= now}:
             old -= self._waiting_jobs()
-            old.difference_update(record_key(cluster, at.pods[key]) for key in cluster.idle_jobs.pods)
+            old -= records_of(cluster, (at.pods[key] for key in cluster.idle_jobs.pods))
         for key in sorted(old):
             self._evictions.forget_idle(key, now)
