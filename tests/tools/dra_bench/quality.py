@@ -10,8 +10,20 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_bench import failure_costs, generated_traces, packing, packing_policies, reclaim_weeks, start_estimates, weeks
+from dra_bench import (
+    failure_costs,
+    generated_traces,
+    idle_weeks,
+    node_faults,
+    packing,
+    packing_policies,
+    reclaim_weeks,
+    start_estimates,
+    weeks,
+)
 from dra_bench.failure_costs import Outages
+from dra_bench.idle_weeks import IdleFigures
+from dra_bench.node_faults import NodeOutages
 from dra_bench.packing import Packed
 from dra_bench.packing_trace import VARIANTS, arrivals_of
 from dra_bench.reclaim_weeks import Reclaims
@@ -29,7 +41,7 @@ WEEKS = (2201, 9401, 3898)
 """The first rows of a hard, a middling and a mild week."""
 NO_EVICTION, EQUAL_QUOTAS = "eviction off", "equal quotas"
 WITHOUT_EVICTION = msgspec.structs.replace(DEFAULT_SETTINGS, eviction=EvictionSettings(mode=EvictionMode.OFF))
-FILES = ("alibaba-nodes.csv", *(f"alibaba-pods-{variant}.csv" for variant in VARIANTS), TRACE)
+FILES = ("alibaba-nodes.csv", *(f"alibaba-pods-{variant}.csv" for variant in VARIANTS), TRACE, node_faults.TRACE)
 SOURCES = (
     "The project does not contain the public traces. Put them into a folder, and name it by TRACES=folder:",
     "  Alibaba 2023 (Weng et al., USENIX ATC 2023; Apache-2.0): data/csv of",
@@ -39,6 +51,9 @@ SOURCES = (
     "  Microsoft ITP 2021 (ElasticFlow, ASPLOS 2023; MIT): data/raw-traces.tar.gz of",
     "  https://github.com/microsoft/elasticflow-traces",
     f"    clusters 01, 02, 03 and 06 as one file {TRACE}, with a column `team` that names the cluster",
+    "  StepFun 2024 (InfiniteHBD, SIGCOMM 2025; Apache-2.0): fault_trace.json of",
+    "  https://github.com/stepfun-ai/InfiniteHBD-Trace",
+    f"    as {node_faults.TRACE}, with the columns day, node (n000 to n399) and event (start or end)",
 )
 
 
@@ -50,7 +65,7 @@ class Played(msgspec.Struct, frozen=True):
     figures: tuple[Figures, ...]
 
 
-Result = Packed | Played | Estimates | Outages | Reclaims
+Result = Packed | Played | Estimates | Outages | Reclaims | NodeOutages | IdleFigures
 
 
 class Experiment(NamedTuple):
@@ -64,7 +79,8 @@ class Experiment(NamedTuple):
 def measure(say: Say, traces: Path | None = None, size: int = 0, prefix: str = "") -> list[Result]:
     """Measure on the public traces in a folder, or else on generated ones, on all cores. Raises `RuntimeError`.
 
-    With a `size`, packing has only so many nodes, and a week four jobs for each of them. Only the tables whose names
+    With a `size`, packing has only so many nodes, a week four jobs for each of them, and the year of
+    node faults so many days. Only the tables whose names
     begin with the `prefix` are measured.
     """
     if traces:
@@ -105,6 +121,8 @@ def tables(results: Sequence[Result]) -> dict[str, Table]:
         "quality-reclaim": reclaim_weeks.table([one for one in results if isinstance(one, Reclaims)]),
         "quality-starts": start_estimates.table([one for one in results if isinstance(one, Estimates)]),
         "quality-failures": failure_costs.table([one for one in results if isinstance(one, Outages)]),
+        "quality-node-faults": node_faults.table([one for one in results if isinstance(one, NodeOutages)]),
+        "quality-idle": idle_weeks.table([one for one in results if isinstance(one, IdleFigures)]),
     }
 
 
@@ -120,6 +138,9 @@ def _public(folder: Path, size: int) -> Iterator[Experiment]:
     yield _trickle()
     yield from _with_failures(f"row {WEEKS[0]}", week_of(trace, WEEKS[0], 4 * size or weeks.JOBS))
     yield from _with_failures("trainings", failure_costs.trainings(size))
+    yield from _with_node_faults(folder / node_faults.TRACE, size or node_faults.DAYS)
+    for row in WEEKS:
+        yield from _with_idleness(f"row {row}", week_of(trace, row, 4 * size or weeks.JOBS))
     for variant in VARIANTS:
         for seed in packing.SEEDS:
             draw = partial(arrivals_of, folder, variant, seed, size)
@@ -133,6 +154,7 @@ def generated_experiments(size: int) -> Iterator[Experiment]:
     make = partial(week_of, rows_of(generated_traces.EXAMPLE), 0, 4 * size or weeks.JOBS)
     yield from _of_week("generated", make)
     yield _reclaims("generated", make(queues=True))
+    yield from _with_idleness("generated", make())
     yield _trickle()
     yield from _with_failures("trainings", failure_costs.trainings(size))
     for seed in packing.SEEDS:
@@ -164,6 +186,21 @@ def _with_failures(name: str, week: Week) -> Iterator[Experiment]:
         yield Experiment(
             "quality-failures", f"{name}, failures, {settings}", partial(failure_costs.outages, name, week, settings)
         )
+
+
+def _with_node_faults(trace: Path, days: int) -> Iterator[Experiment]:
+    for seed in node_faults.SEEDS:
+        week, events = node_faults.trainings(seed, days), node_faults.events_of(trace, seed)
+        for settings in failure_costs.SETTINGS:
+            run = partial(node_faults.outages, week, events, settings)
+            yield Experiment("quality-node-faults", f"node faults, seed {seed}, {settings}", run)
+
+
+def _with_idleness(name: str, week: Week) -> Iterator[Experiment]:
+    for percent in idle_weeks.PERCENTS:
+        for rule in idle_weeks.RULES:
+            run = partial(idle_weeks.measured, week, percent, rule)
+            yield Experiment("quality-idle", f"{name}, {percent} % idle, {rule}", run)
 
 
 def _packed(draw: Callable[[], packing.Arrivals], variant: str, seed: int) -> list[Packed]:

@@ -67,7 +67,7 @@ class TimedScheduler(Scheduler):
 class JobReplay:
     """One replay. Raises `UnusableInputError` where the rows do not go with the objects; `file` is that of the rows."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - independent inputs with defaults
         self,
         rows: Iterable[JobRow],
         objects: Iterable[KubernetesObject],
@@ -76,6 +76,7 @@ class JobReplay:
         *,
         file: str = "jobs",
         watchers: Sequence[Watcher] = (),
+        played_jobs: Callable[[SimulatedCluster, Sequence[JobRow], JobShapes, ReplayOptions], PlayedJobs] = PlayedJobs,
     ) -> None:
         self.rows, there = sorted(rows, key=lambda row: row.submit), tuple(objects)
         if not self.rows:
@@ -96,7 +97,7 @@ class JobReplay:
         self.cluster, self.api = self._played.cluster, self._played.api
         self.api.time = self.start
         self.shapes = JobShapes(self.cluster, self.rows, options, file, tree)
-        self._jobs = PlayedJobs(self._played, self.rows, self.shapes, options)
+        self._jobs = played_jobs(self._played, self.rows, self.shapes, options)
         self._nodes = SimulatedNodes(self._played, self.scheduler, options.launch_seconds)
         supply = GpuSupply(self.cluster, self.shapes.classes.values())
         self._meter = UseMeter(self.api, self._jobs, supply, options)
@@ -113,6 +114,11 @@ class JobReplay:
     def time(self) -> float:
         """The present, in seconds since 1970."""
         return self.api.time
+
+    @property
+    def jobs(self) -> PlayedJobs:
+        """What `played_jobs` has made: the users and their controller."""
+        return self._jobs
 
     @property
     def finished(self) -> int:
