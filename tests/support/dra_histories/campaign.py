@@ -18,6 +18,7 @@ from dra_histories.guest_plans import FIRST_GUESTS
 from dra_histories.idle_plans import FIRST_IDLE
 from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, plan_of
 from dra_histories.model_plans import FIRST_MODELS
+from dra_histories.node_fault_plans import FIRST_NODE_FAULTS
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.service_plans import FIRST_PLATFORMS, FIRST_SERVICES
 from dra_histories.slow_plans import FIRST_SLOW
@@ -57,6 +58,8 @@ def with_mixed(seeds: range) -> Iterator[int]:
             yield FIRST_DAY_TWO + seed // 4
         if seed < FIRST_MIXED and seed % 8 == 0:
             yield FIRST_PLATFORMS + seed // 8
+        if seed < FIRST_MIXED and seed % 8 == 5:
+            yield FIRST_NODE_FAULTS + seed // 8
         if seed < FIRST_MIXED and seed % 8 == 6:
             yield FIRST_TWO_WAYS + seed // 8
         if seed < FIRST_MIXED and seed % 8 == 4:

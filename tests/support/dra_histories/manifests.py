@@ -7,7 +7,7 @@ from dra_histories.plans import INFERENCE, PLACEHOLDER, PRIORITIES, SYSTEM_CLASS
 from dra_scheduling.basics.times import seconds_of, time_of
 
 GPU, DRIVER, NAMESPACE = "nvidia.com/gpu", "gpu.nvidia.com", "default"
-FAULT = "gpu.nvidia.com/xid"
+FAULT, FAULT_CONDITION = "gpu.nvidia.com/xid", "GpuMemWatch"
 RACK, PRODUCT = "example.com/rack", "nvidia.com/gpu.product"
 RESOURCES, GROUPS = "resource.k8s.io/v1", "scheduling.k8s.io/v1beta1"
 MIG, UNREACHABLE = "mig.nvidia.com", "node.kubernetes.io/unreachable"
@@ -88,7 +88,12 @@ def node_objects(node: NodeSet) -> list[dict]:
         at, until = (time_of(START + one) for one in node.maintenance)
         labels["annotations"] = {"dra-scheduler.dev/maintenance-at": at, "dra-scheduler.dev/maintenance-until": until}
     unreachable = {"taints": [{"key": UNREACHABLE, "effect": one} for one in ("NoSchedule", "NoExecute")]}
-    spec = unreachable if node.is_dead else {"unschedulable": node.is_cordoned and not node.maintenance}
+    spec = unreachable if node.is_dead else {"unschedulable": node.is_cordoned and not (node.maintenance or node.fault)}
+    if node.fault[:1] == ("taint",):
+        spec["taints"] = [{"key": FAULT, "effect": "NoSchedule"}]
+    elif node.fault:
+        since = time_of(START + node.fault[1])
+        status["conditions"].append({"type": FAULT_CONDITION, "status": "True", "lastTransitionTime": since})
     spec |= {"providerID": f"cloud://{node.name}"} if node.has_provider else {}
     found = [manifest("v1", "Node", node.name, labels, spec=spec, status=status)]
     if node.has_dra:

@@ -13,6 +13,7 @@ from dra_histories.guest_plans import FIRST_GUESTS, with_guests
 from dra_histories.idle_plans import FIRST_IDLE, with_idleness
 from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
 from dra_histories.namespace_plans import with_namespace_queue
+from dra_histories.node_fault_plans import FIRST_NODE_FAULTS, with_node_faults
 from dra_histories.plans import Plan, Step, Wish, leaves_of, random_plan, random_queues, random_steps, random_wish
 from dra_histories.rival_plans import FIRST_SHARED, crowded_plan, with_rival
 from dra_histories.service_plans import (
@@ -37,6 +38,9 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 
 def plan_of(seed: int) -> Plan:
+    if seed >= FIRST_NODE_FAULTS:
+        first = (0, FIRST_MIXED, FIRST_SERVICES, FIRST_IDLE, 0, FIRST_DAY_TWO, FIRST_TWO_WAYS)[seed % 7]
+        return with_node_faults(plan_of(first + seed - FIRST_NODE_FAULTS), seed)
     if seed >= FIRST_TWO_WAYS:
         return with_two_ways(random_plan(seed), seed)
     if seed >= FIRST_IDLE:

@@ -24,6 +24,7 @@ from dra_histories.idle_plans import VERBS as IDLE_VERBS
 from dra_histories.idle_plans import IdleKeeper
 from dra_histories.maintenance_plans import ANNOUNCE, REOPEN, maintained
 from dra_histories.manifests import mig_classes, queue_object
+from dra_histories.node_fault_plans import CLEAR, REPORT, reported
 from dra_histories.plans import Plan, Step
 from dra_histories.stage import settings_of
 from dra_histories.two_way_plans import SWITCH
@@ -175,6 +176,8 @@ class Outside:
         elif step.verb == SWITCH:
             self._nodes[node.name] = in_way(node, WAYS[step.number])
             self._world.set_node(in_way(self._present(node.name), WAYS[step.number]))
+        elif step.verb in {REPORT, CLEAR}:
+            self._world.set_node(reported(self._present(node.name), step, self._world.now))
         elif step.verb in {ANNOUNCE, REOPEN}:
             self._world.set_node(maintained(self._present(node.name), step, self._world.now))
         else:

@@ -15,7 +15,7 @@ from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_cli.simulation.node_life_cycle import SimulatedNodes
 from dra_histories.checker.events import IN_QUEUES, ROOMLESS, Place
 from dra_histories.grouping import SimulatedGrouping
-from dra_histories.manifests import DRIVER, FAULT, GPU, MIG
+from dra_histories.manifests import DRIVER, FAULT, FAULT_CONDITION, GPU, MIG
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.gpu_setting import gpu_named
@@ -50,6 +50,7 @@ if HAS_PORTIONS:
 # The brake would hide loops of evictions. Older commits have none.
 NO_BRAKE = EvictionSettings(brake=False) if "brake" in EvictionSettings.__struct_fields__ else EvictionSettings()
 FAULTS = {"fault_taints": frozenset({FAULT})} if hasattr(NO_BRAKE, "fault_taints") else {}
+FAULTS |= {"fault_conditions": frozenset({FAULT_CONDITION})} if hasattr(NO_BRAKE, "fault_conditions") else {}
 SETTINGS = SchedulerSettings(grouping=Grouping.WATCHED, eviction=replace(NO_BRAKE, **FAULTS))
 LAUNCH_SECONDS = 30.0
 RESERVATIONS = frozenset({"reservation", "quota"})

@@ -527,6 +527,11 @@ class Books:
         return [one for one in self.pods.values() if (one.node, one.gang.workload.is_rivals) == side]
 
     def is_faulty(self, pod: Member) -> bool:
+        """Whether the pod has a tainted GPU, or all GPUs of a node that reports a fault."""
+        node = self.nodes.get(pod.node)
+        return bool(node and node.fault and pod.made.gpus == node.gpus) or self.has_tainted_gpu(pod)
+
+    def has_tainted_gpu(self, pod: Member) -> bool:
         return bool(pod.node) and not {*map(card, pod.devices)}.isdisjoint(self.nodes[pod.node].tainted)
 
     def free(self, node: ev.NodeSet, pods=None) -> int:

@@ -71,6 +71,8 @@ class NodeSet(NamedTuple):
     """Its start and end. With it, `is_cordoned` only means that no job is owed the node."""
     way: str = ""
     """Who announces its GPUs at present, if that can change: one of `cards.WAYS`."""
+    fault: tuple = ()
+    """How it reports a fault, and since when. With it, `is_cordoned` only means that no job is owed the node."""
 
     @property
     def has_plugin(self) -> bool:

@@ -10,6 +10,7 @@ from dra_histories.checker.cards import Cards
 from dra_histories.checker.last_retries import LastRetries
 from dra_histories.checker.launches import Launches
 from dra_histories.checker.maintenance import Maintenance
+from dra_histories.checker.node_faults import node_fault_violations
 from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.places import Places
 from dra_histories.checker.promise.reader import PROMISE
@@ -110,6 +111,7 @@ class _Reader:
         yield from overlong_starts(books, [books.pods[one.pod] for one in events if kind is ev.Bound])
         for event in events:
             yield from self._cards.see(event)
+            yield from node_fault_violations(books, event)
             yield from self._pauses.see(event)
             yield from self._places.see(event)
             yield from self._maintenance.see(event)
