@@ -15,6 +15,7 @@ from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
 from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, mixed_plan, plan_of
 from dra_histories.model_plans import FIRST_MODELS
+from dra_histories.node_fault_plans import FIRST_NODE_FAULTS
 from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, Plan, Step, Wish, random_plan
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.service_plans import FIRST_PLATFORMS, FIRST_SERVICES
@@ -103,6 +104,27 @@ def test_a_scheduler_that_uses_both_ways_of_a_node_is_found_to_give_a_card_twice
         found = [one for seed in range(3) for one in judged(plan_of(FIRST_TWO_WAYS + seed))[1]]
 
     assert any(one.invariant == "device" and "the other way" in one.text for one in found)
+
+
+def test_they_hold_while_nodes_report_faults():
+    seeds = range(FIRST_NODE_FAULTS, FIRST_NODE_FAULTS + sample_size(28))
+
+    assert {seed: found for seed in seeds if (found := judged(plan_of(seed))[1])} == {}
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "text"),
+    [
+        ("cluster.node_gpus.NodeGpus.are_all_of", lambda *_: True, "its GPUs have none"),
+        ("cycle.evictions.faulty_devices.NODE_SETTLE_SECONDS", 3, "has not lasted"),
+        ("model.node_faults.FaultMarks.seen", lambda _, node: node, "which reports a fault"),
+    ],
+)
+def test_a_scheduler_that_misreads_the_fault_of_a_node_is_found(monkeypatch, name, value, text):
+    monkeypatch.setattr(f"dra_scheduling.{name}", value)
+    plain = (seed for seed in range(FIRST_NODE_FAULTS, FIRST_NODE_FAULTS + 200) if seed % 7 in {0, 4})
+
+    assert any(text in one.text for seed in plain for one in judged(plan_of(seed))[1])
 
 
 def test_they_hold_on_day_two():

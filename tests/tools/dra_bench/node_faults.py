@@ -32,7 +32,7 @@ TRACE = "stepfun-node-faults.csv"
 NODES, DAYS, RACK_NODES = 400, 350, 40
 STRETCH = 14
 """The generated trainings arrive and run so many times as slowly, so that a year has few enough jobs."""
-SEEDS = (1, 2)
+SEEDS = (1,)
 DAY = 24 * HOUR
 RACK = "example.com/rack"
 COLUMNS = (

@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from dra_bench import fleet_costs, reclaim_weeks
+from dra_bench import fleet_costs, idle_weeks, node_faults, reclaim_weeks
 from dra_bench.quality import WEEKS
 from dra_bench.report import Table
 from dra_bench.weeks import SIZES
@@ -153,6 +153,8 @@ TABLES: Mapping[str, Sequence[Column]] = {
         Column("no later than told, %", title="started no later than expected, %"),
     ),
     "quality-failures": (Column("jobs", _week), Column("settings"), *_rounded("stops (GPUs)", "idle (saved)")),
+    "quality-node-faults": (*map(Column, node_faults.COLUMNS[:5]), *_rounded(*node_faults.COLUMNS[5:])),
+    "quality-idle": tuple(map(Column, idle_weeks.COLUMNS)),
     "fleet-costs": tuple(map(Column, fleet_costs.COLUMNS)),
 }
 """By the name of the measured table, in the order of the page."""

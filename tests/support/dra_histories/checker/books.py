@@ -531,6 +531,12 @@ class Books:
         node = self.nodes.get(pod.node)
         return bool(node and node.fault and pod.made.gpus == node.gpus) or self.has_tainted_gpu(pod)
 
+    def is_just_given_up(self, pod: Member) -> bool:
+        """Whether a faulty pod's repair may begin at this moment: for a node's fault, shortly before its eviction."""
+        if self.has_tainted_gpu(pod):
+            return self.tainted_at[pod.node] == self.now
+        return self.is_faulty(pod) and 56 <= self.now - self.nodes[pod.node].fault[1] <= 57
+
     def has_tainted_gpu(self, pod: Member) -> bool:
         return bool(pod.node) and not {*map(card, pod.devices)}.isdisjoint(self.nodes[pod.node].tainted)
 

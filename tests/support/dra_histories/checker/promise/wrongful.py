@@ -148,7 +148,7 @@ class Wrongs:
                 found[gang] = gpus(one for one in gang.members if one.is_leaving)
             elif gang.reached is None and any(one.bound_at == books.now for one in gang.running):
                 found[gang] = sum(each * gang.floor[part] for part, each in gang.needs.later.items())
-            elif any(books.is_faulty(one) and books.tainted_at[one.node] == books.now for one in gang.running):
+            elif any(books.is_just_given_up(one) for one in gang.running):
                 # The place of a member's replacement is not charged while that member runs.
                 found[gang] = 0
         return found
