@@ -21,6 +21,7 @@ CONSTANT = re.compile(r'^[A-Z_]+ = "([A-Z][A-Za-z]+)"$', re.MULTILINE)
 NOT_OF_PODS = {"cel", "instancetypes", "nodeclaims", "disruption"}
 # Names of Kubernetes and of peers that our code has no cause to mention.
 FOREIGN = {
+    "AllowCompletion",
     "FailedResourceClaimCreation",
     "LowerOrNewerEqualPriority",
     "StrictFIFO",

@@ -10,6 +10,7 @@ import pytest
 
 from dra_histories.day_two_plans import FIRST_DAY_TWO
 from dra_histories.model_plans import FIRST_MODELS
+from dra_histories.node_fault_plans import FIRST_NODE_FAULTS
 from dra_histories.service_plans import FIRST_SERVICES
 from dra_histories.two_way_plans import FIRST_TWO_WAYS
 from dra_soak.__main__ import main
@@ -39,8 +40,26 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
 
 @pytest.mark.parametrize(
     "seed",
-    [FIRST_SHARDED, FIRST_MIXED, FIRST_MODELS, FIRST_SERVICES, FIRST_DAY_TWO, FIRST_DAY_TWO + 5, FIRST_TWO_WAYS + 1],
-    ids=["shards", "mixed history", "models", "services", "day two", "a user without a queue", "two ways"],
+    [
+        FIRST_SHARDED,
+        FIRST_MIXED,
+        FIRST_MODELS,
+        FIRST_SERVICES,
+        FIRST_DAY_TWO,
+        FIRST_DAY_TWO + 5,
+        FIRST_TWO_WAYS + 1,
+        FIRST_NODE_FAULTS,
+    ],
+    ids=[
+        "shards",
+        "mixed history",
+        "models",
+        "services",
+        "day two",
+        "a user without a queue",
+        "two ways",
+        "node faults",
+    ],
 )
 def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:
     done = soak("--first", seed, "--seeds", 1)

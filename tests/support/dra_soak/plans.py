@@ -10,6 +10,7 @@ from dra_histories.guest_plans import with_guests
 from dra_histories.manifests import DRIVER, GPU, MIG
 from dra_histories.mixed_plans import MONTH, mixed_plan, resident
 from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
+from dra_histories.node_fault_plans import FIRST_NODE_FAULTS, with_node_faults
 from dra_histories.plans import (
     ANNOTATION,
     COSCHEDULING,
@@ -149,6 +150,8 @@ class SoakPlan(NamedTuple):
 
 
 def soak_plan(seed: int) -> SoakPlan:
+    if seed >= FIRST_NODE_FAULTS:
+        return with_node_faults(soak_plan(seed - FIRST_NODE_FAULTS + FIRST_MEASURED), seed)._replace(seed=seed)
     if seed >= FIRST_MEASURED:
         number, sort = divmod(seed - FIRST_MEASURED, len(SORTS))
         like = SORTS[sort] + number % 500_000

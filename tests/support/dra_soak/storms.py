@@ -5,7 +5,7 @@ from functools import partial
 from random import Random
 
 from dra_histories.checker import events as ev
-from dra_histories.manifests import FAULT
+from dra_histories.manifests import FAULT, FAULT_CONDITION
 from dra_histories.plans import KUEUE
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.division import SHARDS
@@ -15,7 +15,11 @@ from dra_soak.plans import Ambush, Blow, SoakPlan, Storm
 from dra_soak.replica import GRACE_SECONDS, Replica
 from dra_soak.world import SoakWorld
 
-ENVIRONMENT = {"DRA_FAULT_TAINTS": FAULT, "DRA_REGISTRATION_TIMEOUT_SECONDS": "120"}
+ENVIRONMENT = {
+    "DRA_FAULT_TAINTS": FAULT,
+    "DRA_FAULT_CONDITIONS": FAULT_CONDITION,
+    "DRA_REGISTRATION_TIMEOUT_SECONDS": "120",
+}
 SHARDED = {
     **{f"{shard}-{name}": {"DRA_ROLES": "scheduler", "DRA_SHARD": shard} for shard in SHARDS for name in "ab"},
     **{name: {"DRA_ROLES": "binder,nodeclaims,podgroups,kwok"} for name in "ab"},

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from dra_bench.reference_policies import NODE_GPUS
 from dra_bench.report import Table
-from dra_bench.weeks import HOUR, Week, objects_of
+from dra_bench.weeks import HOUR, Week, objects_of, rare_retries, week_of
 from dra_cli.reports.eviction_rows import PodEviction
 from dra_cli.simulation.job_replay.played_jobs import PlayedJobs, _Job
 from dra_cli.simulation.job_replay.player import JobReplay
@@ -31,6 +31,7 @@ from dra_scheduling.wire import KubernetesObject
 
 PERCENTS = (5, 16)
 NO_RULE, REAPER, OURS = RULES = ("no rule", "reaper", "maxIdleTime")
+EVERY, MOST_GPUS = 4, 64
 LIMIT = HOUR
 SHORTEST_SPELL = 1.5 * HOUR
 WAKING = 134 / 200
@@ -62,6 +63,11 @@ class IdleFigures(msgspec.Struct, frozen=True, kw_only=True):
     """The evicted jobs that would have woken."""
     delayed: int
     """Those of them that found no room when they came back."""
+
+
+def thinned(trace: Sequence[JobRow], first: int, jobs: int) -> Week:
+    """Return a week as long as that of so many jobs, with every fourth of those up to 64 GPUs, on fewer nodes."""
+    return week_of([row for row in trace[first : first + jobs] if row.gpus <= MOST_GPUS][::EVERY], 0)
 
 
 def spells_of(rows: Sequence[JobRow], percent: int) -> dict[int, Spell]:
@@ -183,6 +189,7 @@ def _with_limit(week: Week) -> Iterator[KubernetesObject]:
         yield replace(value, spec=replace(value.spec, max_idle_time=f"{LIMIT}s")) if isinstance(value, Queue) else value
 
 
+@rare_retries()
 def measured(week: Week, percent: int, rule: str) -> list[IdleFigures]:
     """Return the figures of one of `RULES`. Raises `RuntimeError` if a job did not finish, or was evicted at work."""
     week = replace(week, rows=tuple(replace(row, queue="all") for row in sorted(week.rows, key=lambda row: row.submit)))

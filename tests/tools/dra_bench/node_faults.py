@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from dra_bench import generated_traces
 from dra_bench.failure_costs import SETTINGS
 from dra_bench.report import Table
-from dra_bench.weeks import CLASS, HOUR, Week, objects_of
+from dra_bench.weeks import CLASS, HOUR, Week, objects_of, rare_retries
 from dra_cli.simulation.job_replay.gpu_failures import TAINT_KEY
 from dra_cli.simulation.job_replay.job_flavors import Choices
 from dra_cli.simulation.job_replay.played_jobs import PlayedJobs, _Job
@@ -29,9 +29,9 @@ from dra_scheduling.model.pods import Node
 from dra_scheduling.wire import KubernetesObject
 
 TRACE = "stepfun-node-faults.csv"
-NODES, DAYS, RACK_NODES = 400, 350, 40
+NODES, DAYS, RACK_NODES = 400, 98, 40
 STRETCH = 14
-"""The generated trainings arrive and run so many times as slowly, so that a year has few enough jobs."""
+"""The generated trainings arrive and run so many times as slowly, so that months have few enough jobs."""
 SEEDS = (1,)
 DAY = 24 * HOUR
 RACK = "example.com/rack"
@@ -126,6 +126,7 @@ def _in_racks(week: Week, rack_nodes: int) -> Iterator[KubernetesObject]:
             yield value
 
 
+@rare_retries()
 def outages(week: Week, events: Sequence[NodeEvent], settings: str, rack_nodes: int = RACK_NODES) -> list[NodeOutages]:
     """Return what the faults cost with one of `SETTINGS`. Raises `RuntimeError` if a job did not finish."""
     jobs = partial(_JobsInRacks, events)

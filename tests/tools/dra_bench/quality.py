@@ -79,7 +79,7 @@ class Experiment(NamedTuple):
 def measure(say: Say, traces: Path | None = None, size: int = 0, prefix: str = "") -> list[Result]:
     """Measure on the public traces in a folder, or else on generated ones, on all cores. Raises `RuntimeError`.
 
-    With a `size`, packing has only so many nodes, a week four jobs for each of them, and the year of
+    With a `size`, packing has only so many nodes, a week four jobs for each of them, and the replay of
     node faults so many days. Only the tables whose names
     begin with the `prefix` are measured.
     """
@@ -140,7 +140,7 @@ def _public(folder: Path, size: int) -> Iterator[Experiment]:
     yield from _with_failures("trainings", failure_costs.trainings(size))
     yield from _with_node_faults(folder / node_faults.TRACE, size or node_faults.DAYS)
     for row in WEEKS:
-        yield from _with_idleness(f"row {row}", week_of(trace, row, 4 * size or weeks.JOBS))
+        yield from _with_idleness(f"row {row}", idle_weeks.thinned(trace, row, 4 * size or weeks.JOBS))
     for variant in VARIANTS:
         for seed in packing.SEEDS:
             draw = partial(arrivals_of, folder, variant, seed, size)

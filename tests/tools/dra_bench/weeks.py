@@ -4,7 +4,9 @@ import argparse
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
+from unittest.mock import patch
 
 import msgspec
 from msgspec.structs import replace
@@ -21,6 +23,8 @@ from dra_cli.simulation.job_replay.player import play
 from dra_cli.simulation.job_replay.result import ReplayResult
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobRow
+from dra_scheduling.cycle.attempts import equal_jobs
+from dra_scheduling.cycle.pending import scheduling_queue
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import KubernetesObject
@@ -172,6 +176,16 @@ def played(week: Week, settings: SchedulerSettings = DEFAULT_SETTINGS) -> Figure
         held_back_wait=max(waits.held_back.values(), default=0.0) / HOUR,
         fitting_wait=max(fitting, default=0.0) / HOUR,
     )
+
+
+@contextmanager
+def rare_retries() -> Iterator[None]:
+    """Let a waiting job that nothing wakes be tried once a day. Every five minutes, that takes most of a replay."""
+    with (
+        patch.object(scheduling_queue, "SAFETY_NET", 24 * HOUR),
+        patch.multiple(equal_jobs, SAFETY_NET=24 * HOUR, LONGEST_SILENCE=24 * HOUR),
+    ):
+        yield
 
 
 def table(results: Sequence[Figures]) -> Table:

@@ -143,6 +143,8 @@ class Safety:
         yield from self._in_reach_and_free(pod, [device for claim in claims for device in devices_of(claim)])
         if pod.devices and all({*map(card, pod.devices)} & {*_tainted(books, pod.node)} for books in self._views()):
             yield "device", f"{name} gets a tainted GPU of {pod.node}"
+        if all(pod.node in books.nodes and books.nodes[pod.node].fault for books in self._views()):
+            yield "device", f"{name} is bound to {pod.node}, which reports a fault"
 
     def _in_reach_and_free(self, pod: Member, devices: list[tuple[str, str, str]]) -> Faults:
         holders, is_share = self._holders(), pod.made.gpus < 1 and not pod.gang.workload.needs_mig
