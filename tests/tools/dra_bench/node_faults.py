@@ -130,7 +130,9 @@ def _in_racks(week: Week, rack_nodes: int) -> Iterator[KubernetesObject]:
 def outages(week: Week, events: Sequence[NodeEvent], settings: str, rack_nodes: int = RACK_NODES) -> list[NodeOutages]:
     """Return what the faults cost with one of `SETTINGS`. Raises `RuntimeError` if a job did not finish."""
     jobs = partial(_JobsInRacks, events)
-    result = JobReplay(week.rows, _in_racks(week, rack_nodes), SETTINGS[settings], played_jobs=jobs).run()
+    # Reservations are reviewed every quarter of an hour, which over months takes most of the replay's time.
+    chosen = replace(SETTINGS[settings], reservation_seconds=-1)
+    result = JobReplay(week.rows, _in_racks(week, rack_nodes), chosen, played_jobs=jobs).run()
     if result.unfinished:
         raise RuntimeError(f"{len(result.unfinished)} jobs did not finish: {result.unfinished[0].reason}")
     of_gangs = tuple(one.outage or 0.0 for one in result.failures if one.is_in_place is not None)
