@@ -11,7 +11,7 @@ from dra_scheduling.basics.unknown_fields import field_problem
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Holder, Ledger, holder_of, special_holder
 from dra_scheduling.devices.taints import is_blocking
-from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
 from dra_scheduling.model.device_faults import CLAIM_PREFIX, DeviceFault, GuardState, health_fault, unhealthy_resources
@@ -202,7 +202,7 @@ class FaultyPods:
 
     def _node_faults(self, pod: Pod, claims: Iterable[ResourceClaim]) -> Iterator[DeviceFault]:
         node = pod.spec.node_name
-        if node not in self.nodes or not _asks_for_devices(pod):
+        if node not in self.nodes or is_cpu_pod(pod):
             return
         tolerations, is_shared = effective_tolerations(pod, self._pools.features), any(one.is_shared for one in claims)
         for taint in self.nodes[node]:
@@ -228,12 +228,6 @@ class FaultyPods:
     def _notify(self, key: ObjectKey) -> None:
         for watcher in self.watchers:
             watcher(key)
-
-
-def _asks_for_devices(pod: Pod) -> bool:
-    containers = (*pod.spec.init_containers, *pod.spec.containers)
-    names = (name for one in containers for name in (*one.resources.limits, *one.resources.requests))
-    return pod.has_claims or any(map(is_extended_name, names))
 
 
 def working_devices(claim: ResourceClaim) -> list[DeviceRequestAllocationResult]:
