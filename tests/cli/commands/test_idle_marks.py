@@ -52,3 +52,17 @@ def test_explain_says_what_follows_from_it(limit, said):
 def test_a_dump_is_enough_to_find_it_as_a_victim():
     said = [told(dump(limit), "explain", "pod", "new", "-o", "table") for limit in ("2h", "4h")]
     assert ["after the eviction of default/old" in one for one in said] == [True, False]
+
+
+@pytest.mark.parametrize(("limit", "age", "is_said"), [("3h30m", 0, True), ("3h30m", 900, False), ("", 0, False)])
+def test_the_advice_to_wait_says_when_an_idle_notebook_gives_way(limit, age, is_said):
+    objects = [write(one) for one in dump(limit, age)]
+    for meta in (one["metadata"] for one in objects if one["metadata"]["name"] in {"old", "busy"}):
+        meta["labels"] |= {"notebook-name": meta["name"]}
+        owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": meta["name"], "uid": f"set-{meta['name']}"}
+        meta["ownerReferences"] = [owner | {"controller": True}]
+
+    ended = dra("explain", "pod", "new", "-o", "table", "-f", "-", "--now", time_of(NOW), text=as_list(objects))
+    said = " ".join(ended.out.split())
+
+    assert ("may give way in 30m" in said, "only if it is scaled down" in said) == (is_said, not is_said), said

@@ -12,6 +12,7 @@ from dra_cli.reports.explain.node_rows import NodeGroup
 from dra_cli.reports.explain.own_changes import Proposal, RemedyKind, in_near_queue
 from dra_cli.reports.explain.plain_causes import is_only_busy, level_of, unserved_resources
 from dra_cli.reports.explain.request_counts import missing_of
+from dra_cli.terminal.output import span_text
 from dra_scheduling.allocation.claims.pod_claims import awaited_templates
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
@@ -34,6 +35,7 @@ from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, Amo
 from dra_scheduling.queues.queue_spec import SPEC_UNITS
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
+from dra_scheduling.victims.eviction_backoff import has_yielded
 from kube_cel.quantity import NANO_PER_UNIT
 
 MOST_DOMAINS, MOST_CORDONED, SHOWN = 4, 50, 3
@@ -210,7 +212,9 @@ def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
             room = room._replace(domain=next((one for one in domains if placed[0].node in domains[one]), name))
             smaller = Room(room.domain, {key: pods for key, pods in room.jobs.items() if key in used})
             room = smaller if smaller.jobs and smaller != room and trial.fits(smaller.change) else room
-            return _without_needless(trial, room, list(reversed(room.jobs)), kept_effort)
+            # The last are kept, and an idle job is the one whose end is in sight.
+            is_yielding = {key: bool(_gives_way_at(trial, pods)) for key, pods in reversed(room.jobs.items())}
+            return _without_needless(trial, room, sorted(is_yielding, key=is_yielding.__getitem__), kept_effort)
     return None
 
 
@@ -249,12 +253,27 @@ def jobs_ending(trial: JobTrial, room: Room) -> Proposal:
     cluster, namespace = trial.cluster, trial.lead.key.namespace
     names = sorted({cluster.jobs.name_of(key).seen_from(namespace) for key in room.jobs})
     where = f", which makes room in {level_of(cluster.jobs.job_of(trial.lead))} {room.domain}" if room.domain else ""
-    has_service = any(
-        cluster.jobs.serves(pod) and not pod.metadata.is_deleting for pods in room.jobs.values() for pod in pods
-    )
+    yielding = {key: time for key, pods in room.jobs.items() if (time := _gives_way_at(trial, pods))}
+    others = (pod for key, pods in room.jobs.items() if key not in yielding for pod in pods)
+    has_service = any(cluster.jobs.serves(pod) and not pod.metadata.is_deleting for pod in others)
     remark = "; a service ends only if it is scaled down" if has_service else ""
+    if yielding:
+        idle = sorted({cluster.jobs.name_of(key).seen_from(namespace) for key in yielding})
+        wait = span_text(max(yielding.values()) - cluster.clock.now)
+        remark += f"; if still idle, {in_short(idle, SHOWN)} may give way in {wait}, by maxIdleTime"
     text = f"wait for the end of {in_short(names, SHOWN)}{where}{remark}"
     return Proposal(RemedyKind.JOBS_END, text, room.change, tuple(names))
+
+
+def _gives_way_at(trial: JobTrial, pods: Sequence[Pod]) -> float | None:
+    """Return when these pods will have been idle for their `maxIdleTime`, if that is ahead and helps the job."""
+    idle, job = trial.cluster.idle_jobs, trial.cluster.jobs.job_of(trial.lead)
+    if not job.charged_queue or has_yielded(trial.cluster, trial.lead):
+        return None
+    now = trial.cluster.clock.now
+    runs = (idle.read(pod, now) for pod in pods if not pod.metadata.is_deleting)
+    time = max((one.since + one.limit if one else math.inf for one in runs), default=math.inf)
+    return time if now < time < math.inf else None
 
 
 def _jobs_on(trial: JobTrial, nodes: Sequence[str]) -> dict[JobKey, list[Pod]]:
