@@ -33,6 +33,7 @@ FEW_DEVICES = 2
 """So many are never too many, however small the cluster is."""
 NODES = "the GPU nodes"
 MANY_FAULTS = "too many devices turned faulty at once"
+MANY_FAULTY_NODES = "too many nodes turned faulty at once"
 CALMING = "many devices were faulty less than a minute ago"
 
 
@@ -45,12 +46,15 @@ class MassFault(NamedTuple):
     percent: float
 
     def __str__(self) -> str:
-        return f"{MANY_FAULTS}: {self.faulty} of {self.total} of {self.driver}, above the limit of {self.percent:g}%"
+        what = MANY_FAULTY_NODES if self.driver == NODES else MANY_FAULTS
+        return f"{what}: {self.faulty} of {self.total} of {self.driver}, above the limit of {self.percent:g}%"
 
 
 def stored_guard(message: str) -> GuardState | None:
     """Return whether the guard spares a pod, given what a recording stores of it."""
-    return GuardState.ENGAGED if message.startswith(MANY_FAULTS) else GuardState.CALMING if message == CALMING else None
+    if message.startswith((MANY_FAULTS, MANY_FAULTY_NODES)):
+        return GuardState.ENGAGED
+    return GuardState.CALMING if message == CALMING else None
 
 
 def listed_faults(faults: Iterable[DeviceFault], settings: EvictionSettings) -> list[DeviceFault]:

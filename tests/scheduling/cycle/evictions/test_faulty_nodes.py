@@ -196,7 +196,7 @@ def test_many_faulty_nodes_evict_nobody_until_they_are_few(mark, restart):
         assert world.step(20) == []
 
     assert world.step(1000) == []
-    why = "too many devices turned faulty at once: 3 of 8 of the GPU nodes, above the limit of 10%"
+    why = "too many nodes turned faulty at once: 3 of 8 of the GPU nodes, above the limit of 10%"
     assert spared(world) == dict.fromkeys(("p0", "p1", "p2"), why)
     mark(world, "n2", status="False")
     assert world.step(100) == ["p0", "p1"]
