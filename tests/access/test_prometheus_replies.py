@@ -59,6 +59,7 @@ BAD = {
     "marked partial": (Canned(reply(isPartial=True)), "partial", "a partial reply"),
     "an echo": (Canned(reply(status="error", error="t0ken\x1b[2J k3y?"), 422), "failed", "HTTP 422: *** [2J ***?"),
     "refused": (Canned(b"who is t0ken?", 401), "failed", "HTTP 401: check the token"),
+    "plain text": (Canned(b"no store\x1b for t0ken\xff\n", 500), "failed", "HTTP 500: no store  for ***"),
     "a login page": (Canned(b"<html>\xff"), "failed", "did not answer as Prometheus does"),
     "cut short": (Canned(EMPTY[:-9]), "failed", "did not answer as Prometheus does"),
     "another shape": (Canned(reply(data={"result": [1, "2"]})), "failed", "did not answer as Prometheus does"),

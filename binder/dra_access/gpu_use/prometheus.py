@@ -3,6 +3,7 @@
 import os
 import re
 import ssl
+from base64 import b64encode
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from http import HTTPStatus
@@ -113,7 +114,10 @@ class PrometheusServer:
         except (aiohttp.ClientError, OSError, ValueError) as error:
             # Their own texts may quote the URL or the reply.
             raise PrometheusError("unreachable", f"{self.name} cannot be read: {_cause(error)}") from None
-        secrets = (*headers.values(), base.password or "", *base.query.values())
+        # A proxy's error page may echo the request as it was sent.
+        login = b64encode(f"{base.user or ''}:{base.password}".encode("latin-1", "replace")) if base.password else b""
+        sent = (login.decode(), *(one.partition("=")[2] for one in base.raw_query_string.split("&")))
+        secrets = (*headers.values(), base.password or "", *base.query.values(), *sent)
         return self._decoded(status, body, [word for one in secrets for word in one.split()])
 
     def _headers(self) -> dict[str, str]:
@@ -152,7 +156,7 @@ class PrometheusServer:
         except (msgspec.DecodeError, UnicodeError, RecursionError):
             reply = _Reply("")
         if status != HTTPStatus.OK or reply.status == "error":
-            said = _quoted(reply.error, secrets) or _advice(status)
+            said = _quoted(reply.error, secrets) or _advice(status) or _quoted(_plain_text(body), secrets)
             raise PrometheusError("failed", f"{self.name} answered with HTTP {status}{said and ': '}{said}")
         if reply.status != "success" or reply.data is None:
             raise PrometheusError("failed", f"{self.name} did not answer as Prometheus does; check the URL")
@@ -184,6 +188,12 @@ def _advice(status: int) -> str:
     if HTTPStatus.MULTIPLE_CHOICES <= status < HTTPStatus.BAD_REQUEST:
         return "redirects are not followed; give the final URL"
     return {401: "check the token", 403: "check the token's rights", 404: "check the URL's path"}.get(status, "")
+
+
+def _plain_text(body: bytearray) -> str:
+    """Return a reply's text, unless it is markup or JSON, whose beginning tells nothing."""
+    text = body.decode(errors="replace").strip()
+    return "" if text.startswith(("<", "{")) else text
 
 
 def _quoted(text: str, secrets: Sequence[str]) -> str:
