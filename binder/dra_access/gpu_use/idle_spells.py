@@ -16,7 +16,7 @@ from typing import NamedTuple
 from dra_access.gpu_use.held_gpus import GpuHolder
 from dra_access.gpu_use.prometheus import GpuSeries, PrometheusError
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.devices.pool_shares import ONE, part_of_resource
+from dra_scheduling.devices.pool_shares import MIG_SLICES, ONE, part_of_resource
 from dra_scheduling.model.pods import Pod
 
 BUSY_PERCENT = 0.1
@@ -138,7 +138,9 @@ class _CardNames:
         for one in series:
             if one.values and (label := one.metric.get)("UUID"):
                 if profile := label("GPU_I_PROFILE"):
-                    self.sizes[_card_of(one.metric)] = part_of_resource(f"nvidia.com/mig-{profile}") / ONE
+                    # Charges are cut to thousandths, which do not add up to a card.
+                    slices = round(part_of_resource(f"nvidia.com/mig-{profile}") * MIG_SLICES / ONE)
+                    self.sizes[_card_of(one.metric)] = slices / MIG_SLICES
                 # Without honorLabels, `pod` and `namespace` are the exporter's own.
                 namespace = label("exported_namespace") or label("pod_namespace") or label("namespace", "")
                 self._of_pod[namespace, label("exported_pod") or label("pod_name") or label("pod", "")].append(one)

@@ -64,6 +64,8 @@ class Snapshot:
         self.source = source
         self.namespace = namespace
         self._now: str = arguments.now or time_now()
+        self.is_time_assumed = False
+        """Whether `now` was only inferred from the objects, as for files that are no dump."""
         self.problems: tuple[InputProblem, ...] = ()
         self.workloads: Sequence[Workload] = ()
         self.unseen: frozenset[type[KubernetesObject]] = frozenset()
@@ -277,6 +279,7 @@ def _of_files(arguments: argparse.Namespace) -> Snapshot:
     if not manifests.problems:
         mention_ignored(manifests)
     snapshot.now, snapshot.problems, snapshot.workloads = manifests.now, manifests.problems, manifests.workloads
+    snapshot.is_time_assumed = not (arguments.now or loaded.now)
     snapshot.add(manifests.objects)
     snapshot.set_written_gpu()
     return snapshot

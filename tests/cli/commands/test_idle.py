@@ -11,6 +11,7 @@ import pytest
 from dra_apiserver.http_front import HttpFront
 from dra_cases.command import as_list, dra
 from dra_cli.commands.doctor.gpu_use_checks import check_gpu_use
+from dra_cli.manifests.load import DUMPED_AT
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_operator.settings import Settings
@@ -18,7 +19,7 @@ from dra_prometheus.canned import Canned, answering
 from dra_prometheus.exporter import DECODER, ENCODER, ENGINE, UTIL, Gpu
 from dra_prometheus.gpu_pods import gpu_pod
 from dra_prometheus.server import Past, Prometheus
-from dra_scheduling.basics.times import time_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.kinds import REGISTRY
 
 pytestmark = pytest.mark.prometheus
@@ -160,7 +161,7 @@ def test_only_jobs_whose_gpus_all_report_and_rest_are_idle(report) -> None:
 
 
 def test_shares_and_partitions_count_as_parts_and_services_are_marked(report) -> None:
-    parts = {"notebook": 2, "gang": 2, "mig": 0.142, "dra-mig": 0.142, "share-a": 0.5, "share-b": 0.5}
+    parts = {"notebook": 2, "gang": 2, "mig": 0.143, "dra-mig": 0.143, "share-a": 0.5, "share-b": 0.5}
 
     assert {one["name"]: one["gpus"] for one in report["jobs"] if one["gpus"] != 1} == parts
     assert [one["name"] for one in report["jobs"] if one["service"]] == ["web"]
@@ -173,7 +174,7 @@ def test_the_gpus_without_data_are_named(report) -> None:
 def test_hours_are_summed_by_queue_and_namespace(report) -> None:
     (research,) = (one for one in report["sums"] if one["queue"] == "research")
 
-    assert research == {"queue": "research", "namespace": "team", "jobs": 2, "gpus": 4, "idleGpuHours": 9.866}
+    assert research == {"queue": "research", "namespace": "team", "jobs": 2, "gpus": 4, "idleGpuHours": 9.867}
 
 
 def test_the_workers_of_another_schedulers_training_are_one_job(url) -> None:
@@ -187,6 +188,71 @@ def test_the_workers_of_another_schedulers_training_are_one_job(url) -> None:
 
     assert listed("gang-0", "gang-1") == [("PyTorchJob", "train", 2)]
     assert listed("working-0", "working-1") == listed("gang-0", "unseen") == []
+
+
+def jobs_among(url, *pods):
+    ended = dra("idle", "--prometheus", url, "--now", time_of(NOW), "-f", "-", text=as_list(pods))
+    return json.loads(ended.out)["jobs"]
+
+
+def owned_by(api, kind):
+    return {"ownerReferences": [{"apiVersion": api, "kind": kind, "name": "own", "uid": "own", "controller": True}]}
+
+
+def test_only_a_dump_is_judged_as_of_its_own_time(url) -> None:
+    pods = [pod("honored", creationTimestamp=time_of(NOW - HOUR))]
+    dump = {"apiVersion": "v1", "kind": "List", "metadata": {"annotations": {DUMPED_AT: time_of(NOW)}}, "items": pods}
+    before = int(time.time())
+
+    by_hand = json.loads(dra("idle", "--prometheus", url, "-f", "-", text=as_list(pods)).out)
+    dumped = dra("idle", "--prometheus", url, "-f", "-", "-o", "table", text=json.dumps(dump)).out
+
+    assert (before <= seconds_of(by_hand["time"]) <= time.time(), by_hand["jobs"]) == (True, [])
+    assert f"As of {time_of(NOW)}: 1 job idle" in dumped
+
+
+@pytest.mark.parametrize(
+    "marks",
+    [
+        {"labels": {"kueue.x-k8s.io/pod-group-name": "g"}},
+        {"labels": {"kueue.x-k8s.io/pod-group-name": "g", "kueue.x-k8s.io/podset": "main"}},
+        {"annotations": {"scheduling.k8s.io/group-name": "g"}, **owned_by("batch.volcano.sh/v1alpha1", "Job")},
+        {"labels": {"scheduling.x-k8s.io/pod-group": "g"}, **owned_by("batch/v1", "Job")},
+    ],
+)
+def test_a_pod_belongs_to_the_group_that_it_names_without_its_object(url, marks) -> None:
+    idle_gang = jobs_among(url, pod("gang-0", **marks), pod("gang-1", **marks))
+
+    assert [(one["name"], one["gpus"]) for one in idle_gang] == [("g", 2)]
+    assert jobs_among(url, pod("working-0", **marks), pod("working-1", **marks)) == []
+
+
+def test_the_row_of_one_pod_of_a_job_names_the_job(url) -> None:
+    pods = [pod(name, **owned_by("batch/v1", "Job")) for name in ("working-0", "working-1")]
+    table = dra("idle", "--prometheus", url, "--now", time_of(NOW), "-f", "-", "-o", "table", text=as_list(pods)).out
+
+    assert [(one["kind"], one["name"], one["pods"]) for one in jobs_among(url, *pods)] == [
+        ("Job", "own", ["working-0"])
+    ]
+    assert "job/own (working-0)" in table
+
+
+@pytest.mark.parametrize("scheduler", ["default-scheduler", "dra-scheduler"])
+@pytest.mark.parametrize(
+    ("labels", "is_exempt"),
+    [
+        ({}, True),
+        ({"dra-scheduler.dev/serves": "false"}, False),
+        ({"notebook-name": "own"}, False),
+        ({"component": "singleuser-server"}, False),
+        ({"notebook-name": "own", "dra-scheduler.dev/serves": "true"}, True),
+    ],
+)
+def test_only_what_is_exempt_is_marked_as_a_service(url, scheduler, labels, is_exempt) -> None:
+    one = pod("web", labels=labels, **owned_by("apps/v1", "StatefulSet"))
+    one["spec"]["schedulerName"] = scheduler
+
+    assert [job["service"] for job in jobs_among(url, one)] == [is_exempt]
 
 
 def test_a_users_text_stays_text(url) -> None:

@@ -38,7 +38,7 @@ def _add_idle(idle: argparse.ArgumentParser) -> None:
     add_source(idle, "list only the jobs of this namespace")
     add_output(idle, (*FORMATS, "csv"))
     add_setting_flags(idle, {"gpu", "scheduler_name"})
-    add_now(idle, "now; for files that of the dump")
+    add_now(idle, "now; for a file of `dra dump`, its time")
     idle.set_defaults(watch=False, name=None)
 
 

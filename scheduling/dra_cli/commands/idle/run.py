@@ -12,9 +12,9 @@ from dra_access.gpu_use.idle_spells import GpuActivity, PodGpuUse, read_use
 from dra_access.gpu_use.prometheus import PrometheusError
 from dra_cli.commands.command import DONE
 from dra_cli.commands.idle.flags import COLUMNS
-from dra_cli.reports.job_list.idle_runs import NO_DATA_ADVICE, IdleRun, idle_runs
+from dra_cli.reports.job_list.idle_runs import BATCH_JOB, NO_DATA_ADVICE, IdleRun, idle_runs
 from dra_cli.sources.prometheus_flags import prometheus_of
-from dra_cli.sources.snapshots import ReadScope, snapshots
+from dra_cli.sources.snapshots import ReadScope, snapshots, time_now
 from dra_cli.terminal.escaping import escaped
 from dra_cli.terminal.output import Block, Table, chosen_format, counted, emit, some_of, span_text, write_csv
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
@@ -37,6 +37,9 @@ def run_idle(arguments: argparse.Namespace) -> int:
         raise UnusableInputError(InputProblem("--prometheus", "", "", "expected a URL, here or in DRA_PROMETHEUS_URL"))
     snapshot = next(snapshots(arguments, (Pod,), scope=ReadScope.PERMITTED))
     raise_if_any(snapshot.problems)
+    if snapshot.is_time_assumed:
+        # Prometheus knows what the pods have done since their creation.
+        snapshot.now = time_now()
     claims, slices = snapshot.by_key(ResourceClaim), snapshot.of(ResourceSlice)
     holders = gpu_holders(snapshot.of(Pod), claims.get, slices, snapshot.settings.gpu)
     now, step = seconds_of(snapshot.now), int(arguments.step)
@@ -60,23 +63,28 @@ def run_idle(arguments: argparse.Namespace) -> int:
 
 def _job_row(run: IdleRun) -> Row:
     names = (run.name.namespace, run.name.kind, run.name.name, run.queue or None)
-    amounts = (round(run.gpus, 3), time_of(run.since), int(run.until - run.since), round(run.gpu_hours, 3))
+    amounts = (run.gpus, time_of(run.since), int(run.until - run.since), run.gpu_hours)
     row = dict(zip(JOB_COLUMNS_OF_CSV, (*names, *amounts, run.may_be_longer, run.is_service), strict=True))
     return row | {"pods": [one.metadata.name for one in run.pods]}
+
+
+def _rounded(row: Row) -> Row:
+    return row | {name: round(row[name], 3) for name in SUM_COLUMNS[1:]}
 
 
 def _sums(jobs: Sequence[Row], by: Sequence[str]) -> list[Row]:
     sums: list[Row] = []
     for names, some in grouped_by(jobs, lambda one: tuple(one[name] for name in by)).items():
-        amounts = {name: round(sum(one[name] for one in some), 3) for name in SUM_COLUMNS[1:]}
-        sums.append({**dict(zip(by, names, strict=True)), "jobs": len(some), **amounts})
+        amounts = {name: sum(one[name] for one in some) for name in SUM_COLUMNS[1:]}
+        sums.append(_rounded({**dict(zip(by, names, strict=True)), "jobs": len(some), **amounts}))
     return sorted(sums, key=lambda one: -one["idleGpuHours"])
 
 
 def _print(arguments: argparse.Namespace, now: str, jobs: Sequence[Row], uses: Sequence[PodGpuUse]) -> None:
     by, form = arguments.by or COLUMNS, chosen_format(arguments.output, sys.stdout)
     sums, unseen = _sums(jobs, by), [_unseen_row(one) for one in uses if one.missing]
-    notes = list(_notes(jobs, uses, arguments.min_idle))
+    notes = list(_notes(jobs, uses, arguments.min_idle, now))
+    jobs = [_rounded(one) for one in jobs]
     if form == "csv":
         columns, rows = ((*by, *SUM_COLUMNS), sums) if arguments.by else (JOB_COLUMNS_OF_CSV, jobs)
         write_csv(columns, ([_csv_cell(row[name]) for name in columns] for row in rows), sys.stdout)
@@ -101,10 +109,16 @@ def _unseen_row(use: PodGpuUse) -> Row:
     return {"namespace": pod.key.namespace, "pod": pod.key.name, "node": pod.spec.node_name, "gpus": list(use.missing)}
 
 
+def _job_cell(job: Row) -> str:
+    # Each pod of a plain Job has its own row.
+    pod = f" ({job['pods'][0]})" if job["kind"] == BATCH_JOB and len(job["pods"]) == 1 else ""
+    return f"{job['kind'].lower()}/{job['name']}{pod}{' (service)' * job['service']}"
+
+
 def _job_table(jobs: Sequence[Row]) -> Table:
     rows = tuple(
         (
-            *(one["namespace"], f"{one['kind'].lower()}/{one['name']}" + " (service)" * one["service"]),
+            *(one["namespace"], _job_cell(one)),
             *(one["queue"] or "-", f"{one['gpus']:g}", ">" * one["mayBeLonger"] + span_text(one["idleSeconds"])),
             *(f"{one['idleGpuHours']:,.1f}", one["idleSince"], some_of(one["pods"])),
         )
@@ -126,10 +140,10 @@ def _unseen_table(unseen: Sequence[Row]) -> Table:
     return Table(headers=("NAMESPACE", "POD", "NODE", "GPUS WITHOUT DATA"), rows=rows)
 
 
-def _notes(jobs: Sequence[Row], uses: Sequence[PodGpuUse], least: float) -> Iterator[str]:
+def _notes(jobs: Sequence[Row], uses: Sequence[PodGpuUse], least: float, now: str) -> Iterator[str]:
     hours, states = sum(one["idleGpuHours"] for one in jobs), Counter(one.activity for one in uses)
     pods = ", ".join(f"{states[one]} {one}" for one in GpuActivity if states[one]) or "none"
     found = f"{counted(len(jobs), 'job')} idle for {span_text(least)} or longer, with {hours:,.1f} GPU hours"
-    yield f"{found}. Running pods with GPUs: {pods}."
+    yield f"As of {now}: {found}. Running pods with GPUs: {pods}."
     if unseen := [str(one.holder.pod.key) for one in uses if one.missing]:
         yield f"GPUs without data never count as idle ({some_of(unseen)}): {NO_DATA_ADVICE}."

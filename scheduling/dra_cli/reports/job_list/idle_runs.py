@@ -1,7 +1,7 @@
 """The idle jobs of any scheduler, from the readings of their pods.
 
 The unit is the scheduler's (`cluster/idle_jobs.py`): a gang, or a driver with its workers, is one run, and idle since
-its last pod is. Any other pod is a run by itself.
+its last pod is. So are the pods that name a group whose object is absent. Any other pod is a run by itself.
 """
 
 from collections import Counter
@@ -11,18 +11,17 @@ from typing import NamedTuple
 from dra_access.gpu_use.idle_spells import GpuActivity, PodGpuUse
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.jobs.families.family import Lifetime
-from dra_scheduling.jobs.families.kubeflow import NOTEBOOK
-from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.job import KUEUE_WORKLOAD, LONE_POD, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.job_names import WorkloadName
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
-from dra_scheduling.jobs.members.membership import GroupSource
+from dra_scheduling.jobs.members.membership import GroupSource, named_group
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.kueue import QUEUE_NAME_LABEL
+from dra_scheduling.model.crds.kueue import GROUP_NAME_KEY, QUEUE_NAME_LABEL
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.pods import Pod
 
+BATCH_JOB = "Job"
 _QUEUE_KEYS = (QUEUE_NAME_LABEL, "kueue.x-k8s.io/local-queue-name", "scheduling.volcano.sh/queue-name")
 NO_DATA_ADVICE = (
     "check that dcgm-exporter runs on these nodes, is scraped, and names pods; with DRA it needs "
@@ -62,30 +61,40 @@ def idle_runs(snapshot: Snapshot, uses: Mapping[str, PodGpuUse]) -> Iterator[Idl
         last = max(some, key=lambda one: (one.since, not one.may_be_longer))
         labelled = [*([owners[top.uid]] if top and top.uid in owners else []), pods[0].metadata]
         yield IdleRun(
-            name=WorkloadName(LONE_POD, *pods[0].key) if key.kind == LONE_POD else jobs.name_of(key),
+            name=_name_of(jobs, key, pods[0]),
             queue=_queue_of(job, labelled, has_default=jobs.is_ours(pods[0]) and bool(snapshot.cluster.queues)),
             pods=pods,
             gpus=sum(size / users[card] for one in some for card, size in one.cards.items()),
             since=last.since,
             until=last.until,
             may_be_longer=last.may_be_longer,
-            is_service=any(_is_service(jobs, pod) for pod in pods),
+            is_service=any(map(jobs.may_idle, pods)),
         )
 
 
 def _run_of(jobs: JobIndex, pod: Pod) -> JobKey:
-    if (member := jobs.membership(pod)) and member.job not in jobs.groups and member.source is not GroupSource.MEMORY:
+    member, named = jobs.membership(pod), _named_group(pod.metadata)
+    if named and named not in jobs.groups and not (member and member.source is GroupSource.OWNER):
+        return named
+    if member and member.job not in jobs.groups and member.source is not GroupSource.MEMORY:
         # Without the operator no PodGroup says how many pods a training needs, so take it for a gang.
         return member.job
     job = jobs.job_of(pod)
     return job.key if job.is_one_run else JobKey(*pod.key, LONE_POD)
 
 
-def _is_service(jobs: JobIndex, pod: Pod) -> bool:
-    """Whether it is the pod's task to wait. The index knows the replicas only of our own services."""
-    if jobs.is_ours(pod) or ((top := jobs.top_owner(pod)) and top.kind == NOTEBOOK):
-        return jobs.may_idle(pod)
-    return jobs.lifetime(pod) is Lifetime.SERVICE
+def _named_group(meta: ObjectMeta) -> JobKey | None:
+    if name := meta.annotations.get(GROUP_NAME_KEY) or meta.labels.get(GROUP_NAME_KEY):
+        return JobKey(meta.namespace, name, KUEUE_WORKLOAD)
+    return named_group(meta.namespace, meta.labels, meta.annotations)
+
+
+def _name_of(jobs: JobIndex, run: JobKey, pod: Pod) -> WorkloadName:
+    if run.kind != LONE_POD:
+        return jobs.name_of(run)
+    if (owner := pod.metadata.controller) and owner.kind == BATCH_JOB:
+        return WorkloadName(owner.kind, run.namespace, owner.name)
+    return WorkloadName(LONE_POD, *pod.key)
 
 
 def _is_starting(pod: Pod) -> bool:

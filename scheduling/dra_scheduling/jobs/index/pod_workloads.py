@@ -1,5 +1,7 @@
 """What a pod's workload does with it: whether it ends, is replaced, or is needed by a job that runs."""
 
+from collections.abc import Callable
+
 from dra_scheduling.jobs.drivers import DriverIndex
 from dra_scheduling.jobs.families.built_in import keeps_its_place
 from dra_scheduling.jobs.families.family import BUILD, Lifetime, MemberPlace, Replacement
@@ -11,7 +13,7 @@ from dra_scheduling.jobs.members.membership import (
     Grouping,
     GroupSource,
 )
-from dra_scheduling.jobs.members.replicas import lifetime_of
+from dra_scheduling.jobs.members.replicas import lifetime_of, takes_requests
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import OwnerKey
 from dra_scheduling.jobs.owners.owner_kinds import is_notebook, is_vital, owner_kind
@@ -42,6 +44,7 @@ class PodWorkloads(JobLookup):
     """The questions about a pod's owners."""
 
     drivers: DriverIndex
+    is_ours: Callable[[Pod], bool]
     relatives: Relatives
     services: ServiceIndex
     _living: dict[ObjectKey, int]
@@ -151,6 +154,9 @@ class PodWorkloads(JobLookup):
             return True
         if is_notebook(pod.metadata, lineage.top):
             return (lineage.terms.serves or OwnerTerms.of(pod.metadata).serves) == "true"
+        if not self.is_ours(pod):
+            # Only the replicas of our own services are indexed.
+            return takes_requests(pod, lineage, self._description(self.membership(pod)))
         return self.serves(pod) or (job.is_guest and self.lifetime(pod) is Lifetime.SERVICE)
 
     def is_needed_by_running_job(self, pod: Pod) -> bool:
