@@ -5,7 +5,7 @@ implementations are `fit/node_host.py` and `provisioning/hosts/instance_types_ho
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import ClassVar, NamedTuple, Protocol
 
 from dra_scheduling.allocation.claims.query import ClaimQuery
@@ -131,6 +131,10 @@ class ResourceHost(ABC):
     def node_name(self) -> str:
         """The name of the node; empty if it does not exist yet."""
         return self.place.node.name
+
+    def avoid_daemons(self, is_in_the_way: Callable[[str, ClaimQuery | None], bool]) -> bool:  # noqa: ARG002 - they run already
+        """Drop the machines on which a DaemonSet's resource or query is in the way; return whether any is left."""
+        return True
 
     def planned_use(self) -> PlannedUse | None:
         """Return what a plan takes of the host; None for a node as it is now."""

@@ -168,11 +168,13 @@ class MachineTable(OldMachineTable):
         "machine_class",
         "machines",
         "plain",
+        "plugins_of_daemons",
     )
 
     def __init__(self, machines: Iterable[Machine]) -> None:
         self.machines: Sequence[Machine] = sorted(machines, key=lambda machine: machine.name)
         self.everything = (1 << len(self.machines)) - 1
+        self.plugins_of_daemons = _plugins_of_daemons(self.machines)
         self._bit_of = {machine.name: 1 << number for number, machine in enumerate(self.machines)}
         self._load = DaemonSetLoad(self.machines)
         self._by_attach_limit: dict[str, dict[int, int]] = {}
@@ -342,6 +344,16 @@ class MachineTable(OldMachineTable):
     def largest(self, mask: int) -> Resources:
         """Return the most that any machine of a set has, resource by resource."""
         return Resources(largest_of(one for machine in self.members(mask) for one in machine.capacity.items()))
+
+
+def _plugins_of_daemons(machines: Sequence[Machine]) -> dict[str, int]:
+    """Return, by resource of a device plugin, the machines of which a DaemonSet takes some."""
+    found: dict[str, int] = {}
+    for number, machine in enumerate(machines):
+        for name in (name for one in machine.daemons for name, amount in one.requests.items() if amount):
+            if "/" in name and machine.allocatable.get(name, -1) >= 0:
+                found[name] = found.get(name, 0) | 1 << number
+    return found
 
 
 def _masks_by(keys: Iterable[Key]) -> dict[Key, int]:

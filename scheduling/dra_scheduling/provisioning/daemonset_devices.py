@@ -7,6 +7,7 @@ import msgspec
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims, admin_refusal
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import Refusal
@@ -123,6 +124,10 @@ class DaemonSetDevices:
             of_node=of_node,
             holders=tuple((wanted.daemon, place) for wanted, place in wanted_claims),
         )
+
+    def queries(self, spec: HostSpec, types: int) -> Iterator[tuple[ClaimQuery | None, int]]:
+        """Yield what the claims of DaemonSets ask for, and of which of these types."""
+        return ((one.need.query, one.types) for one in self._claims_of(spec, types))
 
     def _locals(self, wanted: DaemonSetClaim, spec: HostSpec, requirements: Requirements) -> Iterator[Local]:
         """Yield the answers to the claim, place by place: where its devices are, and then in the rest.

@@ -90,12 +90,23 @@
   types: {one: {devices: {a: 1}}, two: {devices: {a: 2}, price: 2}}
   pods: {p: {wants: [r]}}
   makes: [{pods: [p], types: [two]}]
-- name: a daemon that a device plugin serves takes no device
-  classes: {gpus: {extendedResourceName: example.com/gpu, selectors: [{cel: {expression: "device.driver == 'a'"}}]}}
-  daemons: {agent: {asks: {example.com/gpu: 1}}}
-  types: {both: {has: {example.com/gpu: 1}, devices: {a: 1}}}
+- name: a daemon that a device plugin serves takes no device of another kind
+  daemons: {agent: {asks: {example.com/fpga: 1}}}
+  types: {both: {has: {example.com/fpga: 1}, devices: {a: 1}}}
   pods: {p: {wants: [r]}}
   makes: [{pods: [p]}]
+- name: a daemon that a device plugin serves closes the same devices to claims
+  classes: {gpus: {extendedResourceName: example.com/gpu, selectors: [{cel: {expression: "device.driver == 'a'"}}]}}
+  daemons: {agent: {asks: {example.com/gpu: 1}}}
+  types: {both: {has: {example.com/gpu: 2}, devices: {a: 2}}, driver: {devices: {a: 2}, price: 2}}
+  pods: {p: {wants: [{name: r, class: gpus}]}}
+  makes: [{pods: [p], types: [driver]}]
+- name: a daemon with a claim closes the same devices to the plugin's pods
+  classes: {gpus: {extendedResourceName: example.com/gpu, selectors: [{cel: {expression: "device.driver == 'a'"}}]}}
+  daemons: {agent: {wants: [{name: r, class: gpus}]}}
+  types: {both: {has: {example.com/gpu: 2}, devices: {a: 2}}}
+  pods: {p: {asks: {example.com/gpu: 1}}}
+  refuses: {p: "a device plugin and DRA both announce example.com/gpu, and pods use DRA"}
 - name: a daemon draws counters of the device whose partition it takes
   daemons: {agent: {wants: [{name: r, where: ['device.attributes["a"].kind == "slice"']}]}}
   types:

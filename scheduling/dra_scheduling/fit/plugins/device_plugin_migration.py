@@ -11,6 +11,7 @@ therefore recognized only by its BindRequest. Without that, it keeps new pods fr
 
 from collections.abc import Sequence
 
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.devices.device_criteria import selection
@@ -92,7 +93,22 @@ def _of_new_node(host: ResourceHost, ways: TwoWays, plan: PlannedUse) -> Refusal
             return _asks_both_ways(name)
         elif any(ways.may_take_later(query, name) for query in plan.queries):
             return _closed_by(DRA, name)
-    return None
+    return None if plan.has_separate_devices else _of_daemons(host, ways)
+
+
+def _of_daemons(host: ResourceHost, ways: TwoWays) -> Refusal | None:
+    """Refuse if DaemonSets, which come before any pod, will use the other way on every machine."""
+    need, found = host.need, list[Refusal]()
+
+    def is_in_the_way(plugin: str, query: ClaimQuery | None) -> bool:
+        if plugin:
+            names = [plugin] if ways.may_take_later(need.query, plugin) else []
+        else:
+            names = [name for name in need.node.amounts if "/" in name and ways.may_take_later(query, name)]
+        found.extend(_closed_by(PLUGIN if plugin else DRA, name) for name in names)
+        return bool(names)
+
+    return None if host.avoid_daemons(is_in_the_way) else found[0]
 
 
 def _closed_by(way: str, name: str, node: str = "") -> Refusal:

@@ -4,11 +4,12 @@ Besides answering rules, it applies the limits that only future nodes have: avai
 and the ports and devices that DaemonSets will take. An existing node in a plan is a set of one machine.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import reduce
 from operator import or_
 from typing import ClassVar, Self
 
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed, in_short
 from dra_scheduling.basics.requirements import Requirement, Requirements
@@ -78,6 +79,14 @@ class InstanceTypesHost(ResourceHost):
         """Return what the plan takes of the host."""
         node, leaving = self._node, self._context.allocator.replanning.holders
         return PlannedUse(node.used, node.queries, leaving, node.spec.has_separate_devices)
+
+    def avoid_daemons(self, is_in_the_way: Callable[[str, ClaimQuery | None], bool]) -> bool:
+        """Drop the types on which a DaemonSet's resource or query is in the way; return whether any is left."""
+        closed = [types for name, types in self._table.plugins_of_daemons.items() if is_in_the_way(name, None)]
+        if any("/" in name for name in self.need.node.amounts):
+            asking = self._context.daemons.queries(self._node.spec, self.types)
+            closed += [types for query, types in asking if is_in_the_way("", query)]
+        return not closed or self._keep(~reduce(or_, closed))
 
     def offers(self, name: str) -> bool:
         """Return whether the host offers the resource itself."""
