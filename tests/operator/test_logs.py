@@ -74,7 +74,8 @@ def test_the_first_line_quotes_neither_the_url_of_prometheus_nor_its_headers() -
     given = {"DRA_PROMETHEUS_URL": "https://me:hunter2@prometheus", "DRA_PROMETHEUS_HEADERS": "X-Key: hunter2"}
     code = f"from dra_operator.logs import announce; announce(Settings.from_environment({given!r}))"
 
-    first = lines(code)[-1]
+    # Warnings about the variables of the test's own environment may follow.
+    (first,) = (line for line in lines(code) if "starting dra-operator" in line)
 
     assert json.loads(first)["prometheus_url"] == "(set)"
     assert "hunter2" not in first

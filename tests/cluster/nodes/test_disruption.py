@@ -201,7 +201,7 @@ def test_nodes_become_one_cheaper_node_once_budgets_let_all_of_them_go(stage: St
     course = Course(proxy)
     large = stage.scene.machine("large", stage.scene.group("gpu", 4), price=5)
     for node in before:
-        stage.world.told(node, "Unconsolidatable", "no cheaper node would do")
+        stage.world.told(node, "Unconsolidatable", "2 nodes would cost 5 instead of 6 an hour", "allow only 1")
     assert course.methods() == []
 
     stage.change(EVERY_NODE)
