@@ -445,6 +445,17 @@ WORLDS = {
         has_brake=True,
         rest_seconds=300,
     ),
+    "a pod without GPUs gives way where the GPUs are those of an overrun": world(
+        (NodeSet("n0", 5),),
+        (QueueSet("a", 2), QueueSet("b", 3, max_run_time=40)),
+        Wish("own", "Pod", "a"),
+        Wish("other", "Pod", source=RIVAL),
+        Wish("overrun", "Job", "b", gpus=3),
+        Wish("cpu", "Deployment", "b", gpus=0, cpus=60),
+        *[("restart", "")] * 3,
+        Wish("new", "Pod", "a", cpus=30),
+        rival=Rival((0.03,)),
+    ),
 }
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))

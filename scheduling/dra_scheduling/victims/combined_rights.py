@@ -97,6 +97,11 @@ class CombinedRights(Reclaim):
         is_guessed = len(others) < len(units) and self._job.queue in self._cluster.charges.guessed()
         return is_guessed and bool(self.unjustified(others))
 
+    @property
+    def _may_free_devices(self) -> bool:
+        victims = (one for ground in self.grounds for one in ground.victim_attributes if not one.is_cpu_pod)
+        return super()._may_free_devices or any(one.queue != self._reclaimer.queue for one in victims)
+
     def _reclaimed(self, units: Sequence[Unit]) -> list[Unit]:
         return [unit for unit in super()._reclaimed(units) if unit.job.queue in self._ranks and not self._ground(unit)]
 

@@ -222,9 +222,13 @@ class Reclaim(Rights):
         if not queues:
             return ()
         found = {one for one in queues if isinstance(self._ranks.get(one), str) and self._may_lose_cpu_pods(one)}
-        if found and (self.has_payers or self._reclaimer.released or has_idle_devices(occupants, preemptor)):
+        if found and (self._may_free_devices or has_idle_devices(occupants, preemptor)):
             return found
         return ()
+
+    @property
+    def _may_free_devices(self) -> bool:
+        return bool(self.has_payers or self._reclaimer.released)
 
     def _may_lose_cpu_pods(self, queue: str) -> bool:
         held = self._table.charges.staying(queue)
