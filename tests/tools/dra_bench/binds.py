@@ -28,6 +28,7 @@ IDLE_WRITES = 10
 """Leases and the like, in so many seconds."""
 SERVERS = ("etcd", "kube-apiserver", "kube-controller-manager")
 PEER = "kube-scheduler"
+BY_ROLE = "dra-scheduler, a process a role"
 
 
 class Workload(msgspec.Struct, frozen=True):
@@ -57,6 +58,7 @@ class Binds(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     scheduler: str
     kind: str
     pods: int
+    gang: int = 0
     pods_per_second: float
     cpu_ms_per_pod: float
     cpu_ms_until_bound: float
@@ -129,7 +131,7 @@ def operator(plane: ControlPlane, name: str, account: str, **settings: str) -> I
 CONTESTANTS: Mapping[str, Contestant] = {
     PEER: Contestant("default-scheduler", kube_scheduler),
     "dra-scheduler": Contestant("dra-scheduler", one_process),
-    "dra-scheduler, a process a role": Contestant("dra-scheduler", two_processes),
+    BY_ROLE: Contestant("dra-scheduler", two_processes),
 }
 USUAL = (PEER, "dra-scheduler")
 
@@ -188,6 +190,7 @@ async def _measure(plane: ControlPlane, workload: Workload, name: str, pids: Map
         scheduler=name,
         kind=workload.kind,
         pods=workload.pods,
+        gang=workload.gang,
         pods_per_second=workload.pods / (ended - started),
         cpu_ms_per_pod=sum(cost.cpu for cost in own.values()) / workload.pods * 1_000,
         cpu_ms_until_bound=sum(cost.cpu for cost in until_bound.values()) / workload.pods * 1_000,
