@@ -63,6 +63,24 @@ def test_a_wait_behind_a_starved_job_of_the_queue_counts_apart(late, held_back, 
     assert (found.quota_wait, found.held_back, round(found.held_back_wait)) == (0, held_back, hours)
 
 
+def test_the_table_of_queues_has_the_wait_within_quota_and_the_work_lost_since_a_checkpoint():
+    rows = (
+        JobRow(name="borrower", submit=0, duration=2 * HOUR, gpus=8, queue="a"),
+        JobRow(name="owner", submit=1.5 * HOUR, duration=HOUR, gpus=4, queue="b"),
+    )
+    week = weeks.Week(rows, 1, has_equal_quotas=True)
+    figures = weeks.played(week), weeks.played(week, quality.WITHOUT_EVICTION, quality.NO_EVICTION)
+    played = quality.Played(f"row {quality.WEEKS[0]}", has_queues=True, figures=figures)
+
+    table = quality.tables([played])["quality-queues"]
+
+    shown = [table.columns.index(one) for one in ("policy", *weeks.WITH_QUEUES)]
+    assert [[row[index] for index in shown] for row in table.rows] == [
+        [weeks.OURS, "0", "1 (0)", "60.0", "20.00"],
+        ["eviction off", "1800", "", "", ""],
+    ]
+
+
 def test_a_week_has_cut_run_times_rounded_limits_and_nodes_for_its_load():
     sizes = ((0, 1, 1, "x"), (0, 1.5, 8, "a"), (10, 100, 16, "b"))
     trace = [
@@ -117,6 +135,9 @@ def test_each_experiment_on_the_generated_traces_ends_in_a_table():
 
     assert [row[1] for row in tables["quality-waits"].rows] == [*POLICIES, weeks.OURS]
     assert [row[1] for row in tables["quality-queues"].rows] == [weeks.OURS, "eviction off", "equal quotas"]
+    assert "longest wait within quota, s" in set(tables["quality-queues"].columns) - set(
+        tables["quality-waits"].columns
+    )
     assert [row[1] for row in tables["quality-starts"].rows] == ["exact", "limits"]
     assert [row[1] for row in tables["quality-failures"].rows] == list(failure_costs.SETTINGS)
     assert [row[0] for row in tables["quality-reclaim"].rows] == ["generated", "mean"]

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from dra_bench import fleet_costs, idle_weeks, node_faults, reclaim_weeks
 from dra_bench.quality import WEEKS
 from dra_bench.report import Table
-from dra_bench.weeks import SIZES
+from dra_bench.weeks import SIZES, WITH_QUEUES
 
 NOISE = 1.3
 """Ratios of binds differ by up to this factor between runs of the same code."""
@@ -143,7 +143,7 @@ TABLES: Mapping[str, Sequence[Column]] = {
         *(Column(variant, _tenths, title) for variant, title in POD_LISTS.items()),
     ),
     "quality-waits": WAITS,
-    "quality-queues": (*WAITS, *_rounded("evictions (in vain)", "interrupted, %")),
+    "quality-queues": (*WAITS, *_rounded(*WITH_QUEUES[:-1]), Column(WITH_QUEUES[-1])),
     "quality-reclaim": tuple(map(Column, reclaim_weeks.COLUMNS)),
     "quality-starts": (
         Column("week from row", _week, "week"),

@@ -30,8 +30,7 @@ from dra_bench.reclaim_weeks import Reclaims
 from dra_bench.reference_policies import POLICIES
 from dra_bench.report import Say, Table
 from dra_bench.start_estimates import Estimates
-from dra_bench.weeks import TRACE, Figures, Week, figures_of, objects_of, rows_of, week_of
-from dra_cli.simulation.job_replay.player import play
+from dra_bench.weeks import TRACE, Figures, Week, rows_of, week_of
 from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -208,11 +207,11 @@ def _packed(draw: Callable[[], packing.Arrivals], variant: str, seed: int) -> li
 
 
 def _played(name: str, week: Week, policies: Sequence[str]) -> list[Played]:
-    figures = (*(weeks.reference(week, policy) for policy in policies), figures_of(play(week.rows, objects_of(week))))
+    figures = (*(weeks.reference(week, policy) for policy in policies), weeks.played(week))
     if has_queues := any(row.queue for row in week.rows):
-        figures += (figures_of(play(week.rows, objects_of(week), WITHOUT_EVICTION), NO_EVICTION),)
+        figures += (weeks.played(week, WITHOUT_EVICTION, NO_EVICTION),)
         equal = msgspec.structs.replace(week, has_equal_quotas=True)
-        figures += (figures_of(play(week.rows, objects_of(equal)), EQUAL_QUOTAS),)
+        figures += (weeks.played(equal, policy=EQUAL_QUOTAS),)
     return [Played(f"{name}, {week.nodes} nodes", has_queues, figures)]
 
 

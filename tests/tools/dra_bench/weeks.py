@@ -38,7 +38,8 @@ LIMITS = tuple(hours * HOUR for hours in (1, 4, 12, 24, 48))
 OURS = "dra-scheduler"
 CLASS = "gpu.nvidia.com"
 SIZES = {"1 to 4 GPUs": range(1, 5), "8 GPUs": range(8, 9), "32 and more": range(32, 2**20)}
-COLUMNS = ("policy", "use, %", *SIZES, "evictions (in vain)", "interrupted, %", "CPU ms a job")
+WITH_QUEUES = ("longest wait within quota, s", "evictions (in vain)", "interrupted, %", "lost, %")
+COLUMNS = ("policy", "use, %", *SIZES, *WITH_QUEUES, "CPU ms a job")
 
 
 class Week(msgspec.Struct, frozen=True):
@@ -59,6 +60,8 @@ class Figures(msgspec.Struct, frozen=True, kw_only=True):
     in_vain: int = 0
     interrupted: float = 0.0
     """The percent of the work that was done in runs that an eviction ended."""
+    lost: float = 0.0
+    """The percent of the work that evicted jobs did after their last hourly checkpoint."""
     cpu_ms: float = 0.0
     """What the scheduler took a job."""
     mean_wait: float = 0.0
@@ -157,20 +160,21 @@ def figures_of(result: ReplayResult, policy: str = OURS) -> Figures:
         evictions=len(result.evictions),
         in_vain=sum(one.is_wasted for one in result.evictions),
         interrupted=100 * result.interrupted / result.work,
+        lost=100 * result.lost / result.work,
         cpu_ms=1_000 * result.loop.cpu_seconds / len(result.jobs),
         mean_wait=result.waits.mean / HOUR,
     )
 
 
-def played(week: Week, settings: SchedulerSettings = DEFAULT_SETTINGS) -> Figures:
+def played(week: Week, settings: SchedulerSettings = DEFAULT_SETTINGS, policy: str = OURS) -> Figures:
     """Return the figures of the scheduler, with the longest wait within quota if the week has queues."""
     waits = QuotaWaits(quotas) if (quotas := quotas_of(week)) else None
     result = play(week.rows, objects_of(week), settings, watch=waits)
     if waits is None:
-        return figures_of(result)
+        return figures_of(result, policy)
     fitting = (one.wait for one in result.jobs if one.gpus in SIZES["32 and more"] and one.gpus <= quotas[one.queue])
     return replace(
-        figures_of(result),
+        figures_of(result, policy),
         quota_wait=waits.longest,
         held_back=len(waits.held_back),
         held_back_wait=max(waits.held_back.values(), default=0.0) / HOUR,
@@ -196,9 +200,11 @@ def table(results: Sequence[Figures]) -> Table:
 def cells(one: Figures) -> tuple[str, ...]:
     """Return the row of one policy."""
     waits = ("/".join(f"{hours:.1f}" for hours in one.waits.get(size, ())) for size in SIZES)
-    evicted = (f"{one.evictions} ({one.in_vain})", f"{one.interrupted:.1f}") if one.evictions else ("", "")
+    evicted = (f"{one.evictions} ({one.in_vain})", f"{one.interrupted:.1f}", f"{one.lost:.2f}")
+    within_quota = "" if math.isnan(one.quota_wait) else f"{one.quota_wait:.0f}"
     use = "" if math.isnan(one.use) else f"{one.use:.1f}"
-    return (one.policy, use, *waits, *evicted, f"{one.cpu_ms:.1f}" if one.cpu_ms else "")
+    cpu = f"{one.cpu_ms:.1f}" if one.cpu_ms else ""
+    return (one.policy, use, *waits, within_quota, *(cell if one.evictions else "" for cell in evicted), cpu)
 
 
 def main() -> None:
@@ -220,7 +226,6 @@ def main() -> None:
     ours = played(week, SchedulerSettings(eviction=EvictionSettings(reclaim_delay_seconds=given.reclaim_delay)))
     print(table([*(reference(week, policy) for policy in POLICIES), ours]).markdown())
     if given.queues:
-        print(f"longest wait of a job within quota: {ours.quota_wait:.0f} s")
         print(f"held back by their queue: {ours.held_back} jobs, for up to {ours.held_back_wait:.1f} h")
         print(f"longest wait of 32 GPUs and more that fit their quota: {ours.fitting_wait:.1f} h")
 
