@@ -456,6 +456,21 @@ WORLDS = {
         Wish("new", "Pod", "a", cpus=30),
         rival=Rival((0.03,)),
     ),
+    "a reservation for pods without GPUs shields no borrower from their own queue": Plan(
+        (NodeSet("n0", 2), NodeSet("n1", 4)),
+        (QueueSet("a", 3), QueueSet("b", 3)),
+        (
+            Wish("lent", "Job", "b", size=2, cpus=40),
+            Wish("cpu", "Job", "a", gpus=0, size=2, cpus=60),
+            Wish("own", "Job", "b", gpus=3),
+            Wish("new", "Gang", "a", size=3, cpus=30),
+        ),
+        (
+            *(Step(10 * at, "submit", name) for at, name in enumerate(("lent", "cpu", "own"), 1)),
+            Step(1041, "submit", "new"),
+        ),
+        rest_seconds=300,
+    ),
 }
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))

@@ -76,7 +76,8 @@ class JobRank(NamedTuple):
 
     def is_owed_room_of(self, other: "JobRank") -> bool:
         """Whether the job is within its quota and the other is not, be it of the same queue."""
-        return other.share is not ShareRank.WITHIN_QUOTA and self.has_quota_against(other)
+        has_no_quota = other.gives_way and self.has_devices and not other.guarantors
+        return (has_no_quota or other.share is not ShareRank.WITHIN_QUOTA) and self.has_quota_against(other)
 
     def has_quota_against(self, other: "JobRank") -> bool:
         """Whether the job is within a quota that the other has to respect."""
@@ -477,9 +478,10 @@ class ReservedNodes(ClockReader, OldReservedNodes):
 
     def _holder(self, holder: _Key) -> Holder:
         terms = self.terms[holder]
+        rank = self._holder_rank(terms)
         return Holder(
             queue=terms.queue,
-            rank=self._holder_rank(terms),
+            rank=rank._replace(gives_way=False) if rank.gives_way and terms.is_in_quota else rank,
             demand=whole_amounts(terms.demand),
             since=seconds_of(self._arrival(holder)),
             only_waits=self._only_waits(holder),
