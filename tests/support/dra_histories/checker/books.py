@@ -27,6 +27,7 @@ class Member:
     nomination: tuple[float, str] = (-inf, "")
     """When it was last nominated or that was withdrawn, and to which node."""
     is_leaving: bool = False
+    leaving_since: float = inf
     created_at: float = 0.0
     assumed_at: float = inf
     assumed_on: str = ""
@@ -159,6 +160,8 @@ class Books:
         self.pool: ev.PoolSet | None = None
         self.reclaim_delay = 0.0
         self.held = ev.Held()
+        self.held_since: dict[ev.Place, float] = {}
+        """When the last of equal places began to be held."""
         self.refused: Container[str] = ()
         """The workloads that must never start."""
         self.can_mount = lambda _gang, _count, _free: True
@@ -339,7 +342,11 @@ class Books:
                 gang.lost_room |= node in held or any(one.node == node for one in gang.running)
 
     def _hold(self, event: ev.Held) -> None:
-        self.held = event
+        new = Counter(event.places) - Counter(self.held.places)
+        self.held, self.held_since = (
+            event,
+            {one: self.now if one in new else self.held_since[one] for one in event.places},
+        )
         holders = self.reserving
         # The history tells a reservation after the binds of the same moment.
         for pod in (one for one in self.pods.values() if one.bound_at == self.now):
@@ -590,6 +597,7 @@ class Books:
 
     def _leave(self, pod: Member) -> None:
         ran, pod.is_leaving, gang = pod.runs, True, pod.gang
+        pod.leaving_since = min(pod.leaving_since, self.now)
         if not (pods := gang.running):
             gang.emptied = (self.now, gang.reached) if ran else gang.emptied
             gang.reached, gang.lost_at, gang.lost_room = None, inf, False

@@ -22,10 +22,10 @@ class Quotas:
         self.add_up = all(one.parent in {"", *written} for one in written.values())
         """Whether the queues form a tree in which no children have more than their parent."""
         for name in {one.parent for one in written.values()} & written.keys():
-            parent = written[name]
-            left = min(parent.quota, parent.limit) - sum(one.quota for one in books.children(name))
-            self.most[_own_pods(name)], self.least[_own_pods(name)] = max(left, 0), 0
-            self.add_up &= left >= 0
+            parent, given = written[name], sum(one.quota for one in books.children(name))
+            # A limit stops starts, and takes no quota from what runs.
+            self.most[_own_pods(name)], self.least[_own_pods(name)] = max(parent.quota - given, 0), 0
+            self.add_up &= given <= min(parent.quota, parent.limit)
         promised = sum(one.quota for one in written.values() if not one.parent)
         usable = sum(one.gpus - len(one.tainted) for one in books.nodes.values() if not one.is_cordoned)
         outside = [one for one in books.pods.values() if one.node and not self.pools(one.gang.workload)]

@@ -33,14 +33,17 @@ class Room:
         for pod in (one for one in leaving if one.node and not one.is_leaving):
             # These may have been chosen later, so they free nothing but the room that is promised.
             coming[pod.node] = max(coming[pod.node] - pod.made.gpus, 0)
+        ending, free = [one for one in self._bound if one.is_leaving], Counter[str]()
         for place in books.held.places:
+            # A place is not in the room of a pod that began to terminate later.
+            awaits = any(one.node == place.node and one.leaving_since <= books.held_since[place] for one in ending)
             # Room for a fraction is counted in GPUs that have any, and each held fraction may fill another one.
-            coming[place.node] += (ceil(place.gpus) if ask.is_fraction else place.gpus) or inf
-        for pod in (one for one in self._bound if one.is_leaving):
+            (coming if awaits else free)[place.node] += (ceil(place.gpus) if ask.is_fraction else place.gpus) or inf
+        for pod in ending:
             coming[pod.node] -= pod.made.gpus
         # No event shows for whom a machine is being launched.
         machines = (one.name for one in books.all_nodes() if one.name not in books.nodes)
-        self._kept = {**+coming, **dict.fromkeys((*closed, *machines), inf)}
+        self._kept = {**(+coming + free), **dict.fromkeys((*closed, *machines), inf)}
         self._cpus = [Member(one.made._replace(gpus=0), one.gang, one.nomination[1]) for one in promised]
         self._unbound = [*promised, *ahead]
         self._answers: dict[tuple, bool] = {}
