@@ -32,6 +32,7 @@ from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
 from dra_scheduling.cycle.holds.reservations import may_add_reservation
 from dra_scheduling.cycle.pending.sort_keys import Fullness, JobPositions, JobSortKey
 from dra_scheduling.cycle.pending.user_turns import UserHeap, gathers_room
+from dra_scheduling.cycle.status.jobs_within_quota import without_kept_answers
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, ordering_queue
 from dra_scheduling.fit.backfill import Holder, JobRank, gives_way_to_devices, job_rank, passes_reservation
 from dra_scheduling.fit.pod_class import PodClass
@@ -105,7 +106,7 @@ def forecast(
     A job reserves once it has waited `reserve_after` seconds, and never if that is negative.
     """
     placements = cluster.placements
-    placed = (pod for pod in placements.pods.values() if placements.is_committed(pod.key)) if waiting else ()
+    placed = (pod for key, pod in placements.pods.items() if placements.is_committed(key)) if waiting else ()
     ends_overruns = _ends_overruns(cluster, waiting)
     end = _end_or_overrun if ends_overruns else _end
     ends = [(when, pod) for pod in placed if (when := end(cluster, pod, now)) < inf]
@@ -115,16 +116,8 @@ def forecast(
     is_timed = is_timed or reopens or has_maximum
     if not is_timed and all(run_time_of(cluster.jobs, one.pods[0]).end(now) is None for one in waiting):
         return Forecast()
-    # Answers that were found here would save the loop steps, and a replay of its recording would then differ.
-    kept = cluster.pod_classes, cluster.node_signatures
-    cluster.forget_answers()
-    try:
-        with cluster.reservations.waived(), cluster.statement() as trial:
-            return _Forecaster(cluster, trial, now, reserve_after, steps).run(
-                waiting, ends, ends_overruns=ends_overruns
-            )
-    finally:
-        cluster.pod_classes, cluster.node_signatures = kept
+    with without_kept_answers(cluster), cluster.reservations.waived(), cluster.statement() as trial:
+        return _Forecaster(cluster, trial, now, reserve_after, steps).run(waiting, ends, ends_overruns=ends_overruns)
 
 
 def _end(cluster: Cluster, pod: Pod, now: float) -> float:

@@ -149,6 +149,14 @@ def test_forecasts_change_nothing_that_the_loop_decides_or_remembers(teams: tupl
     assert states(forecasts=True) == states(forecasts=False)
 
 
+def test_a_forecast_leaves_the_loop_its_run_of_equal_pods() -> None:
+    cluster = decided(CASES["a gang reserves, and only a short job passes it"], 0).cluster
+    runs = cluster.runs
+
+    assert find_positions(cluster, NOW, DEFAULT_RESERVATION_SECONDS).forecast.starts
+    assert cluster.runs is runs
+
+
 def test_a_forecast_changes_no_placement_where_nodes_are_ranked_by_kinds() -> None:
     def places(*, forecasts: bool) -> list[str]:
         world = Backlog({"nodes": {"n": {"count": FEW_NODES + 2, "gpus": 2, "cpu": 16}}})
