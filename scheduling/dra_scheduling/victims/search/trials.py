@@ -199,10 +199,16 @@ class Trials:
             return {} if self._lacks_quota(placed) else self.move(placed, pods, self._open_to_moves(closed))
 
     def _lacks_quota(self, placed: Iterable[Assignment]) -> bool:
-        """Whether reserved quota keeps the job out. A move frees none, though the moved pod might pass."""
-        cluster = self._cluster
-        asked = placed if cluster.holds.count_of(QUOTA) else ()
-        return any(isinstance(cluster.limits.verdict(one.pod), Refusal) for one in asked)
+        """Whether reserved quota keeps the job as a whole out. A move frees none, though the moved pod might pass."""
+        if not self._cluster.holds.count_of(QUOTA):
+            return False
+        limits = self._cluster.limits
+        with self.undone():
+            for one in placed:
+                if isinstance(limits.verdict(one.pod), Refusal):
+                    return True
+                limits.plan(one.pod, {})
+        return False
 
     @cached_property
     def _closed(self) -> frozenset[str]:

@@ -151,3 +151,21 @@ with only its own Queue left, a job awaits later jobs beside a lasting borrower 
     - {end: [x], wait: 11, reserved: {a: big}}
     - {end: [y], evicts: [old]}
     - {end: [old], started: {big: a}}
+
+nobody is moved for a gang whose members pass a reserved limit only one by one:
+  nodes: {a: {gpus: 2}, b: {gpus: 2}, c: {gpus: 1}, d: {gpus: 1}, e: {gpus: 5}}
+  quotas:
+    dept: {quota: 9, limit: 9}
+    q: {quota: 5, spec: &below {parentQueue: dept}}
+    r: {quota: 2, spec: *below}
+    out: 2
+  pods:
+    x: {gpus: 1, runs: a, queue: r, started: 0, moves: true}
+    y: {gpus: 1, runs: b, queue: r, started: 0, moves: true}
+    old: {gpus: 3, runs: e, queue: q, started: 0, limit: 600}
+    other: {gpus: 2, runs: e, queue: out, started: 0, limit: 600}
+    big: {gpus: 5, queue: q}
+  steps:
+    - {wait: 15, reserved: {e: big}}
+    - add: {pods: {m: {gpus: 2, group: g, count: 2}}, groups: {g: {min: 2, queue: q}}}
+      says: {m-00: "without another place"}
