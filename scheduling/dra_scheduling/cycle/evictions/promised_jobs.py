@@ -15,6 +15,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS, other_members
 from dra_scheduling.cycle.decisions import Decisions, decided
 from dra_scheduling.cycle.events import BindRequestWrite, Event
+from dra_scheduling.cycle.evictions.promised_room import PromisedRoom
 from dra_scheduling.cycle.evictions.wasted_evictions import WastedEvictions
 from dra_scheduling.cycle.gang_health.held_replacements import was_evicted
 from dra_scheduling.cycle.holds.held_moves import HeldMove, HeldMoves
@@ -82,6 +83,8 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self._awaiting_others = set(heirs)
         """The pods that await the victims of another job, or the place that they were moved to. They keep it."""
         self._are_moves_checked = False
+        self._room = PromisedRoom(cluster)
+        pods.queue.lacking_room = self._room.lacking_room
         cluster.jobs.services.watchers.append(self._service_changed)
         cluster.jobs.time_watchers.append(self._retry_refused)
         cluster.idle_jobs.watchers.append(self._victim_woke)
@@ -140,7 +143,9 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             if isinstance(value, Pod) and not value.spec.node_name:
                 self._retry_refused((value,))
             waiting = self._awaiting(value)
-            due = [one for one in waiting if not placements.awaits_victims(one)] + self._unsafe_moves()
+            freed = [one for one in waiting if not placements.awaits_victims(one)]
+            lacking = self._room.lacking_room() if freed else ()
+            due = [one for one in freed if one.assignment.pod.metadata.uid not in lacking] + self._unsafe_moves()
             self._touched.update(one.assignment.pod.metadata.uid for one in waiting)
             if len(self._touched) > 2 * len(self._pods.queue):
                 # A replica that only stands by never ends any.
@@ -187,7 +192,8 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         cluster, queue, ended = self._cluster, self._pods.queue, False
         touched, self._touched = self._touched if cluster.queues else set(), set()
         while touched:
-            if (promise := self._placements.promise_of(touched.pop())) is None:
+            promise = self._placements.promise_of(touched.pop())
+            if promise is None or (promise.assignment.promise and promise.assignment.promise.victims):
                 continue
             pod = promise.assignment.pod
             pods = (pod, *other_members(cluster, pod))
@@ -336,6 +342,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         for one in held:
             uid = one.assignment.pod.metadata.uid
             self._cluster.holds.wake()
+            self._room.withdrawn(one.assignment.pod)
             if self._placements.promise_of(uid) is not None:
                 self._cluster.forget(uid)
             if self._made.pop(uid, None) is None:
@@ -343,6 +350,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
 
     def _waiting(self, pods: Sequence[Pod], refused: Sequence[Outcome] = ()) -> list[Outcome]:
         held = {one.assignment.pod.metadata.uid: one.assignment for one in self.held_by(pods)}
+        self._room.waits(pods[0])
         terms = {uid: one.promise for uid, one in held.items() if one.promise is not None}
         self.retries |= {uid: min(seconds_of(one.expires), self.retries.get(uid, inf)) for uid, one in terms.items()}
         names = sorted(str(victim.key) for one in terms.values() for victim in one.victims)

@@ -6,8 +6,9 @@ that change state. Pods with a seat among equal jobs (`sets`) are woken by `equa
 Times are seconds on one clock of the caller's, which is passed in.
 """
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from copy import copy
+from itertools import filterfalse
 from math import inf
 
 import msgspec
@@ -15,7 +16,7 @@ import msgspec
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import grouped_by, remove_member
-from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.basics.refusals import PASSING, ClusterEvent
 from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.cycle.old_methods import OldSchedulingQueue
 from dra_scheduling.cycle.pending.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
@@ -86,6 +87,8 @@ class SchedulingQueue(OldSchedulingQueue):
         """The Queues of the entries that have changed state since `drain`. Its caller clears this."""
         self.round = RetryRound(state.tried_in_round, state.sitting_out)
         self.wake_watchers: list[Callable[[ClusterEvent], None]] = []
+        self.lacking_room: Callable[[], Container[str]] = tuple
+        """Returns the UIDs of the pods that are known to have too little room even with what has come free."""
         self.rate_limiter = TenantRateLimiter(state.pacing)
         self._restore(state)
         self.sets = WaitingSets(state.sets, list(self._entries.values()))
@@ -249,8 +252,12 @@ class SchedulingQueue(OldSchedulingQueue):
                 self._single_out(self._entries[uid])
                 self._activate_or_delay(self._entries[uid], now)
         self.sets.note(change, is_of_object=bool(states))
-        for mask in [mask for mask in self._by_wake if mask & change]:
-            for uid in list(self._by_wake[mask]):
+        masks = [mask for mask in self._by_wake if mask & change]
+        # The end of a nomination may void the promises of a whole gang.
+        lacking = self.lacking_room() if masks and change & PASSING and not change & ClusterEvent.NOMINATIONS else ()
+        for mask in masks:
+            spared = lacking if lacking and mask & change | PASSING == PASSING else ()
+            for uid in list(filterfalse(spared.__contains__, self._by_wake[mask])):
                 self._activate_or_delay(self._entries[uid], now)
 
     def has_waiting(self, change: ClusterEvent) -> bool:
