@@ -332,6 +332,13 @@ def victims_of_card(stage: Stage) -> str:
     return f"{sum(len(one.promises) for one in found if one.victims)} card freed"
 
 
+def victims_of_cards(stage: Stage) -> str:
+    """Find the partitions that have to go for a gang that needs two whole cards."""
+    member = {"wants": {"requests": [{"name": "r", "class": GPU_CLASS}]}, "group": stage.job}
+    found = stage.submit(_gang(stage, 2, {}) | {"pods": {f"{stage.job}-{number}": member for number in range(2)}})
+    return f"{sum(len(group.members) for one in found if one.victims for group in one.promises)} cards freed"
+
+
 def forecast(stage: Stage) -> str:
     """Work out when a gang starts that waits for two whole nodes."""
     stage.submit(_gang(stage, 2, {"gpus": GPUS}))
@@ -376,6 +383,7 @@ ROWS = (
     Row(nvidia_partitions, partition, "1 placed", "nvidia-partition"),
     Row(nvidia_shares, share, "1 placed", "nvidia-fraction"),
     Row(nvidia_borrowed, victims_of_card, "1 card freed", "nvidia-reclaim"),
+    Row(nvidia_borrowed, victims_of_cards, "2 cards freed", "nvidia-gang-reclaim"),
 )
 
 

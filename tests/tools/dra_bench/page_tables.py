@@ -29,6 +29,7 @@ DECISIONS = {
     "nvidia-partition": "NVIDIA: place a MIG partition among mixed ones",
     "nvidia-fraction": "NVIDIA: place a share of a card among mixed ones",
     "nvidia-reclaim": "NVIDIA: reclaim a whole card from partitions",
+    "nvidia-gang-reclaim": "NVIDIA: reclaim two whole cards from partitions for a gang",
 }
 SEARCHES = {
     "hard-gang": "a place for a gang that packs into no rack",
