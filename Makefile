@@ -111,9 +111,9 @@ example: sync ## play the cluster of dra ui --example anew, from tests/tools/dra
 screenshot: sync ## make the README's picture of dra ui --example (needs Chromium)
 	@$(TOOLS) $(PY) -m dra_showcase.screenshot
 
-bench: ## measure binds, other speeds (ONLY=decisions,ui or all), or everything on the benchmarks page (ONLY=page TRACES=folder)
+bench: ## measure binds, other speeds (ONLY=decisions,ui or all), instructions (ONLY=work), or everything on the benchmarks page (ONLY=page TRACES=folder)
 	@python=$(or $(BENCH_PYTHON),$$($(TOOLS) $(PYTHON) -m dra_tools.image_python)) && \
-		$(MAKE) -s $(if $(filter quality ui,$(ONLY)),sync,control-plane) PYTHON="$$python" VENV=$(BENCH_VENV) >&2
+		$(MAKE) -s $(if $(filter quality ui work,$(ONLY)),sync,control-plane) PYTHON="$$python" VENV=$(BENCH_VENV) >&2
 	@$(TOOLS) $(BENCH_VENV)/bin/python -m dra_bench $(if $(ONLY),--only $(ONLY)) $(if $(TRACES),--traces "$(TRACES)") $(BENCH)
 
 brute-force: sync ## compare victims, gangs and fair shares with exhaustive solvers, and play the largest scenario

@@ -43,6 +43,8 @@ from dra_bench import (
     startup,
     sweeps,
     web_pages,
+    work,
+    work_guard,
 )
 from dra_bench.machine import this_machine, wait_until_quiet
 from dra_bench.page_tables import TABLES
@@ -109,10 +111,13 @@ USUAL = ("binds", "gang-binds", "binds-plain")
 QUALITY = "quality"
 """Has several tables."""
 PAGE = "page"
+WORK = "work"
+"""Counts instructions, and is judged."""
 GROUPS: Mapping[str, tuple[str, ...]] = {
     "all": (*(name for name in SECTIONS if name != "churn"), QUALITY),
     QUALITY: (QUALITY,),
     PAGE: (PAGE,),
+    WORK: (WORK,),
     "allocator": ("searches", "one-pod", "memory"),
     "gangs": ("gang-decisions", "gang-binds"),
     "victims": ("victim-decisions", "victim-binds"),
@@ -125,6 +130,8 @@ def main() -> int:
     machine = this_machine()
     results: dict[str, object] = {"machine": machine}
     try:
+        if WORK in arguments.only:
+            return _count(arguments, results)
         if arguments.against:
             return _compare(arguments, results)
         _say(f"on {machine}")
@@ -162,6 +169,7 @@ def _arguments() -> argparse.Namespace:
     )
     parser.add_argument("--tables", nargs="+", choices=TABLES, default=(), help="of the page: measure only these")
     parser.add_argument("--against", metavar="COMMIT", help="measure this commit and the tree in turn, and compare")
+    parser.add_argument("--store", action="store_true", help="of work: write the counts into the repository")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
     parser.add_argument(
         "--no-page", action="store_true", help=argparse.SUPPRESS
@@ -173,6 +181,12 @@ def _arguments() -> argparse.Namespace:
         parser.error("the page has whole tables: leave out --against, --rows, --nodes and --no-page")
     if arguments.tables and PAGE not in arguments.only:
         parser.error("--tables names tables of the page: add ONLY=page")
+    if WORK in arguments.only and (
+        len(arguments.only) > 1 or arguments.size or not work_guard.chosen(arguments.rows or ())
+    ):
+        parser.error(f"work runs alone, at its own sizes, and has the rows {', '.join(work.ROWS)}")
+    if arguments.store and (WORK not in arguments.only or arguments.rows or arguments.against):
+        parser.error("--store writes all counts of this tree: add ONLY=work, and leave out --rows and --against")
     return arguments
 
 
@@ -195,12 +209,34 @@ def row_patterns(text: str) -> tuple[str, ...]:
         *job_binds.GANG_ROWS,
         *overload.FLOODS,
         *nvidia_nodes.BIND_ROWS,
+        *work.ROWS,
     ]
     patterns = tuple(map(str.strip, text.split(",")))
     for pattern in patterns:
         if not any(is_chosen(name, [pattern]) for name in known):
-            raise argparse.ArgumentTypeError(f"there is no row {pattern}, only {', '.join(known)}")
+            raise argparse.ArgumentTypeError(f"there is no row {pattern}, only {', '.join(dict.fromkeys(known))}")
     return patterns
+
+
+def _count(arguments: argparse.Namespace, results: dict[str, object]) -> int:
+    if arguments.store:
+        work_guard.store(_say)
+        _say(f"stored; commit {work_guard.STORED.name} with the reason for any growth")
+        return 0
+    if commit := arguments.against:
+        found = work_guard.against_commit(commit, work_guard.count(work_guard.chosen(arguments.rows or ()), _say), _say)
+        wrong, advice = [one for one in found if one.change > work_guard.ALLOWED], "grew"
+    else:
+        found = work_guard.against_stored(arguments.rows or (), _say)
+        wrong, advice = work_guard.outdated(found), "are new or have changed"
+    results[WORK] = found
+    if arguments.output == "table":
+        _show("instructions", work_guard.table(found, commit or "stored"))
+    if wrong:
+        _say(f"failed: rows that {advice} by more than {work_guard.ALLOWED:.0%}: {', '.join(one.row for one in wrong)}")
+    if wrong and not commit:
+        _say('if that is on purpose, run: make bench ONLY=work BENCH="--store"')
+    return FAILED if wrong else 0
 
 
 def _compare(arguments: argparse.Namespace, results: dict[str, object]) -> int:

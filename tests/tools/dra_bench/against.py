@@ -12,6 +12,7 @@ import sys
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 from queue import SimpleQueue
 from typing import Any
@@ -70,13 +71,19 @@ def compare(commit: str, sections: Sequence[str], say: Say) -> list[Change]:
     Raises:
         RuntimeError: the commit is not there, or a benchmark failed.
     """
+    with tree_of(commit) as other:
+        return [change for section in sections for change in _section(section, other, say)]
+
+
+@contextmanager
+def tree_of(commit: str) -> Iterator[Path]:
+    """Yield a folder with the files of a commit. Raises `RuntimeError` if that is not there."""
     with tempfile.TemporaryDirectory() as name:
-        other = Path(name)
         try:
-            unpacked(commit, other)
+            unpacked(commit, Path(name))
         except subprocess.CalledProcessError as error:
             raise RuntimeError(f"there is no commit {commit}: {error.stderr.decode().strip()}") from error
-        return [change for section in sections for change in _section(section, other, say)]
+        yield Path(name)
 
 
 def _section(section: str, other: Path, say: Say) -> Iterator[Change]:

@@ -29,9 +29,9 @@ class Rate(msgspec.Struct, frozen=True):
 def measure(say: Say, size: int = 0, traces: Path | None = None, runs: int = RUNS) -> list[Rate]:
     """Return the median run of each world, at its full size or with `size` nodes."""
     worlds: tuple[Callable[[], Rate], ...] = (
-        partial(_equal_pods, size or 250),
+        partial(equal_pods, size or 250),
         partial(_ten_queues, size or 125),
-        partial(_mixed_pods, size or 120, traces),
+        partial(mixed_pods, size or 120, traces),
     )
     found = []
     for run in worlds:
@@ -40,7 +40,7 @@ def measure(say: Say, size: int = 0, traces: Path | None = None, runs: int = RUN
     return found
 
 
-def _equal_pods(nodes: int) -> Rate:
+def equal_pods(nodes: int) -> Rate:
     deciding, pods = Deciding(), nodes * world.DEVICES
     deciding.put(*decisions.equal_pods(nodes, pods))
     with frozen_heap():
@@ -57,7 +57,7 @@ def _ten_queues(nodes: int) -> Rate:
     return Rate("equal pods of ten queues", nodes, pods, placed, played.lap())
 
 
-def _mixed_pods(nodes: int, traces: Path | None) -> Rate:
+def mixed_pods(nodes: int, traces: Path | None) -> Rate:
     draw = partial(arrivals_of, traces, VARIANTS[0]) if traces else generated_traces.mixed_pods
     placed, seconds = packing.through_loop(draw(packing.SEEDS[0], nodes))
     return Rate(f"mixed pods, {'Alibaba' if traces else 'generated'}", nodes, len(placed), sum(placed), seconds)

@@ -152,7 +152,7 @@ def measure(known: Sequence[Row], say: Say, rows: Sequence[str] = (), size: int 
     found = []
     for row in known:
         if is_chosen(row.name, rows):
-            found.append(_run(row, size or row.nodes))
+            found.append(run(row, size or row.nodes))
             say(f"{row.name}: {found[-1].first:.2f} s")
     return found
 
@@ -163,7 +163,7 @@ def timed_cluster(world: Json, *timers: LonePodTimer) -> TimedCluster:
     return TimedCluster(objects, DEFAULT_SETTINGS, timers, time_of(NOW))
 
 
-def _run(row: Row, nodes: int) -> Decided:
+def run(row: Row, nodes: int) -> Decided:
     timer = LonePodTimer()
     played = timed_cluster(row.world(nodes), timer)
     pods = played.cluster.pending()

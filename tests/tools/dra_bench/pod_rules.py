@@ -28,12 +28,12 @@ def measure(say: Say, rows: Sequence[str] = (), size: int = FULL_SIZE) -> list[R
     """Measure each workload once, scaled to `size` nodes."""
     rates = []
     for workload in (one for one in WORKLOADS if is_chosen(one.name, rows)):
-        rates.append(_run(workload.scaled(size)))
+        rates.append(run(workload.scaled(size)))
         say(f"{workload.name}: {rates[-1].pods_per_cpu_second:,.0f} pods/s")
     return rates
 
 
-def _run(workload: Workload) -> Rate:
+def run(workload: Workload) -> Rate:
     deciding = Deciding(map(read, workload.cluster()))
     measured = [read(item) for item in workload.measured()]
     pods = [value for value in measured if isinstance(value, Pod)]
