@@ -127,8 +127,12 @@ spec:
                       type: string
                       format: date-time
                     hasYielded:
-                      description: Whether it was evicted for that. Its new pods evict nobody.
+                      description: Whether it was evicted for that. Its new pods evict nobody, and get no new node.
                       type: boolean
+                    since:
+                      description: When it was first chosen for such an eviction.
+                      type: string
+                      format: date-time
                 evictedFor:
                   description: The last jobs that this one was evicted for.
                   type: array

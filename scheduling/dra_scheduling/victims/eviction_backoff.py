@@ -22,6 +22,7 @@ from dra_scheduling.model.crds.eviction_records import (
     EvictedFor,
     EvictionRecord,
     EvictionRecordSpec,
+    IdleOverrun,
     LoneStart,
     Overrun,
     Setback,
@@ -139,7 +140,7 @@ def overrun_of(cluster: Cluster, pod: Pod) -> Overrun | None:
     return overrun if overrun and overrun.uid == job_uid(cluster, pod) else None
 
 
-def idleness_of(cluster: Cluster, pod: Pod) -> Overrun | None:
+def idleness_of(cluster: Cluster, pod: Pod) -> IdleOverrun | None:
     """Return the recorded idleness of the pod's job."""
     record = cluster.eviction_records.get(record_key(cluster, pod)) if cluster.eviction_records else None
     idle = record.spec.idle if record else None

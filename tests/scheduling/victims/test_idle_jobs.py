@@ -7,13 +7,16 @@ from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import merged
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster.idle_jobs import IdleJobs
+from dra_scheduling.cycle.nodes.autoscaler_demand import not_asking
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.metadata.gpu_idle import IdleSpell, pod_idle_since, with_idle_spell
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.eviction_backoff import record_key, was_idle
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
 from dra_scheduling.wire import read, write
 
@@ -50,6 +53,30 @@ def keep_idle(world, seconds, *names, since=3 * HOUR):
         world.run(300)
         idle(world, *names, since=since)
     world.run(3)
+
+
+def evicted_notebook(world=None):
+    """The notebook's new pod `again` waits, since `job` has got its room."""
+    world = world or world_of({"old": notebook("lab", RUNS), "job": WAITS})
+    idle(world, "old")
+    world.run()
+    world.finish_evictions()
+    world.run(3)
+    world.carry_out(world.requests["job"])
+    world.put(*objects({"pods": {"again": notebook("lab", {"gpus": 4, "queue": "own"})}}))
+    return world
+
+
+def with_node_pool(old, other=0):
+    quotas = {"own": {"quota": 8, "spec": {"maxIdleTime": "2h"}}, "other": other}
+    supply = {"pools": {"default": {}}, "types": {"t": {"devices": [{"driver": "a", "count": 4}]}}}
+    said = {"nodes": {"a": {"gpus": 4}}, "quotas": quotas, "pods": {"old": old, "job": WAITS}, **supply}
+    return VictimWorld(objects_of(said), SchedulerSettings(plan=PlanSettings()))
+
+
+def planned_for(world):
+    orders = [order for seconds in (0, 15) for decisions in world.run(seconds) for order in decisions.node_claims]
+    return [one.pod.key.name for order in orders for one in order.nominated]
 
 
 def reasons(world, name="job"):
@@ -210,6 +237,26 @@ def test_a_promise_ends_if_its_victim_is_no_longer_known_to_be_idle(change):
     assert not any(one.spec.idle.has_yielded for one in world.objects if isinstance(one, EvictionRecord))
 
 
+def test_a_job_that_is_chosen_again_and_wakes_keeps_the_ban_of_its_earlier_eviction():
+    world = evicted_notebook()
+    world.ends("job")
+    world.run(3)
+    world.carry_out(world.requests["again"])
+    again = world.find(Pod, "again")
+    world.put(replace(again, status=replace(again.status, start_time=time_of(world.now))))
+    world.run(60)
+    keep_idle(world, 2 * HOUR + 300, "again", since=NOW - world.now // 1)
+    world.put(*objects({"pods": {"next": WAITS}}))
+    world.run(3)
+    assert reasons(world, "next") == {"again": "Idle"}
+
+    world.put(with_idle_spell(world.find(Pod, "again"), None))
+    world.run(5)
+
+    assert not world.requests
+    assert was_idle(world.cluster, world.find(Pod, "again"))
+
+
 def test_the_last_check_reads_the_conditions_again(monkeypatch):
     world = world_of({"old": RUNS})
     idle(world, "old")
@@ -224,13 +271,29 @@ def test_the_last_check_reads_the_conditions_again(monkeypatch):
 
 @pytest.mark.parametrize(("hours", "victims", "planned"), [(3, ["old"], []), (1, [], ["job"])])
 def test_an_idle_victim_comes_before_a_new_node(hours, victims, planned):
-    quotas = {"own": {"quota": 8, "spec": {"maxIdleTime": "2h"}}, "other": 0}
-    supply = {"pools": {"default": {}}, "types": {"t": {"devices": [{"driver": "a", "count": 4}]}}}
-    said = {"nodes": {"a": {"gpus": 4}}, "quotas": quotas, "pods": {"old": RUNS, "job": WAITS}, **supply}
-    world = VictimWorld(objects_of(said), SchedulerSettings(plan=PlanSettings()))
+    world = with_node_pool(RUNS)
     idle(world, "old", since=hours * HOUR)
-    orders = [order for seconds in (0, 15) for decisions in world.run(seconds) for order in decisions.node_claims]
-    assert (world.victims, [one.pod.key.name for order in orders for one in order.nominated]) == (victims, planned)
+    assert (planned_for(world), world.victims) == (planned, victims)
+
+
+@pytest.mark.parametrize("lifted_by", ["record", "queue"])
+def test_its_new_pod_gets_no_node_until_it_has_its_rights_back(lifted_by):
+    world = evicted_notebook(with_node_pool(notebook("lab", RUNS), other=4))
+    assert planned_for(world) == []
+    assert "no new node: it was evicted for its idle GPUs" in world.says["again"]
+
+    if lifted_by == "record":
+        world.drop(EvictionRecord, record_key(world.cluster, world.find(Pod, "again")).name)
+    else:
+        queue = world.find(Queue, "own")
+        world.put(replace(queue, spec=replace(queue.spec, max_idle_time="")))
+    assert planned_for(world) + planned_for(world) == ["again"]
+
+
+def test_its_new_pod_asks_no_other_autoscaler():
+    world = evicted_notebook()
+    world.put(*objects({"pods": {"other": WAITS}}))
+    assert [one.key.name for one in not_asking(world.cluster, world.cluster.pending())] == ["again"]
 
 
 def test_a_recording_that_begins_after_a_renewal_knows_the_idle_job():

@@ -242,8 +242,11 @@ class DecidedEvictions(LoopPart):
         """Store that the pod's job is idle, and whether it has been evicted for that."""
         cluster, key = self._cluster, eviction_backoff.record_key(self._cluster, pod)
         spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(cluster, pod))
-        uid = eviction_backoff.job_uid(cluster, pod)
-        idle = eviction_records.Overrun(uid=uid, time=time_of(now // 1), has_yielded=has_yielded)
+        uid, time = eviction_backoff.job_uid(cluster, pod), time_of(now // 1)
+        known = eviction_backoff.idleness_of(cluster, pod)
+        since = (known.since or known.time) if known and known.has_yielded else time
+        idle = eviction_records.IdleOverrun(uid=uid, time=time)
+        idle = replace(idle, has_yielded=True, since=since) if has_yielded else idle
         self._set(key, replace(spec, idle=idle), now)
 
     def forget_idle(self, key: ObjectKey, now: float) -> None:

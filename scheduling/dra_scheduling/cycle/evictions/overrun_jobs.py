@@ -13,7 +13,14 @@ from dra_scheduling.jobs.run_times import queue_run_times
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.victims.eviction_backoff import WINDOW_SECONDS, idleness_of, overrun_of, record_key, records_of
+from dra_scheduling.victims.eviction_backoff import (
+    WINDOW_SECONDS,
+    has_started_since,
+    idleness_of,
+    overrun_of,
+    record_key,
+    records_of,
+)
 
 
 class OverrunState(Value, frozen=True):
@@ -98,7 +105,8 @@ class OverrunJobs(LoopPart):
         for key, pod in sorted(victims.items()):
             known, members = idleness_of(cluster, pod), cluster.jobs.members(cluster.jobs.job_of(pod))
             has_lost = any(one.metadata.is_deleting for one in members) or key in self._waiting_jobs()
-            if known and known.has_yielded and not has_lost:
+            # A pod that is younger than the mark has come after an earlier eviction.
+            if known and known.has_yielded and not (has_lost or has_started_since(known.since or known.time, members)):
                 self._evictions.note_idle(pod, now, has_yielded=False)
 
     def _waiting_jobs(self) -> set[ObjectKey]:

@@ -68,6 +68,12 @@ class Overrun(Value, frozen=True, kw_only=True):
     has_yielded: bool = False
 
 
+class IdleOverrun(Overrun, frozen=True, kw_only=True):
+    """The same for a `maxIdleTime`. If it has yielded, `since` is when it was first chosen as a victim."""
+
+    since: str = ""
+
+
 class Setback(Value, frozen=True, kw_only=True):
     """A move has cost the job much work. For its pods that were created `since`, waiting justifies no move `until`."""
 
@@ -96,8 +102,7 @@ class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     lone_start: LoneStart = LoneStart()
     overrun: Overrun | None = None
     setback: Setback | None = None
-    idle: Overrun | None = None
-    """The same as `overrun`, for the `maxIdleTime`."""
+    idle: IdleOverrun | None = None
 
 
 class EvictedPod(Value, frozen=True, kw_only=True):
