@@ -163,7 +163,7 @@ class Provisioner:
                 return tuple(self._cluster.inventory.claims)
             case Node():
                 names = self._cluster.inventory.claims_of_node(value)
-            case _ if self._refusals:
+            case _:
                 self._other_changed(value)
         if not names:
             return ()
