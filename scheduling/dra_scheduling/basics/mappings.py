@@ -37,11 +37,10 @@ def keep_bounded(cache: dict[Key, Item], key: Key, item: Item, most: int) -> Ite
 
 def exchange(items: dict[Key, Item], key: Key, item: Item | None) -> Item | None:
     """Store the item, or with None remove the key; return the previous item."""
-    before = items.get(key)
     if item is None:
-        items.pop(key, None)
-    else:
-        items[key] = item
+        return items.pop(key, None)
+    before = items.get(key)
+    items[key] = item
     return before
 
 

@@ -48,7 +48,7 @@ def duration_of(text: str) -> float | None:
 
     Source: `time.ParseDuration` of Go, which the API server reads durations with.
     """
-    total = duration_nanoseconds(text)
+    total = duration_nanoseconds(text) if text else None
     return None if total is None or abs(total) > _MOST_NANOSECONDS else total / 10**9
 
 

@@ -81,6 +81,8 @@ class Capacity:
         self._cards_in: dict[ResourceView, frozenset[_Card]] = {}
         self._cards: dict[_Card, dict[NodeBarrier, int]] = {}
         self._is_all_touched = False
+        self.is_touched = True
+        """Whether `refresh` may have work."""
         self.watcher: Callable[[str], bool] = lambda _name: False
         """Is called with each node that is read again, and says whether it sees a change."""
 
@@ -88,11 +90,13 @@ class Capacity:
         """Note that these nodes, or their slices, have changed."""
         self._touched |= reach.nodes
         self._is_all_touched |= reach.is_everywhere
+        self.is_touched = True
 
     def refresh(self) -> bool:
         """Bring the figures up to date; return whether any node's capacity may have changed."""
-        if not self._touched and not self._is_all_touched:
+        if not self.is_touched:
             return False
+        self.is_touched = False
         names = self._touched | self._nodes.keys() if self._is_all_touched else self._touched
         self._touched, self._is_all_touched, is_changed = set(), False, False
         for name in names:

@@ -166,17 +166,23 @@ class ChargeBook:
         if self._has_queues:
             self.changed_pods.add(key)
             old, new = (before.claims if before else {}), (now.claims if now else {})
-            for claim in old.keys() ^ new.keys() if old or new else ():
+            for claim in old.keys() ^ new.keys() if old != new else ():
                 move_member(self.pods_of, key, *((claim, None) if claim in old else (None, claim)))
+        if now and before and now.claims == before.claims:
+            self.touched_claims.update(now.claims)
+        else:
+            self._count_users(before, now)
+        self._replace(key, before.own if before else None, now.own if now else None, self._estimated_pods)
+        if self.by_user.sharing:
+            self._count_for_user(key, now, key)
+
+    def _count_users(self, before: PodEntry | None, now: PodEntry | None) -> None:
         for entry, step in ((now, 1), (before, -1)):
             for claim, user in entry.claims.items() if entry else ():
                 users = self.users.setdefault(claim, {})
                 if not add_count(users, user, step) and not users:
                     del self.users[claim]
                 self.touched_claims.add(claim)
-        self._replace(key, before.own if before else None, now.own if now else None, self._estimated_pods)
-        if self.by_user.sharing:
-            self._count_for_user(key, now, key)
 
     def _count_for_user(self, key: Hashable, entry: PodEntry | ClaimEntry | None, owner: ObjectKey | None) -> None:
         pod = self.reader.sources.placements.pods.get(owner) if owner else None
@@ -202,7 +208,8 @@ class ChargeBook:
         now = self.reader.of_claim(key, self.users.get(key, ()), self.last.get(key))
         if not self._journal.is_open:
             exchange(self.last, key, now.last if now else None)
-        exchange(self.guesses, key, now.own if isinstance(now, GuessedEntry) else None)
+        if type(now) is GuessedEntry or self.guesses:
+            exchange(self.guesses, key, now.own if isinstance(now, GuessedEntry) else None)
         before = exchange(self.claims, key, now)
         if (now and now.own.demand.expected) or (before and before.own.demand.expected):
             self.watcher(pods)

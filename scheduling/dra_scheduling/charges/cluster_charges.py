@@ -416,8 +416,9 @@ class ClusterCharges:
         self._is_demand_stale |= kind is ResourceClaimTemplate
         if self.pauses.policies and kind in {ResourceClaimTemplate, DeviceClass, ResourceSlice}:
             self.pauses.touch_demands()
-        if kind is InstanceType:
+        if kind is InstanceType and self._capacity is not None:
             book.reader.estimator.shares.follow_instance_types()
+            self._capacity.is_touched = True
         # Not `book()`: the tree and the capacity wait for a reader, or a burst of their objects would be quadratic.
         before = book.releases
         book.refresh()
@@ -443,7 +444,8 @@ class ClusterCharges:
             if not self._journal.is_open:
                 self.protection.settle(None)
             return None
-        self._follow_estimates(book)
+        if self._capacity.is_touched or self._class_revision != self.sources.classes.revision:
+            self._follow_estimates(book)
         if self._is_demand_stale:
             self._is_demand_stale = False
             book.touch_pending()

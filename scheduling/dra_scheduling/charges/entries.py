@@ -359,9 +359,10 @@ class EntryReader(OldTuple, frozen=True, gc=True):
 
 def labelled_queue(claim: ResourceClaim | None) -> str:
     """Return the queue that a claim names, or nothing. A claim made for a pod or a group follows its owner instead."""
-    if claim is None or ((owner := claim.metadata.controller) is not None and owner.kind in {"Pod", "PodGroup"}):
+    if claim is None or QUEUE_LABEL not in claim.metadata.labels:
         return ""
-    return claim.metadata.labels.get(QUEUE_LABEL, "")
+    is_owned = (owner := claim.metadata.controller) is not None and owner.kind in {"Pod", "PodGroup"}
+    return "" if is_owned else claim.metadata.labels[QUEUE_LABEL]
 
 
 @expiring

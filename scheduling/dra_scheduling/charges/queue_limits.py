@@ -249,7 +249,8 @@ class QueueLimits:
             is_firm = tree.has_remainder and self._sources.jobs.remainder.is_never_reclaimed(pod, job)
             return is_firm and not is_system_pod(pod)
         is_bounded = self._has_limit(job.queue) or not self._charges.is_preemptible(pod, job)
-        is_bounded = is_bounded or self._charges.protection.is_surge(pod)
+        if not is_bounded:
+            is_bounded = bool(self._sources.jobs.rollouts.mixed) and self._charges.protection.is_surge(pod)
         return is_bounded and not (job.manager or is_system_pod(pod))
 
     def has_room(self, pod: Pod, amounts: Amounts, besides: QueueSums, *, on_new_nodes: bool = False) -> bool:

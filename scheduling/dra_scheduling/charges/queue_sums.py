@@ -146,7 +146,7 @@ class QueueSums:
         if self._repeats:
             self.count_repeats()
         own = self._own.get((queue.removesuffix(OWN_PODS), figure), NO_AMOUNTS)
-        below = self._of_descendants.get((queue, figure))
+        below = self._of_descendants.get((queue, figure)) if self._of_descendants else None
         return plus(own, below) if own and below else below or own
 
     def kept(self, queue: str) -> Amounts:

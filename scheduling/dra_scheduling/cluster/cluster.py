@@ -610,14 +610,14 @@ class Cluster:
         return SignatureIndex(self.nodes, devices, self.changes, self.holds, self.waste)
 
     def _apply_pod(self, pod: Pod) -> ClusterEvent:
-        change = self._foreign.add(pod) if self.is_bound_by_others(pod) else None
+        key, change = pod.key, self._foreign.add(pod) if self.is_bound_by_others(pod) else None
         if change is None:
             change = self.jobs.apply_pod(pod) | self.placements.apply_pod(pod) | self.inventory.apply_pod(pod)
-            self.run_limits.pod_changed(pod.key, pod)
-            self.idle_jobs.pod_changed(pod.key, pod)
+            self.run_limits.pod_changed(key, pod)
+            self.idle_jobs.pod_changed(key, pod)
             if pod.is_rejected and pod.spec.scheduler_name in self.scheduler_names:
                 self.rejections.add(pod)
-        self.faults.pod_changed(pod.key, pod)
+        self.faults.pod_changed(key, pod)
         return change
 
     def _remove_pod(self, key: ObjectKey) -> ClusterEvent:

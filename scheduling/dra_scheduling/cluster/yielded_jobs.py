@@ -28,7 +28,8 @@ class YieldMarks:
     def note(self, key: ObjectKey, overrun: Overrun | None) -> None:
         """Take note of what a record says of this limit."""
         job = (key.namespace, overrun.uid) if overrun and overrun.has_yielded else None
-        move_member(self._records, key, exchange(self._jobs, key, job), job)
+        if job or self._jobs:
+            move_member(self._records, key, exchange(self._jobs, key, job), job)
 
 
 class YieldedJobs:

@@ -35,6 +35,7 @@ class Interest(NamedTuple):
         return (is_waking and self.wakes) or (issubclass(kind, self.kinds) and (self.foreign or not is_foreign))
 
 
+_EVERYTHING = Interest()
 Hook = TypeVar("Hook", bound=Callable[..., object])
 INTERESTS: dict[object, Interest] = {}
 """By function. A hook that is not here, such as the override of one that is, hears of everything."""
@@ -118,6 +119,9 @@ class LoopParts:
         self.before_change = self._with("before_change")
         self.after_change = self._with("after_change")
         self.observing = self._with("observe_event", "set_leading")
+        self.observing_all = self._with("observe_event")
+        """Without the parts that follow only the lead."""
+        self._after_others = {part: part.after_other_change for part in self._with("after_other_change")}
         self.advancing = self._with("advance")
         self.timed = self._with("next_time")
         self.for_change = cache(self._for_change)
@@ -126,13 +130,13 @@ class LoopParts:
 
     def _for_change(self, kind: type, is_foreign: bool, is_waking: bool, /) -> ChangeHooks:  # noqa: FBT001  a key
         def is_heard(hook: object) -> bool:
-            return INTERESTS.get(hook, Interest()).covers(kind, is_foreign=is_foreign, is_waking=is_waking)
+            return INTERESTS.get(hook, _EVERYTHING).covers(kind, is_foreign=is_foreign, is_waking=is_waking)
 
-        after = {part: part.after_other_change for part in self._with("after_other_change")}
-        after |= {part: part.after_change for part in self.after_change if is_heard(type(part).after_change)}
+        heard = {part: part.after_change for part in self.after_change if is_heard(type(part).after_change)}
+        after = self._after_others | heard
         return ChangeHooks(
-            tuple(part.before_change for part in self.before_change if is_heard(type(part).before_change)),
-            tuple(after[part] for part in self.all if part in after),
+            tuple([part.before_change for part in self.before_change if is_heard(type(part).before_change)]),
+            tuple([after[part] for part in self.all if part in after]),
         )
 
     def _with(self, *hooks: str) -> tuple[LoopPart, ...]:

@@ -138,7 +138,7 @@ class Scheduler(OldScheduler):
             self._advance(now)
         if self.cluster.idle_jobs.pods and self._renews_proof(event, now):
             return
-        if changes_cluster(event):
+        if self._loop.attempts.refused and changes_cluster(event):
             # Earlier refusals hold no longer.
             self._loop.attempts.refused.clear()
         try:
@@ -241,20 +241,21 @@ class Scheduler(OldScheduler):
 
     def _take_in(self, event: Event, now: float) -> None:
         if isinstance(event, (ObjectChanged, ObjectRemoved)):
-            self._changed(event.value, now, is_removed=isinstance(event, ObjectRemoved))
+            self._changed(event.value, now, is_removed=type(event) is ObjectRemoved)
             return
+        parts = self._hooks.observing_all
         if isinstance(event, LeadershipChanged):
-            self._is_leading = event.is_leading
+            self._is_leading, parts = event.is_leading, self._hooks.observing
         elif isinstance(event, BindRequestWrite) and event.has_failed and not self._loop.pods.is_last_decision(event):
             # The parts would take back the later decision, whose BindRequest may still arrive.
             return
-        for part in self._hooks.observing:
+        for part in parts:
             part.observe_event(event, now)
 
     def _changed(self, value: KubernetesObject, now: float, *, is_removed: bool) -> None:
         cluster, loop, kind = self.cluster, self._loop, type(value)
-        pod = value if isinstance(value, Pod) else None
-        claim = cluster.claims.get(value.key) if isinstance(value, ResourceClaim) else None
+        pod = value if type(value) is Pod else None
+        claim = cluster.claims.get(value.key) if type(value) is ResourceClaim else None
         before = claim if pod is None else cluster.pod(pod.key)
         change = ObservedChange(value, before, is_removed, now)
         is_foreign = pod is not None and before is None and not is_removed and cluster.is_bound_by_others(pod)

@@ -157,7 +157,7 @@ class Ledger(OldLedger):
         """Take over the `charges` of an earlier ledger, for the devices that are taken here."""
         for device, charge in charges:
             if self.is_taken(device):
-                _charge(self._pools[device.pool_key], device.device, charge)
+                _charge(self._pools[device[:2]], device.device, charge)
 
     def said_by(self, source: Source) -> Held | None:
         """Return what one source says."""
@@ -257,7 +257,7 @@ class Ledger(OldLedger):
     def _charges_of(self, held: Held | None) -> tuple[tuple[DeviceID, Charge], ...]:
         if held is None:
             return ()
-        known = [(device, self._pools[device.pool_key].charges.get(device.device)) for device in held.everything]
+        known = [(device, self._pools[device[:2]].charges.get(device.device)) for device in held.everything]
         return tuple([(device, charge) for device, charge in known if charge is not None])
 
     def _set(self, source: Source, said: Held | None) -> None:
@@ -297,7 +297,7 @@ class Ledger(OldLedger):
         if before.shares:
             shared = {one.device for one in before.shares} - {one.device for one in (said.shares if said else ())}
         for device in devices:
-            remove_member(self._pools[device.pool_key].dedicated, device.device, source)
+            remove_member(self._pools[device[:2]].dedicated, device.device, source)
         for device in shared:
             remove_member(self._pools[device.pool_key].shared, device.device, source)
         for device in devices | shared:

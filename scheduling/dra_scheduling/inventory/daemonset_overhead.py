@@ -102,9 +102,8 @@ class DaemonSetPods:
     def apply(self, pod: Pod) -> tuple[ObjectKey, ...]:
         """Take over a pod's state."""
         key, owner = pod.key, pod.metadata.controller
-        is_living = not (pod.is_finished or pod.metadata.is_deleting)
-        if owner is None or owner.kind != DAEMON_SET or not is_living:
-            return self.remove(key)
+        if owner is None or owner.kind != DAEMON_SET or pod.is_finished or pod.metadata.is_deleting:
+            return self.remove(key) if key in self._daemon_of else ()
         daemon = ObjectKey(pod.metadata.namespace, owner.name)
         before = () if self._daemon_of.get(key) == daemon else self.remove(key)
         self._daemon_of[key] = daemon
@@ -161,7 +160,7 @@ class DaemonSets:
 
     def apply_pod(self, pod: Pod) -> bool:
         """Take over the state of a pod, whoever owns it."""
-        return self._update_overheads(self._pods.apply(pod))
+        return bool(changed := self._pods.apply(pod)) and self._update_overheads(changed)
 
     def remove_pod(self, key: ObjectKey) -> bool:
         """Forget a pod, whoever owned it."""

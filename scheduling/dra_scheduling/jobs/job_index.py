@@ -1,6 +1,5 @@
 """The jobs of a cluster: puts pods into groups, and derives each group's job. `jobs/index` has the other parts."""
 
-from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
@@ -53,6 +52,7 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.podgroups import GroupObject, PodGroup, PriorityClass, Topology
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
 from dra_scheduling.model.pods import Pod, Rank
 from dra_scheduling.model.workloads import (
     OwnerObject,
@@ -108,10 +108,10 @@ class JobIndex(GroupDefinitions):
         self._memberships, self._tallies = dict[ObjectKey, Membership](), dict[JobKey, MemberTally]()
         self._members: dict[JobKey, dict[ObjectKey, Job]] = {}
         """For each member, the group as that pod alone would define it."""
-        self._implied: dict[JobKey, Counter[Job]] = {}
+        self._implied: dict[JobKey, dict[Job, int]] = {}
         """The same definitions, counted: most members agree."""
         self._stand_ins, self._guests = dict[JobKey, set[ObjectKey]](), dict[JobKey, set[ObjectKey]]()
-        self._lone_jobs: dict[str, tuple[Pod, Lineage, Job]] = {}
+        self._lone_jobs: dict[str, tuple[Pod, int, Lineage, Job]] = {}
         """By pod name, with what each was derived from. One attempt asks for its job a dozen times."""
         self._living: dict[ObjectKey, int] = {}
         """By Job, its pods that are not ending. All are counted anew after any pod has changed."""
@@ -149,7 +149,8 @@ class JobIndex(GroupDefinitions):
         elif lineage.is_top_unseen and self._has_queues and self.remainder.may_name_queue_later(pod):
             lineage = replace(lineage, unseen=lineage.top)
         self.remainder.set_pod(key, pod)
-        found = membership_of(pod, lineage, self._grouping, is_guest=self.remainder.is_guest(pod))
+        is_marked = GUEST_ANNOTATION in pod.metadata.annotations
+        found = membership_of(pod, lineage, self._grouping, is_guest=is_marked and self.remainder.is_guest(pod))
         membership = self._without_leftover(pod, lineage, found)
         if membership is None and not (self._memberships and key in self._memberships):
             self._set_replica(pod, lineage)
@@ -158,11 +159,11 @@ class JobIndex(GroupDefinitions):
         membership = membership and self.kueue.resolved(pod, lineage, membership)
         membership = self._with_siblings(pod, lineage, membership and self.kubernetes.in_tree(membership))
         admitted = self.kueue.set_pod(pod, lineage, membership.job if membership else None)
-        if self._memberships.get(key) != membership:
+        if key in self._memberships and self._memberships[key] != membership:
             self._leave(key)
         if membership is not None:
             self._join(pod, membership)
-        is_queued = self._has_queues and not self.remainder.is_guest(pod)
+        is_queued = self._has_queues and not (is_marked and self.remainder.is_guest(pod))
         self._follow_terms(key, pod, membership.job if membership and is_queued else None)
         self._follow_counts(self._lifecycles.set_pod(key, pod, membership))
         self._follow_admissions(admitted)
@@ -194,8 +195,10 @@ class JobIndex(GroupDefinitions):
         self.ordinals.remove_pod(key)
 
     def _follow_terms(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> None:
-        self._settle_each([*self._grants.set_pod(key, pod, group), *self.remainder.set_member(key, pod, group)])
-        self._settle_each(self._group_queues.set_pod(key, pod, group if pod and self.is_ours(pod) else None))
+        if changed := [*self._grants.set_pod(key, pod, group), *self.remainder.set_member(key, pod, group)]:
+            self._settle_each(changed)
+        if changed := self._group_queues.set_pod(key, pod, group if pod and self.is_ours(pod) else None):
+            self._settle_each(changed)
 
     def set_owner(
         self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None, replicas: int | None = None
@@ -265,8 +268,9 @@ class JobIndex(GroupDefinitions):
         )
         is_naming = names_group and not (meta.is_deleting or pod.is_finished or self._grouping is Grouping.OFF)
         own = gang_by_owners(pod, lineage) if is_naming else None
-        self._regroup_siblings(self._siblings.set_naming(pod.key, own, membership), pod.key)
-        return self._siblings.follow(pod.key, membership if source is GroupSource.OWNER else None) or membership
+        if groups := self._siblings.set_naming(key := pod.key, own, membership):
+            self._regroup_siblings(groups, key)
+        return self._siblings.follow(key, membership if source is GroupSource.OWNER else None) or membership
 
     def _regroup_siblings(self, groups: Iterable[JobKey], but: ObjectKey) -> None:
         for key in groups:
@@ -279,27 +283,29 @@ class JobIndex(GroupDefinitions):
                 self.kept_queues.keep(pod, group.queue if group and group.fault is None else queue)
 
     def _join(self, pod: Pod, membership: Membership) -> None:
-        key, is_guest = membership.job, self.remainder.is_guest(pod)
+        key, member, is_guest = membership.job, pod.key, self.remainder.is_guest(pod)
         alone = self._lone_job(pod) if is_guest and not self.remainder.is_lone_guest(pod) else self._job_by_labels(pod)
-        self.touch_group(key)
+        # A new group without an object is reported once it is settled.
+        if key in self._members or key in self._jobs or membership.source is not GroupSource.MEMORY:
+            self.touch_group(key)
         created = alone.created if membership.source is GroupSource.MEMORY else ""
         implied = replace(alone, key=key, uid=membership.owner.uid, created=created)
         if membership.source is GroupSource.MEMORY and membership.place.gang:
             implied = replace(implied, has_vital_pod=True)
-        if self._members.get(key, {}).get(pod.key) == implied and is_guest == (pod.key in self._guests.get(key, ())):
-            return
-        self._leave(pod.key)
-        self._memberships[pod.key] = membership
-        self._touch_member(pod.key)
+        if member in self._memberships:
+            if self._members.get(key, {}).get(member) == implied and is_guest == (member in self._guests.get(key, ())):
+                return
+            self._leave(member)
+        self._memberships[member] = membership
+        self._touch_member(member)
         if is_stand_in(pod):
-            move_member(self._stand_ins, pod.key, None, key)
+            move_member(self._stand_ins, member, None, key)
         if is_guest:
-            move_member(self._guests, pod.key, None, key)
-        self._members.setdefault(key, {})[pod.key] = implied
-        counts = self._implied.setdefault(key, Counter())
-        counts[implied] += 1
+            move_member(self._guests, member, None, key)
+        self._members.setdefault(key, {})[member] = implied
+        count = add_count(self._implied.setdefault(key, {}), implied, 1)
         kept = self.kept_queues.of(pod) if key.kind == VOLCANO_GROUP else ""
-        if counts[implied] == 1 or (kept and key in self._jobs and self._jobs[key].queue != kept):
+        if count == 1 or (kept and key in self._jobs and self._jobs[key].queue != kept):
             self._settle(key, pod)
 
     def _leave(self, pod: ObjectKey) -> None:
@@ -329,9 +335,7 @@ class JobIndex(GroupDefinitions):
         """Derive a group's job again. The placements have not seen the member that is `joining`."""
         self.raised.forget(key)
         before = self._jobs.get(key)
-        implied = min(self._implied.get(key, ()), key=_precedence, default=None)
-        if implied is not None and any(one.queue != implied.queue for one in self._implied[key]):
-            implied = replace(implied, queue=self._queue_of_members(key, joining) or implied.queue)
+        implied = self._implied_by_members(key, joining) if key in self._implied else None
         sources = (self._memberships[pod].source for pod in self._members.get(key, ()))
         in_memory = implied if all(source is GroupSource.MEMORY for source in sources) else None
         if in_memory and isinstance(group := self.groups.get(key), PodGroup) and group.is_managed:
@@ -361,6 +365,15 @@ class JobIndex(GroupDefinitions):
         if (after and after.deadline) != (before and before.deadline):
             self.retime(self._members.get(key, ()))
         self._notify(key)
+
+    def _implied_by_members(self, key: JobKey, joining: Pod | None) -> Job:
+        first, *others = self._implied[key]
+        if not others:
+            return first
+        implied = min(first, *others, key=_precedence)
+        if all(one.queue == first.queue for one in others):
+            return implied
+        return replace(implied, queue=self._queue_of_members(key, joining) or implied.queue)
 
     def _queue_of_members(self, key: JobKey, joining: Pod | None) -> str:
         """Return the queue of a group whose members disagree: that of its bound ones. Empty if any will do."""

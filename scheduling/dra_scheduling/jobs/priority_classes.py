@@ -23,7 +23,7 @@ def class_name(pod: Pod, terms: OwnerTerms, default: str) -> str:
 
 def names_priority(pod: Pod, terms: OwnerTerms, classes: Mapping[str, PriorityClass]) -> bool:
     """Whether a user has chosen the pod's priority. Admission writes the `globalDefault` class into all other pods."""
-    named = classes.get(terms.priority_class) or classes.get(pod.spec.priority_class_name)
+    named = (classes.get(terms.priority_class) or classes.get(pod.spec.priority_class_name)) if classes else None
     return bool(pod.spec.priority_class_name or pod.spec.priority) if named is None else not named.global_default
 
 

@@ -483,7 +483,7 @@ def claim_names(pod: Pod) -> dict[str, str]:
 
 def claim_keys(pod: Pod) -> dict[str, ObjectKey]:
     """Return the claim behind each entry that needs one and has it."""
-    return {entry: ObjectKey(pod.metadata.namespace, name) for entry, name in claim_names(pod).items() if name}
+    return {entry: shared_key(pod.metadata.namespace, name) for entry, name in claim_names(pod).items() if name}
 
 
 def claim_key(pod: Pod, entry: str) -> ObjectKey | None:

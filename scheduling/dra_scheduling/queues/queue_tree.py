@@ -414,8 +414,10 @@ class QueueTree:
         return links
 
     def _changed(self) -> ClusterEvent:
-        for cached in ("_links", "repaired", "remainder", "models", "sharing", "paused", "run_times", "idle_times"):
-            vars(self).pop(cached, None)
+        derived = ("_links", "repaired", "remainder", "models", "sharing", "paused", "run_times", "idle_times")
+        known = vars(self)
+        for cached in known.keys() & derived:
+            del known[cached]
         self.revision += 1
         return ClusterEvent.QUEUES
 

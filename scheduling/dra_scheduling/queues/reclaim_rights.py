@@ -97,7 +97,12 @@ class ReclaimRights:
         self.refusal = None if self._ways else ways[0][1]
         """Why the job may not reclaim at all, or None."""
         self._demand = {name: amount for one in self._ways for name, amount in one.items()}
-        self._asks_for_gpus = GPU in reclaimer.demand
+        self._asks_for_gpus, self._reclaimer = GPU in reclaimer.demand, reclaimer
+        self.compare_with(victim_queues)
+
+    def compare_with(self, victim_queues: frozenset[str]) -> None:
+        """Take other `victim_queues`. The cluster must still be as it was when these rights were made."""
+        table, reclaimer = self._table, self._reclaimer
         pairs = {queue: table.tree.diverging_ancestors(reclaimer.queue, queue) for queue in victim_queues}
         positions = {name: _position(table, name) for name in {name for pair in pairs.values() for name in pair}}
         if self._returning:
@@ -133,7 +138,7 @@ class ReclaimRights:
     def taken_from(self, payer: str, taken: Mapping[str, Amounts]) -> Amounts:
         """Return what victims have cost the payer, and the queue that shares the remainder with it."""
         remainder, own = self._table.tree.remainder, taken.get(payer, NO_AMOUNTS)
-        if not (self._unwritten and (other := taken.get(remainder.partner(payer)))):
+        if not (self._unwritten and taken and (other := taken.get(remainder.partner(payer)))):
             return own
         return plus(own, {name: amount for name, amount in other.items() if name in remainder.shared})
 
@@ -196,7 +201,7 @@ class ReclaimRights:
 
         Where the quotas of siblings add up to more than their parent's, all of them may be within theirs.
         """
-        if self._table.tree.leaf(victim.queue) not in self._held_below:
+        if not self._held_below or self._table.tree.leaf(victim.queue) not in self._held_below:
             return None
         at_stake, last = self._at_stake(victim), _last_part(victim)
         for parent, queue in pairwise(reversed(self.losers(victim))):

@@ -202,8 +202,8 @@ class Reclaim(Rights):
         return bool(self._refused(ReclaimRights(self._table, job, queues), paid))
 
     def _rank_queues(self) -> None:
-        table, demand = self._table, self._reclaimer.demand
-        self._demand(demand)
+        table = self._table
+        self._rights.compare_with(frozenset(self._ranks))
         self._ranks = {queue: self._queue_protection(queue, self._rights.demand) for queue in self._ranks}
         payers = {queue: (queue,) for queue, protection in self._ranks.items() if not protection}
         # After all other borrowers: they have chosen to borrow.

@@ -275,5 +275,5 @@ class BackgroundSearches(LoopPart):
         return max((next(iter(by_key)), *new), key=lambda key: (not floods(by_key[key].tenant), by_key[key].priority))
 
     def _note(self, change: ClusterEvent) -> None:
-        for one in self._running.values():
+        for one in self._running.values() if self._running else ():
             one.missed |= change

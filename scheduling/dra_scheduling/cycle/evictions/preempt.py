@@ -116,15 +116,15 @@ class Preemption(LoopPart):
     def may_help(self, outcome: Refused) -> bool:
         """Whether an eviction could help. This reads no pods in a cluster without queues, groups and priorities."""
         cluster, jobs = self._cluster, self._cluster.jobs
+        is_off = self.settings.mode is EvictionMode.OFF
+        if is_off or not outcome.wake & (RELEASED | ClusterEvent.DOMAINS) or is_tied_to_plan(outcome):
+            return False
+        if cluster.queues:
+            return True
         lowest = min([cluster.placements.lowest_priority, *(one.value for one in jobs.priority_classes.values())])
         job = jobs.job_of(outcome.pod)
-        return bool(
-            (cluster.queues or any(jobs) or job.priority > lowest or job.key in cluster.reservations.overruns)
-            and self.settings.mode is not EvictionMode.OFF
-            and outcome.wake & (RELEASED | ClusterEvent.DOMAINS)
-            and not is_tied_to_plan(outcome)
-            and (cluster.queues or self._has_cause(job))
-        )
+        may_outrank = any(jobs) or job.priority > lowest or job.key in cluster.reservations.overruns
+        return may_outrank and bool(self._has_cause(job))
 
     def has_rights(self, preemptor: Preemptor, least: Amounts) -> bool:
         """Whether a search could find victims, judged by queues and priorities. The job asks for `least` or more."""

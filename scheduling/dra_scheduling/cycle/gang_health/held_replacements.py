@@ -51,6 +51,7 @@ COLLECTION_SECONDS = 600.0
 """For so long a deleted owner is remembered. The garbage collector deletes its pods only after it."""
 TO_BE_REPLACED = frozenset({EvictionCause.DEVICE_FAULT, EvictionCause.COLLISION})
 EVICTED = frozenset({"EvictionByEvictionAPI", "PreemptionByScheduler"})
+_CHANGES_NODES = ClusterEvent.SLICES | ClusterEvent.NODE
 
 
 class ReplacementsState(Value, frozen=True):
@@ -137,19 +138,24 @@ class HeldReplacements(LoopPart):
     def before_change(self, change: ObservedChange) -> ClusterEvent | None:
         """Hold the place of a member that ends, or whose claim shows that first."""
         before, value = change.before, change.value
-        if isinstance(before, Pod) and before.spec.node_name and isinstance(value, Pod):
+        if type(value) is not Pod and type(value) is not ResourceClaim:
+            self._before_owner_change(change)
+        elif type(before) is Pod and before.spec.node_name and type(value) is Pod:
             is_gone = change.is_removed or value.metadata.uid != before.metadata.uid
             if (is_gone or not is_alive(value)) and is_alive(before) and not has_completed(value):
                 self._lost(before, is_victim=not self._is_leading and was_evicted(value))
             if is_gone:
                 self._evicted.discard(before.metadata.uid)
-        elif isinstance(before, ResourceClaim) and before.status.reserved_for and isinstance(value, ResourceClaim):
+        elif type(before) is ResourceClaim and before.status.reserved_for and type(value) is ResourceClaim:
             return self._claim_changed(before, None if change.is_removed else value)
-        elif isinstance(value, ScalableObject | BatchJob) and (change.is_removed or value.metadata.is_deleting):
+        return None
+
+    def _before_owner_change(self, change: ObservedChange) -> None:
+        value = change.value
+        if isinstance(value, ScalableObject | BatchJob) and (change.is_removed or value.metadata.is_deleting):
             self._owner_deleted(value.metadata, change.now)
         elif isinstance(value, ScalableObject | KueueWorkload):
             self._touch_namespace(value.metadata.namespace)
-        return None
 
     def _owner_deleted(self, owner: ObjectMeta, now: float) -> None:
         """Note an owner whose pods nobody replaces. One with an owner of its own may be made anew, as by a JobSet."""
@@ -179,10 +185,10 @@ class HeldReplacements(LoopPart):
         """Give up the members on a node that is gone, and look at the held devices again."""
         if change.is_removed and isinstance(change.value, Node):
             self._give_up(self._cluster.placements.pods_on(change.value.name))
-        elif isinstance(change.before, Pod) and NODE_ELSEWHERE in change.before.metadata.annotations:
+        elif type(change.before) is Pod and NODE_ELSEWHERE in change.before.metadata.annotations:
             # A shard learns only after a node has left its watch that it was deleted.
             self._give_up(filter(None, (self._cluster.pod(change.before.key),)))
-        if wake and self._book.count_of(REPLACEMENT) and wake & (ClusterEvent.SLICES | ClusterEvent.NODE):
+        if wake and wake & _CHANGES_NODES and self._book.count_of(REPLACEMENT):
             self._changed.update(JobKey(*one.beneficiary) for one in self._book.of_kind(REPLACEMENT))
 
     def _give_up(self, pods: Iterable[Pod]) -> None:

@@ -92,7 +92,7 @@ class IdleLeaders(GangTimers):
     def _touch(self, key: JobKey) -> None:
         if not self._cluster.jobs.starting_leaves(key):
             self._due.pop(key, None)
-            if self._lone_start(key).leaders:
+            if self._cluster.eviction_records and self._lone_start(key).leaders:
                 self._check_by(key, self.now)
         elif key not in self._due and may_have_autoscaler(self._cluster, self._mode):
             self._check_by(key, self.now + CHECK_SECONDS)

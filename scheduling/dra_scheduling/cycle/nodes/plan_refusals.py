@@ -120,6 +120,8 @@ class PlanRefusals:
 
     def changed(self, change: ClusterEvent) -> None:
         """Outdate the refusals that a change of these kinds could lift."""
+        if not self._refusals:
+            return
         self._supply += bool(change & (ClusterEvent.SUPPLY | ClusterEvent.CLASSES))
         self._domains += ClusterEvent.DOMAINS in change
         self._charges += bool(change & (ClusterEvent.CHARGES | ClusterEvent.QUEUES))

@@ -114,9 +114,10 @@ class PendingPods(LoopPart, OldPendingPods):
                 self._remember(value)
                 self._note_failure(value.pod_key, now)
             self._reconcile(value.pod_key, now)
-        elif isinstance(value, Pod) and not change.is_removed:
-            self._note_failure(value.key, now)
-            self._reconcile(value.key, now)
+        # Nothing is remembered of a pod that is bound when it is first seen.
+        elif isinstance(value, Pod) and not change.is_removed and (change.before or not value.spec.node_name):
+            self._note_failure(key := value.key, now)
+            self._reconcile(key, now)
 
     def after_other_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Retry the pods whose job has changed."""
@@ -239,7 +240,7 @@ class PendingPods(LoopPart, OldPendingPods):
 
     def _note_failure(self, key: ObjectKey, now: float) -> None:
         """Let the pod of a failed BindRequest back off, whichever of the two was seen first."""
-        request = self._failed.get(key)
+        request = self._failed.get(key) if self._failed else None
         if request is not None and self._is_there(key, request.pod_uid):
             # The victim backs off instead of the job, which may have many such victims to get past.
             most = 1 if request.refused_victim else MOST_FAILURES

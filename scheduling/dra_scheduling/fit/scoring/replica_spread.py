@@ -24,7 +24,9 @@ class ReplicaSpread(Rule[None]):
 
     def signature(self, pod: Pod, view: RuleView) -> bool | None:
         """Return True for a pod that is a whole replica, or whose labels tell its replica from the others."""
-        return bool(view.services and (view.services.is_whole_replica(pod) or spread_labels(pod, view))) or None
+        if not view.services:
+            return None
+        return bool(view.services.is_whole_replica(pod) or spread_labels(pod, view)) or None
 
     def prepare(self, _: Wanted, __: RuleView) -> None:
         """Return None: the rule refuses no host."""
@@ -38,8 +40,9 @@ class ReplicaSpread(Rule[None]):
 
 def spread_labels(pod: Pod, view: RuleView) -> tuple[str, str] | None:
     """Return the `replica_labels` of a pod that is a part of a replica."""
-    services = view.services
-    is_part = services and services.replica_of(pod) and not services.is_whole_replica(pod)
+    if not (services := view.services):
+        return None
+    is_part = services.replica_of(pod) and not services.is_whole_replica(pod)
     return replica_labels(pod.metadata) if is_part else None
 
 

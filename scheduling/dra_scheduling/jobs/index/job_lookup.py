@@ -38,6 +38,7 @@ from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.podgroups import GroupObject, PriorityClass
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.grant import GRANT
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
 from dra_scheduling.model.metadata.workload_descriptions import NO_DESCRIPTION, Description
 from dra_scheduling.model.pods import Pod
@@ -60,7 +61,7 @@ class JobLookup:
     _memberships: dict[ObjectKey, Membership]
     _members: dict[JobKey, dict[ObjectKey, Job]]
     _stand_ins: dict[JobKey, set[ObjectKey]]
-    _lone_jobs: dict[str, tuple[Pod, Lineage, Job]]
+    _lone_jobs: dict[str, tuple[Pod, int, Lineage, Job]]
     groups: dict[JobKey, GroupObject]
     priority_classes: dict[str, PriorityClass]
     kept_queues: KeptQueues
@@ -86,7 +87,9 @@ class JobLookup:
             if pod.spec.node_name:
                 return job
             # Pending members share the fate of the stand-ins.
-            return self.whole(job) if job.key in self._stand_ins else self.raised.for_pending(job)
+            if job.key in self._stand_ins:
+                return self.whole(job)
+            return self.raised.for_pending(job) if job.key in self.raised.reached else job
         # Such a pod waits if it is pending, and counts as a lone pod if it runs.
         alone = replace(self._lone_job(pod), fault=missing_group(membership))
         if membership.job.kind in self._unread_kinds:
@@ -98,7 +101,8 @@ class JobLookup:
         job = (self._memberships and self.group_of(pod)) or self._lone_job(pod)
         if not (pod.spec.node_name and self._has_queues):
             return job
-        return as_bound(self.remainder.applied_to(job, pod) if job.borrows_by_default else job, pod)
+        job = self.remainder.applied_to(job, pod) if job.borrows_by_default else job
+        return as_bound(job, pod) if GRANT in pod.metadata.annotations else job
 
     def is_safe_to_disrupt(self, pod: Pod) -> bool:
         """Whether the pod may be evicted only to run elsewhere. Its workload's word wins over its own."""
@@ -171,13 +175,17 @@ class JobLookup:
         return self._job_by_labels(pod)
 
     def _job_by_labels(self, pod: Pod) -> Job:
-        lineage, known = self._owners.lineage(pod), self._lone_jobs.get(pod.metadata.name)
-        if known is not None and known[0] is pod and known[1] is lineage:
-            job = known[2]
+        known, revision = self._lone_jobs.get(pod.metadata.name), self._owners.revision
+        if known is not None and known[0] is pod and known[1] == revision:
+            job = known[3]
         else:
-            job = lone_job(pod, lineage, self.priority_classes if self._has_queues else {})
-            job = self.remainder.applied_to(job, pod)
-            keep_bounded(self._lone_jobs, pod.metadata.name, (pod, lineage, job), KEPT_LONE_JOBS)
+            lineage = self._owners.lineage(pod)
+            if known is not None and known[0] is pod and known[2] is lineage:
+                job = known[3]
+            else:
+                job = lone_job(pod, lineage, self.priority_classes if self._has_queues else {})
+                job = self.remainder.applied_to(job, pod)
+            keep_bounded(self._lone_jobs, pod.metadata.name, (pod, revision, lineage, job), KEPT_LONE_JOBS)
         kept = pod.spec.node_name and self.kept_queues.of(pod)
         return self.remainder.applied_to(replace(job, queue=kept), pod) if kept and kept != job.queue else job
 

@@ -138,7 +138,7 @@ class JobMembers(JobLookup):
 
     def _touch_member(self, pod: ObjectKey) -> None:
         membership = self._memberships.get(pod) if self._tallies else None
-        if membership is not None and (tally := self._tallies.get(membership.job)):
+        if membership is not None and (tally := self._tallies.get(membership.job)) and pod not in tally.touched:
             tally.touched.add(pod)
             # Members come and go, and nobody may ever ask again.
             if len(tally.touched) > 2 * len(self._members[membership.job]):

@@ -48,5 +48,5 @@ class JobWatchers(JobLookup):
     def _notify(self, key: JobKey) -> None:
         self.touch_group(key)
         pods = self._pods(self._members.get(key, ()))
-        for watcher in self.watchers:
+        for watcher in self.watchers if pods else ():
             watcher(pods)

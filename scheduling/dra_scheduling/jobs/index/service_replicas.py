@@ -31,15 +31,15 @@ class ServiceReplicas(PodWorkloads, JobWatchers):
     ordinals: Ordinals
 
     def _set_replica(self, pod: Pod, lineage: Lineage) -> None:
-        if self.is_ours(pod):
+        if is_ours := self.is_ours(pod):
             self.ordinals.set_pod(pod)
         member = self.membership(pod)
         description = self._description(member)
         # A later member has no owner yet that would show its service.
-        is_later = self.services and not pod.metadata.owner_references and is_stand_in(pod)
+        is_later = member and not pod.metadata.owner_references and self.services and is_stand_in(pod)
         model = self._leader_of(pod, member.job) if member and is_later else pod
         lineage = lineage if model is pod else self._owners.lineage(model)
-        if takes_requests(model, lineage, description) and self.is_ours(pod):
+        if is_ours and takes_requests(model, lineage, description):
             job = self._jobs.get(member.job) if member else None
             replica, needed = replica_for(model, lineage, description, member, job)
             if description.is_spare or (member and was_spare(self.groups.get(member.job))):

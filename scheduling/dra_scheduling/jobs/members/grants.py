@@ -65,8 +65,11 @@ class GroupGrants:
 
     def set_pod(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> list[JobKey]:
         """Take over a pod, or with None forget it; return the groups whose set of grants has changed."""
-        grant = grant_of(pod) if pod and group and not (pod.is_finished or pod.metadata.is_deleting) else None
-        now = (group, Grant(grant.preemptibility, grant.serves)) if group and grant else None
+        now = None
+        if pod and group and (grant := grant_of(pod)) and not (pod.is_finished or pod.metadata.is_deleting):
+            now = group, Grant(grant.preemptibility, grant.serves)
+        elif key not in self._members:
+            return []
         before = exchange(self._members, key, now)
         return [] if before == now else [*self._count(now, 1), *self._count(before, -1)]
 

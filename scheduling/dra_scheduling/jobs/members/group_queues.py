@@ -52,7 +52,7 @@ class GroupQueues:
         if pod and group and group.kind == POD_GROUP and (holds_group(pod) or self._ran_before(pod)):
             bound_in = _BoundIn(not kept_queue(pod), unnamed_queue(pod, NO_LINEAGE))
             now = None if pod.is_finished or pod.metadata.is_deleting else (group, bound_in)
-        if (before := exchange(self._members, key, now)) == now:
+        if not (now or key in self._members) or (before := exchange(self._members, key, now)) == now:
             return []
         changed = [one[0] for one, step in ((now, 1), (before, -1)) if one and count_member(self._counts, *one, step)]
         return [one for one in changed if _follows_label(self._groups.get(one))]

@@ -30,7 +30,7 @@ from dra_scheduling.model.crds.kueue import POD_SET_LABEL, WORKLOAD_ANNOTATION
 from dra_scheduling.model.crds.other_podgroups import COSCHEDULING_LABEL, VOLCANO_ANNOTATION, VOLCANO_TASK_KEY
 from dra_scheduling.model.crds.podgroups import PodGroup, PriorityClass
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS
-from dra_scheduling.model.metadata.guest_pods import is_unqueued_guest
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, is_unqueued_guest
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, Rank
 
 LONGEST_OWNER_NAME = 200
@@ -84,7 +84,7 @@ def membership_of(
     pod: Pod, lineage: Lineage, grouping: Grouping, *, by_name: bool = True, is_guest: bool = False
 ) -> Membership | None:
     """Return the pod's group, None for a lone pod: Kueue's, else one that it names, its owner's, or Kubernetes'."""
-    if is_guest or is_unqueued_guest(pod, lineage.terms.queue):
+    if is_guest or (GUEST_ANNOTATION in pod.metadata.annotations and is_unqueued_guest(pod, lineage.terms.queue)):
         if name := pod.spec.scheduling_group.pod_group_name:
             return Membership(JobKey(pod.metadata.namespace, name, KUBERNETES_GROUP))
         # Once it is bound it counts like another scheduler's member, in case its namespace opts in or has opted out.

@@ -86,8 +86,11 @@ class Ordinals:
 
     def set_pod(self, pod: Pod) -> None:
         """Take over a pod of this scheduler."""
-        meta, key = pod.metadata, pod.key
-        found = _ordinal_of(meta) if pod.spec.node_name and not (meta.is_deleting or pod.is_finished) else None
+        meta = pod.metadata
+        found = _ordinal_of(meta) if pod.spec.node_name else None
+        if not (found or self._set_of):
+            return
+        key, found = pod.key, None if meta.is_deleting or pod.is_finished else found
         if found is None or self._set_of.get(key) != found[0]:
             self.remove_pod(key)
         if found is not None:

@@ -44,6 +44,8 @@ class RemainderTerms:
 
     def set_member(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> list[JobKey]:
         """Take over a member, or with None forget it; return the groups whose first or last old member it is."""
+        if not (self.since or self._old_members):
+            return []
         now = group if pod and self.ran_before(pod) and not (pod.is_finished or pod.metadata.is_deleting) else None
         if (before := exchange(self._old_members, key, now)) == now:
             return []

@@ -30,7 +30,7 @@ class SweepLimits:
         now = None
         if pod and pod.spec.node_name and (sweep := _sweep_of(pod)) and _counts(pod):
             now = sweep, (kept_queue(pod), run_limit(pod).partition(SINCE)[0])
-        if (before := exchange(self._pods, key, now)) == now:
+        if not (now or key in self._pods) or (before := exchange(self._pods, key, now)) == now:
             return []
         return [one[0][0] for one, step in ((before, -1), (now, 1)) if one and self._count(*one, step)]
 

@@ -120,6 +120,8 @@ class OwnerIndex:
         self._owners: dict[OwnerKey, _Owner] = {}
         self.scalings = 0
         """How often the replicas of an owner have changed."""
+        self.revision = 0
+        """While this stays the same, so does the lineage of every pod."""
         self._relays: dict[OwnerKey, dict[str, _Owner]] = {}
         """By UID, since the relay of a deleted owner may outlive the arrival of its namesake's."""
         self._relayed: dict[ObjectKey, tuple[OwnerKey, str]] = {}
@@ -248,6 +250,7 @@ class OwnerIndex:
         for family in filter(None, map(self._family_of.get, self.pods_in(namespace))):
             if family.lineage.namespace_queue != queue:
                 family.lineage = replace(family.lineage, namespace_queue=queue)
+        self.revision += 1
         return True
 
     def set_relay(self, key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
@@ -269,10 +272,13 @@ class OwnerIndex:
 
     def _retrace(self, name: OwnerKey, *, was_known: bool) -> list[ObjectKey]:
         changed: list[ObjectKey] = []
+        self.revision += 1
         for controller in tuple(self._readers.get(name, ())):
             family = self._families[name.namespace, controller]
             before, times = family.lineage, family.times
             self._trace(family)
+            # The watchers may have asked for its lineage when an earlier family changed.
+            self.revision += 1
             if family.times != times:
                 self._on_times(family.pods)
             if family.lineage != before:
@@ -338,6 +344,6 @@ def _model(part: str, workers: _Owner | None) -> MultiNodeModel:
 
 
 def _subject(owners: tuple[OwnerReference, ...]) -> OwnerReference:
-    if owner_kind(owners[-1]).grouped_by is GroupedBy.SPEC:
+    if not owners[1:] or owner_kind(owners[-1]).grouped_by is GroupedBy.SPEC:
         return owners[-1]
     return next((one for one in owners if owner_kind(one) is DEPLOYMENT), owners[0])

@@ -53,7 +53,13 @@ def _group_of(api_version: str) -> str:
 
 def owner_kind(owner: OwnerReference) -> OwnerKind:
     """Return the entry for an owner, `UNKNOWN_OWNER` if there is none."""
-    return _BY_NAME.get(group_and_kind(owner), UNKNOWN_OWNER)
+    return _kind_named(owner.api_version, owner.kind)
+
+
+@expiring
+@lru_cache(256)
+def _kind_named(api_version: str, kind: str) -> OwnerKind:
+    return _BY_NAME.get((_group_of(api_version), kind), UNKNOWN_OWNER)
 
 
 def family_of(owner: OwnerReference) -> WorkloadFamily:
@@ -98,7 +104,7 @@ def lifetime_by_kind(meta: ObjectMeta, top: OwnerReference | None) -> Lifetime |
     for owner in filter(None, (top, meta.controller)):
         if found := _LIFETIMES.get(group_and_kind(owner)):
             return found
-    if any(meta.labels.get(label) == value for label, value in _SERVICE_MARKS):
+    if not meta.labels.items().isdisjoint(_SERVICE_MARKS):
         return Lifetime.SERVICE
     return Lifetime.JOB if application_of(meta) else None
 
@@ -134,4 +140,7 @@ def watched_owners(further: Iterable[str]) -> tuple[OwnerKind, ...]:
 
 def default_class(owners: tuple[OwnerReference, ...]) -> str:
     """Return the PriorityClass of pods with these owners, for the case that they name none and it exists."""
-    return next((name for one in owners if (name := owner_kind(one).priority_class) != TRAIN), TRAIN)
+    for one in owners:
+        if (name := owner_kind(one).priority_class) != TRAIN:
+            return name
+    return TRAIN

@@ -210,7 +210,7 @@ class RoomBound:
             for name, amount in gain.items():
                 if name in free:
                     free[name] += sign * amount
-            if (freed := self._freed.get(occupant.node)) is not None:
+            if self._freed and (freed := self._freed.get(occupant.node)) is not None:
                 for name, amount in self.gap_gain(occupant).items():
                     freed[name] = freed.get(name, 0) + sign * amount
             self._stale.add(occupant.node)
