@@ -16,6 +16,7 @@ from dra_scheduling.allocation.search_budget import never
 from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.plugins.inter_pod_affinity import AntiAffinityDomains
+from dra_scheduling.gangs.node_counts import NodeCounts
 from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
@@ -28,7 +29,7 @@ from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import DemandRooms, RoomBound
 from dra_scheduling.victims.search.device_gaps import Gap
 from dra_scheduling.victims.search.node_bounds import NodeBounds
-from dra_scheduling.victims.search.slot_prices import SlotPrices
+from dra_scheduling.victims.search.slot_prices import SlotPrices, member_prices
 
 LIMIT_VICTIMS = 32
 """For each pod that a limit or quota keeps waiting, so many pods on other nodes are candidates."""
@@ -51,6 +52,8 @@ class _Counted(NamedTuple):
     least: Cost | Refusal
     time: float
     size: int
+    losses: list[int]
+    """The last result of `LeastCosts.of_members`, if there is one. It stays a bound as long as `least` does."""
 
 
 class LeastCosts:
@@ -89,6 +92,18 @@ class LeastCosts:
             if Gap(lacking).served(summed(map(bound.gap_gain, some))):
                 costs.append(self.of_enough(some, lacking, bound.gap_gain))
         return least_of(costs)
+
+    def of_members(self, rooms: Mapping[str, NodeCounts], count: int, highest: Tier) -> int:
+        """Return the least loss of room for so many members on these nodes, by victims up to that tier.
+
+        `of_enough` adds up what the cheapest pods free anywhere. Here each member needs all its room on one node.
+        """
+        prices: list[int] = []
+        for node, counts in rooms.items():
+            pods = [one for one in self._occupants.on[node] if one.attributes in self._tiers]
+            parts = [(one.gain, self._of_pod(one).loss) for one in pods if self._tiers[one.attributes] <= highest]
+            prices += member_prices(parts, counts, count)
+        return sum(sorted(prices)[:count])
 
     def _parts(self, pods: Iterable[Occupant]) -> list[Part]:
         parts: dict[object, Part] = {}
@@ -176,6 +191,29 @@ class Candidates:
         """Return the closest bound of a domain, given the one that `domains` has yielded."""
         found = self._counted(nodes, is_exact=True).least if self._is_only_and_large(nodes) else least
         return found if isinstance(found, Cost) else least
+
+    def may_undercut(self, best: Cost, searched: Collection[Domain]) -> bool:
+        """Whether a domain that is not `searched`, or a single pod in any, may cost no more than the best solution.
+
+        The bounds of `domains` are too low to say so for a gang with large members. A no is a proof.
+        """
+        domains = self._preemptor.domains or ()
+        if len(domains) < 2 or not self._is_lazy or best.violations:  # noqa: PLR2004 - no other domain
+            return True
+        return any(self._may_undercut(nodes, best, is_searched=nodes in searched) for nodes in domains)
+
+    def _may_undercut(self, nodes: Domain, best: Cost, *, is_searched: bool) -> bool:
+        least, _, _, losses = self._counted(nodes, is_exact=False)
+        if isinstance(least, Refusal) or least.major > best.major:
+            return False
+        if least.pods <= 1:
+            return True
+        if is_searched or least.tier < best.tier:
+            return not is_searched
+        if not losses or losses[0] <= best.loss:
+            self._check()
+            losses[:] = [self._costs.of_members(self._rooms[0].helpful(nodes), self._rooms[0].count, least.tier)]
+        return losses[0] <= best.loss
 
     def bounds(self, nodes: Domain) -> list[RoomBound]:
         """Return the job's bounds in the domain, with nobody released."""
@@ -283,7 +321,7 @@ class Candidates:
         self.steps += COUNT_STEPS * len(nodes)
         if self._is_only_and_large(nodes) and (rough := self._uncounted(nodes)) is not None:
             return rough, True
-        least, time, _ = self._counted(nodes, is_exact=not self._is_lazy)
+        least, time, *_ = self._counted(nodes, is_exact=not self._is_lazy)
         if isinstance(least, Refusal):
             return least, True
         return self._rights.rules_out(nodes, least) or least, time == self._occupants.now
@@ -307,7 +345,7 @@ class Candidates:
         is_kept = kept and len(nodes) == kept[0].size == len([one for one in kept if one is kept[0]])
         if is_kept and (kept[0].time == now or not is_exact):
             return kept[0]
-        found = _Counted(self._least_cost(nodes), now, len(nodes))
+        found = _Counted(self._least_cost(nodes), now, len(nodes), kept[0].losses if is_kept else [])
         table.update(dict.fromkeys(nodes, found))
         return found
 

@@ -157,6 +157,21 @@ class SlotPrices:
         }
 
 
+def member_prices(pods: Sequence[tuple[Mapping[str, int], int]], counts: NodeCounts, count: int) -> list[int]:
+    """Return a loss for each member that a node could hold, given the gain and the loss of its candidates.
+
+    Room for any number of members costs at least the sum of the first so many.
+    """
+    need = counts.need
+    after = {name: counts.free[name] + sum([gain.get(name, 0) for gain, _ in pods]) for name in need}
+    free, most = (min(pods_within(need, one), count) for one in (counts.free, after))
+    price = max(
+        fractional_loss([(gain.get(name, 0), loss) for gain, loss in pods], min(amount, need[name]), count * need[name])
+        for name, amount in _lacking(counts).items()
+    )
+    return [0] * free + [price] * (most - free)
+
+
 def _each(whole: _Rising, members: int) -> _Rising | None:
     return _Rising(whole.loss // members, whole.growth // members) if members else None
 

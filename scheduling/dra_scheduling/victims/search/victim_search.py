@@ -1,8 +1,9 @@
 """Finds the cheapest victims over all domains, under one kind of rights. It leaves the cluster as it was.
 
 Domains are searched in the order of a lower bound of their cost. The search ends when no bound is below the best
-solution, after `COMPARED_DOMAINS` solutions, or with its steps. Units that a budget or the rights forbid as a set are
-dropped, and the domain is searched again. A solution that stops a gang gives way to a single pod that would do.
+solution, after `COMPARED_DOMAINS` solutions, or with its steps. For a gang, a closer bound may end it sooner, but
+does not change the order. Units that a budget or the rights forbid as a set are dropped, and the domain is searched
+again. A solution that stops a gang gives way to a single pod that would do.
 If the rights forbid all solutions, pods of the job's own queue on any node may be added to give it the right.
 
 The victims are irreducible, but not always the cheapest possible. If a placement runs out of steps or time, another
@@ -146,7 +147,7 @@ class VictimSearch:
         """
         found: list[Victims] = []
         different: set[frozenset[Occupant]] = set()
-        searched = skip
+        read: list[Domain] = []
         self._is_proof &= not skip
         for least, nodes in islice(self._candidates.domains(), skip, None):
             if found:
@@ -155,17 +156,19 @@ class VictimSearch:
                     break
             elif self._trials.is_spent or self._trials.steps >= share:
                 self._is_proof = False
-                return msgspec.structs.replace(self._failure(searched), is_cut=searched > 0)
-            searched += 1
+                return msgspec.structs.replace(self._failure(skip + len(read)), is_cut=bool(skip or read))
+            read.append(nodes)
             result = self._among_cheapest(nodes, least) or self._in_domain(nodes, least)
             if isinstance(result, Victims):
                 found = self._sparing_gangs([*found, result])
                 different.update(() if result.violating else (frozenset(result.pods),))
             else:
                 self._candidates.refused.append((nodes, result))
+            if found and not self._candidates.may_undercut(min(one.cost for one in found), read):
+                break
         best = min(found, key=lambda one: one.cost) if found else self._freeing_quota()
         if best is None:
-            return self._failure(searched)
+            return self._failure(skip + len(read))
         return msgspec.structs.replace(best, spared=self._protections.spared(best.pods, best.cost.tier))
 
     def _sparing_gangs(self, found: list[Victims]) -> list[Victims]:
@@ -425,6 +428,9 @@ class VictimSearch:
 
     def _without_offenders(self, units: list[Unit], solution: Solution, offenders: Mapping[Unit, str]) -> list[Unit]:
         left = self._protections.without(units, offenders)
+        if self._trials.is_spent:
+            # No round follows, and judging all that is left can take as long as the search did.
+            return left
         if len(left) > FEW_UNITS and not self._rights.has_moves:
             # Drop at once what an exhausted queue or budget would refuse in the next rounds.
             chosen = [unit for unit in solution.units if unit not in offenders]

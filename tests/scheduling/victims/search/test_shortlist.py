@@ -1,8 +1,12 @@
 """A gang in a large domain reads only the cheapest nodes, and gets the victims that reading all would give."""
 
+from itertools import combinations
 from random import Random
+from types import SimpleNamespace
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 from dra_builders.shorthand import Json
 from dra_cases.call_counts import calls_to
@@ -10,13 +14,15 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_fleets import full
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.allocation.search_budget import never
+from dra_scheduling.gangs.node_counts import pods_within
 from dra_scheduling.victims.lost_work import lost_work
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.rights import Preempt
 from dra_scheduling.victims.search import candidates
-from dra_scheduling.victims.search.slot_prices import SlotPrices
+from dra_scheduling.victims.search.domain_search import DomainSearch
+from dra_scheduling.victims.search.slot_prices import SlotPrices, member_prices
 
 pytestmark = pytest.mark.slow
 
@@ -133,3 +139,55 @@ def test_raised_prices_stay_bounds_and_keep_the_order_of_nodes(seed: int) -> Non
         for before, after in zip(old.of(cluster.nodes), new.of(cluster.nodes), strict=True):
             assert before.trend is None or before.trend.after(int(now) - int(before.time)) <= after.least
         assert list(old.lowest_first(cluster.nodes)) == list(new.lowest_first(cluster.nodes)) != []
+
+
+def test_a_gang_of_whole_nodes_searches_one_rack_if_no_other_can_be_cheaper() -> None:
+    said = full(16, each=2) | {"topologies": RACKS}
+    for number, node in enumerate(said["nodes"].values()):
+        node |= {"gpus": 2, "labels": {"rack": f"r{number // 4}"}}
+    world = VictimWorld(objects_of(said))
+    world.put(*objects(gang("a", {"count": 2, "gpus": 2}, queue="own", required="rack")))
+
+    assert calls_to(lambda: world.run(1), DomainSearch.grow) == [1]
+    assert sorted(world.victims) == ["n0000-0", "n0000-1", "n0001-0", "n0001-1"]
+
+
+def decisions_in_racks(seed: int) -> object:
+    random = Random(seed)
+    said, size = random_cluster(random), random.choice([3, 4, 8])
+    for number, node in enumerate(said["nodes"].values()):
+        node["labels"] = {"rack": f"r{number // size}"}
+    for name in random.sample(sorted(one for one, pod in said["pods"].items() if "group" not in pod), 3):
+        del said["pods"][name]
+    world = VictimWorld(objects_of(said))
+    members = {"count": random.choice([2, 3]), "gpus": random.choice([1, 2, 2]), "cpu": 1, "priority": 9}
+    for name in "abcd":
+        world.put(*objects(gang(name, members, required="rack")))
+        world.run(random.choice([0, 1, 300]))
+    return world.victims, {name: one.spec.selected_node for name, one in world.requests.items()}
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_victims_and_places_are_those_of_comparing_further_racks(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    found = decisions_in_racks(seed)
+    monkeypatch.setattr(candidates.Candidates, "may_undercut", lambda *_: True)
+    assert found == decisions_in_racks(seed)
+
+
+@given(
+    free=st.tuples(st.integers(-1, 5), st.integers(0, 9)),
+    need=st.tuples(st.integers(1, 3), st.integers(1, 3)),
+    pods=st.lists(st.tuples(st.integers(0, 7), st.integers(0, 4), st.integers(0, 50)), max_size=5),
+    count=st.integers(1, 4),
+)
+def test_no_victims_make_room_on_a_node_below_the_prices_of_its_members(free, need, pods, count) -> None:
+    counts = SimpleNamespace(free=dict(zip("ab", free, strict=True)), need=dict(zip("ab", need, strict=True)))
+    parts = [({"a": a, "b": b}, loss) for a, b, loss in pods]
+
+    prices = member_prices(parts, counts, count)
+
+    for gone in (one for size in range(len(parts) + 1) for one in combinations(parts, size)):
+        after = {name: amount + sum(gain[name] for gain, _ in gone) for name, amount in counts.free.items()}
+        members = min(count, pods_within(counts.need, after))
+        assert members <= len(prices)
+        assert sum(prices[:members]) <= sum(loss for _, loss in gone)
