@@ -44,8 +44,8 @@ def member(group):
     return {"annotations": {POD_GROUP_ANNOTATION: group}}
 
 
-def add_queue(site, name, shard, quota):
-    queue = queue_object(QueueSet(name=name, parent="", quota=quota, limit=float("inf"), weight=1))
+def add_queue(site, name, shard, quota, limit=float("inf")):
+    queue = queue_object(QueueSet(name=name, parent="", quota=quota, limit=limit, weight=1))
     queue["metadata"]["labels"] = shard_labels(shard)
     site.server.put(queue)
 
@@ -403,6 +403,50 @@ def test_the_pods_of_a_queue_that_changes_its_shard_are_not_reclaimed() -> None:
         site.server.call("DELETE", "/apis/scheduling.run.ai/v2/queues/moves")
         await sleep(60)
         assert site.places()["runs"] == "evicted"
+
+    site_of().run(story)
+
+
+@pytest.mark.parametrize("restart", [False, True])
+@pytest.mark.parametrize("moved", ["pod", "queue"])
+def test_a_running_pod_is_charged_to_its_queue_in_whichever_shard_that_is(moved, restart) -> None:
+    shard, in_queue = "b" if moved == "queue" else "a", {"labels": {QUEUE_LABEL: "team"}}
+    paths = {"pod": f"/api/v1/namespaces/{NAMESPACE}/pods/runs", "queue": "/apis/scheduling.run.ai/v2/queues/team"}
+
+    async def story(site):
+        add_queue(site, "team", "a", 1, limit=1)
+        add_queue(site, "other", "b", 1)
+        await sleep(1)
+        site.add_pod("runs", "a", meta=in_queue, **LOW)
+        await sleep(3)
+        # It would start at the first moment at which the shard has the queue, but not its pod.
+        site.add_pod("waits", shard, meta=in_queue, **LOW)
+        await sleep(3)
+        site.move(paths[moved], "b")
+        await sleep(10)
+        if restart:
+            site.replicas[shard].kill()
+            site.replicas[shard].start()
+        await sleep(60)
+        assert site.places() == {"runs": "a", "waits": ""}
+        assert "queue team would exceed its gpu limit" in condition_of(site, "waits")["message"]
+        site.remove_pod("runs")
+        await sleep(30)
+        assert site.places() == {"waits": shard}
+
+    site_of().run(story)
+
+
+def test_pods_without_a_queue_stay_in_their_shard_beside_the_default_queue_of_another() -> None:
+    async def story(site):
+        add_queue(site, "default-queue", "default", 0)
+        add_queue(site, "team", "a", 2)
+        await sleep(1)
+        site.add_pod("borrows", "a", gpus=2, **LOW)
+        await sleep(3)
+        site.add_pod("owner", "a", gpus=2, meta={"labels": {QUEUE_LABEL: "team"}})
+        await sleep(60)
+        assert site.places().get("borrows", "evicted") == "evicted"
 
     site_of().run(story)
 

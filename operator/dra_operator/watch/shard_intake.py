@@ -1,8 +1,8 @@
 """The intake of a shard: it keeps what the shard needs, and fetches what it has dropped and comes to need.
 
-Two rules make that safe. A node or slice is passed on only when everything that takes its room or devices has been.
-And a pod, claim or slice that was passed on stays until it is deleted, so the scheduler never takes a change of labels
-for a deletion. A node does leave with its label, so its pods are first marked as running elsewhere.
+Two rules make that safe. A node, slice or Queue is passed on only when everything that takes its room, devices or quota
+has been. And a pod, claim or slice that was passed on stays until it is deleted, so the scheduler never takes a change
+of labels for a deletion. A node does leave with its label, so its pods are first marked as running elsewhere.
 """
 
 from collections.abc import Coroutine, Sequence
@@ -40,7 +40,7 @@ from dra_scheduling.wire import KubernetesObject, key_of
 
 FETCHERS = 8
 LISTED_AFTER: dict[Kind, tuple[Kind, ...]] = {
-    Pod: (Node, *get_args(SpeakingObject)),
+    Pod: (Node, Queue, *get_args(SpeakingObject)),
     BindRequest: (Node, Pod),
     ResourceClaim: (Pod, ResourceSlice),
 }
@@ -70,7 +70,8 @@ class ShardIntake(Intake):
         self._left_out = LeftOut()
         self._nodes, self._pools, self._members = InvertedIndex[str](), InvertedIndex[str](), InvertedIndex[str]()
         """The shard's nodes and slices by place, withheld or not, and its pods by group, controller and node."""
-        self._needs = ShardNeeds(scope, cache, lambda place: self._nodes.has(place) or self._pools.has(place))
+        self._queues = InvertedIndex[str]()
+        self._needs = ShardNeeds(scope, cache, self._has_place)
         self._withheld: dict[Named, KubernetesObject] = {}
         self._unseen: dict[Named, str] = {}
         """The UIDs of the objects that the scope does not show."""
@@ -128,6 +129,9 @@ class ShardIntake(Intake):
         is_omitted = omission is not None and omission.uid == uid
         return is_omitted or self._unseen.get((kind, key)) == uid or (kind, key) in self._withheld
 
+    def _has_place(self, place: str) -> bool:
+        return self._nodes.has(place) or self._pools.has(place) or self._queues.has(place)
+
     def _drops(self, kind: Kind, line: bytes) -> bool:
         """Deal with an event that is still on the wire, if it concerns an object that is not needed."""
         event = orjson.loads(line)
@@ -175,8 +179,9 @@ class ShardIntake(Intake):
         known = self._cache.get(kind, key) or self._withheld.get(name)
         if event is not None and known is not None and version(value) < version(known):
             return Novelty.NOTHING
-        # First, since the pods of a group are scheduled once it exists.
-        self._follow(value)
+        if not (isinstance(value, Queue) and self._scope.shard.has(value.metadata.labels)):
+            # First, since the pods of a group are scheduled once it exists.
+            self._follow(value)
         seen = self._scope.seen(value)
         if isinstance(seen, Pod) and (node := self._node_of(seen)) and not self._cache.get(Node, ObjectKey("", node)):
             self._absent.add(node)
@@ -193,6 +198,9 @@ class ShardIntake(Intake):
         return self._pass_on(seen, event)
 
     def _pass_on(self, value: KubernetesObject, event: str | None) -> Novelty:
+        if isinstance(value, Queue):
+            # Not earlier: while it is withheld, its pods would count as those of a deleted queue.
+            self._follow(value)
         novelty = super()._keep(value, event)
         if isinstance(value, Node):
             self._absent.discard(value.name)
@@ -211,7 +219,7 @@ class ShardIntake(Intake):
 
     def _drop(self, kind: Kind, key: ObjectKey, uid: str) -> None:
         self._left_out.forget(kind, key, uid)
-        known = self._cache.get(kind, key)
+        known = self._cache.get(kind, key) or (self._withheld.get((kind, key)) if kind is Queue else None)
         if self._unseen.get((kind, key)) == uid:
             del self._unseen[kind, key]
             known = Queue(ObjectMeta(name=key.name, uid=uid)) if kind is Queue else None
@@ -224,9 +232,9 @@ class ShardIntake(Intake):
         if known is None or known.metadata.uid != uid:
             return
         self._withheld.pop((kind, key), None)
-        index = self._nodes if kind is Node else self._pools if kind is ResourceSlice else self._members
-        if kind in {Node, ResourceSlice, Pod}:
-            index.set(key, ())
+        indexes = {Node: self._nodes, ResourceSlice: self._pools, Queue: self._queues, Pod: self._members}
+        if kind in indexes:
+            indexes[kind].set(key, ())
         if kind is Node and self._has_pods_on(key.name):
             self._absent.add(key.name)
         elif isinstance(known, Pod) and not self._has_pods_on(known.spec.node_name):
@@ -234,11 +242,13 @@ class ShardIntake(Intake):
         super()._drop(kind, key, uid)
 
     def _is_incomplete(self, value: KubernetesObject) -> bool:
-        """Count a node or a slice's pool as the shard's; return whether it is new, and something on it is left out."""
+        """Count a node, pool or Queue as the shard's; return whether it is new, and something of it is left out."""
         if isinstance(value, Node):
             index, place = self._nodes, shard_needs.node_place(value.name)
         elif isinstance(value, ResourceSlice):
             index, place = self._pools, shard_needs.pool_place(value.spec.driver, value.spec.pool.name)
+        elif isinstance(value, Queue):
+            index, place = self._queues, shard_needs.queue_place(value.name)
         else:
             return False
         return index.set(key_of(value), (place,)) and self._want_place(place)

@@ -19,8 +19,10 @@ from dra_scheduling.jobs.shard_scope import ShardScope, named_id, owner_id
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import share_named
+from dra_scheduling.model.metadata.kept_queue import KEPT_QUEUE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import WRITER_LABEL
 from dra_scheduling.model.slices import ResourceSlice
@@ -43,13 +45,18 @@ def pool_place(driver: str, pool: str) -> str:
     return f"p {driver}/{pool}"
 
 
+def queue_place(name: str) -> str:
+    """Return the place of the bound pods that keep a queue."""
+    return f"q {name}"
+
+
 def speaker_place(speaker: str) -> str:
     """Return the place of the pods of a group or an owner."""
     return f"g {speaker}"
 
 
 class ShardNeeds:
-    """The rules for what a shard keeps. `has_place` says which nodes and pools are the shard's.
+    """The rules for what a shard keeps. `has_place` says which nodes, pools and queues are the shard's.
 
     Only the default shard writes the templates of fractions, so it needs all shareable devices and the pods that ask.
     """
@@ -92,7 +99,10 @@ class ShardNeeds:
             if shard == self._shard.name or (not spec.get("nodeName") and self.is_leaderless(shard)):
                 return None
             places += map(speaker_place, speakers)
-            places += () if spec.get("nodeName") else (SHARD_PLACE + shard,)
+            if not spec.get("nodeName"):
+                places.append(SHARD_PLACE + shard)
+            elif (queue := (metadata.get("annotations") or _NONE).get(KEPT_QUEUE, DEFAULT_QUEUE)) != DEFAULT_QUEUE:
+                places.append(queue_place(queue))
         elif not spec.get("nodeName"):
             # It may be on its way to a node of any shard.
             return None
@@ -146,7 +156,7 @@ def _speakers_of(metadata: Raw, spec: Raw) -> list[str]:
 
 
 class Omission(NamedTuple):
-    """One dropped object. It is needed once one of its `places` is the shard's: a node, a pool or a job."""
+    """One dropped object. It is needed once one of its `places` is the shard's: a node, a pool, a queue or a job."""
 
     uid: str
     places: tuple[str, ...]

@@ -12,8 +12,11 @@ Each shard writes the BindRequests, evictions and statuses of its own pods, grou
 nodes, and its own QueueUsage and DeviceUsage. Only the default shard writes the default Queue and the templates of
 fractions, for which it keeps all shareable devices and the pods that ask for fractions.
 
-A pod stays with the shard of its label, not of its node. Otherwise a moved node would tear a gang apart, and both
-halves would be evicted as stale. An owner's label wins over the pod's, as in KAI, whose pod grouper copies the top
+A bound pod belongs to the shard of the Queue that it keeps. No other could charge it: there its queue would count as
+deleted, and any other queue could evict it. Only the default queue is in every shard.
+
+Any other pod stays with the shard of its label, not of its node. Otherwise a moved node would tear a gang apart, and
+both halves would be evicted as stale. An owner's label wins over the pod's, as in KAI, whose pod grouper copies the top
 owner's labels to the PodGroup. Here most jobs have no PodGroup, so each shard follows the owners itself.
 """
 
@@ -34,7 +37,7 @@ from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.other_podgroups import OtherPodGroup
-from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PodGroup
 from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.kinds import KIND_NAMES, KIND_OF, KubernetesObject
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
@@ -68,6 +71,8 @@ class ShardScope(OldShardScope):
         """The shards of the groups that have the label, by `group_id`."""
         self._owners = OwnerShards(shard)
         self._other_queues: dict[str, str] = {}
+        self._own_queues: dict[str, str] = {}
+        """Both have the shard of each Queue."""
         self.nodes_elsewhere: set[str] = set()
         """The nodes outside the shard that may exist. The source of the objects keeps this up to date."""
         for value in objects:
@@ -78,6 +83,8 @@ class ShardScope(OldShardScope):
         labels = value.metadata.labels
         changed = self._owners.follow(value, is_gone=is_gone) if isinstance(value, OwnerObject | PodGroup) else set()
         if isinstance(value, Queue):
+            own = self.shard.name if self.shard.has(labels) and not is_gone else None
+            changed = set() if exchange(self._own_queues, value.name, own) == own else {value.name}
             known, key, counts = self._other_queues, value.name, not self.shard.has(labels)
         elif isinstance(value, PodGroup | KubernetesPodGroup | OtherPodGroup):
             known, key, counts = self._groups, _id_of_group(value), self.shard.label in labels
@@ -133,9 +140,8 @@ class ShardScope(OldShardScope):
         if name not in self._names:
             return pod
         owner = self.shard_of(pod)
-        if owner == self.shard.name and pod.spec.node_name:
-            # Here its queue would count as deleted, and any other queue could evict it.
-            owner = self._other_queues.get(kept_queue(pod), owner)
+        if pod.spec.node_name and (queue := kept_queue(pod)) != DEFAULT_QUEUE:
+            owner = self._own_queues.get(queue) or self._other_queues.get(queue, owner)
         is_elsewhere = owner == self.shard.name and pod.spec.node_name in self.nodes_elsewhere
         if is_elsewhere != (NODE_ELSEWHERE in pod.metadata.annotations):
             pod = _marked(pod, NODE_ELSEWHERE) if is_elsewhere else _unmarked(pod, NODE_ELSEWHERE)
