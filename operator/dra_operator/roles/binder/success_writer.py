@@ -5,6 +5,7 @@ same, so whoever finds the BindRequest unfinished after a crash has only this wr
 """
 
 import asyncio
+from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
@@ -27,6 +28,8 @@ WRITERS = 8
 LONGEST_DELAY = 60.0
 LULL_SECONDS = 1.0
 """Binds of which none has ended for so long are held up by something else than these writes."""
+BURST_BINDS, BURST_SECONDS = 20, 2.0
+"""So many binds in so short a time are a burst. It has gaps without a bind, in which controllers make the next pods."""
 POLL_SECONDS = 0.2
 
 
@@ -56,11 +59,13 @@ class SuccessWriter(Writer):
     def __post_init__(self) -> None:
         self._unwritten = DesiredState("binding", self._write, self.may_write, keeps=lambda: not self.may_write())
         self._busy_until = 0.0
+        self._ends: deque[float] = deque(maxlen=BURST_BINDS)
 
     def submit(self, request: BindRequest, status: BindRequestStatus) -> None:
         """Write the status when binds leave room for it, and after `LONGEST_DELAY` in any case."""
         now = monotonic()
         self._busy_until = now + LULL_SECONDS
+        self._ends.append(now)
         self._unwritten.submit(request.key, _Success(request.metadata.uid, status, now + LONGEST_DELAY))
 
     async def run(self) -> None:
@@ -74,11 +79,17 @@ class SuccessWriter(Writer):
 
     async def drain(self, seconds: float) -> bool:
         """Return when all is written, or after so many seconds; the next leader writes the rest."""
+        self._ends.clear()
         await self._unwritten.drain(seconds)
         return True
 
+    def _gives_way(self, success: _Success) -> bool:
+        now = monotonic()
+        is_burst = len(self._ends) == BURST_BINDS and now < self._ends[0] + BURST_SECONDS
+        return now < min(success.due, self._busy_until) and (is_burst or self.is_binding())
+
     async def _write(self, key: ObjectKey, success: _Success) -> None:
-        while self.is_binding() and monotonic() < min(success.due, self._busy_until):  # noqa: ASYNC110  only in a burst
+        while self._gives_way(success):  # noqa: ASYNC110  only in a burst
             await asyncio.sleep(POLL_SECONDS)
         # It has waited already, and behind a backlog of binds it would not keep its deadline.
         async with self.slots.taken(ahead=True):

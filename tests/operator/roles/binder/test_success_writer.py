@@ -7,7 +7,7 @@ import pytest
 
 from dra_operator.concurrency import Slots
 from dra_operator.host import HOST, OperatorHost
-from dra_operator.roles.binder.success_writer import LONGEST_DELAY, SuccessWriter
+from dra_operator.roles.binder.success_writer import BURST_BINDS, LONGEST_DELAY, SuccessWriter
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest, BindRequestSpec, BindRequestStatus
 from dra_soak.replica import Replica
@@ -54,13 +54,13 @@ def test_pods_are_bound_first_and_every_success_follows(event: Callable[[Replica
 
 
 class Busy:
-    """A binder whose binds never end, with a cache of its own."""
+    """A binder whose binds never end while it `is_binding`, with a cache of its own."""
 
     def __init__(self) -> None:
         self.shown, self.written, self.is_leading = {}, [], True
-        self.slots = Slots(1)
+        self.slots, self.is_binding = Slots(1), True
         self.writer = SuccessWriter(
-            self, self.shown.get, self.slots, is_binding=lambda: True, may_write=lambda: self.is_leading
+            self, self.shown.get, self.slots, is_binding=lambda: self.is_binding, may_write=lambda: self.is_leading
         )
 
     async def patch_status(self, request: BindRequest, _: BindRequestStatus) -> None:
@@ -100,6 +100,34 @@ def test_a_stream_of_binds_delays_a_success_by_a_minute_at_most() -> None:
             busy.bound(str(number))
             await asyncio.sleep(0.5)
         assert "0" in busy.written
+
+    play(story)
+
+
+async def stream(busy: Busy, binds: int, seconds_apart: float) -> None:
+    """Let binds end, each before the next begins."""
+    busy.is_binding = False
+    for number in range(binds):
+        busy.bound(str(number))
+        await asyncio.sleep(seconds_apart)
+
+
+@pytest.mark.parametrize(("seconds_apart", "at_once"), [(0.05, BURST_BINDS - 1), (0.5, 100)], ids=["burst", "trickle"])
+def test_successes_stay_out_of_the_gaps_of_a_burst_only(seconds_apart: float, at_once: int) -> None:
+    async def story(busy: Busy) -> None:
+        await stream(busy, 100, seconds_apart)
+        assert len(busy.written) == at_once
+        await asyncio.sleep(2)
+        assert len(busy.written) == 100
+
+    play(story)
+
+
+def test_a_stop_does_not_wait_for_the_end_of_a_burst() -> None:
+    async def story(busy: Busy) -> None:
+        await stream(busy, 100, 0.01)
+        await busy.writer.drain(0.5)
+        assert len(busy.written) == 100
 
     play(story)
 
