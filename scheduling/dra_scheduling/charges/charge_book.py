@@ -206,10 +206,10 @@ class ChargeBook:
         else:
             self.changed_pods.update(pods)
         now = self.reader.of_claim(key, self.users.get(key, ()), self.last.get(key))
-        if not self._journal.is_open:
+        if not self._journal.is_open and ((now and now.last) or key in self.last):
             exchange(self.last, key, now.last if now else None)
         if type(now) is GuessedEntry or self.guesses:
-            exchange(self.guesses, key, now.own if isinstance(now, GuessedEntry) else None)
+            exchange(self.guesses, key, now.own if type(now) is GuessedEntry else None)
         before = exchange(self.claims, key, now)
         if (now and now.own.demand.expected) or (before and before.own.demand.expected):
             self.watcher(pods)

@@ -126,6 +126,9 @@ def sum_of(parts: Iterable[Amounts]) -> dict[str, int]:
     """Return the sum, without zeros."""
     total: dict[str, int] = {}
     for part in parts:
+        if not total and 0 not in part.values():
+            total = dict(part)
+            continue
         for name, amount in part.items():
             add_count(total, name, amount)
     return total

@@ -1,6 +1,6 @@
 """The fair share of every queue: the cluster is divided among the top queues, and each share among the children."""
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
 import msgspec
@@ -15,6 +15,7 @@ from dra_scheduling.queues.resource_shares import ResourceShares
 from dra_scheduling.queues.share_claims import ShareBids, UsableCharges
 from kube_cel.quantity import NANO_PER_UNIT
 
+_OF_NODES = frozenset(NODE_RESOURCES)
 NO_SHARE_PENALTY = 1e9
 """How much more an amount weighs in a queue that is entitled to none of it."""
 
@@ -61,6 +62,10 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         held = plus(self.charges.staying(leaf), without, -1) if without else None
         return not self.above_share(leaf, demand, self.deserved(leaf), held)
 
+    def uncounted(self, demand: Amounts) -> Container[str]:
+        """Return all resources that `counts` leaves out."""
+        return _OF_NODES - self.contended if demand.get(GPU) or has_devices(demand) else ()
+
     def above_share(self, queue: str, demand: Amounts, share: Amounts, held: Amounts | None = None) -> str:
         """Return the first resource in which the demand takes the queue above a share; empty if there is none.
 
@@ -78,9 +83,7 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         Beside devices, cpu and memory count only if the cluster is short of them. Otherwise a cpu quota of 0 would void
         every device quota.
         """
-        return (
-            resource not in NODE_RESOURCES or resource in self.contended or not (demand.get(GPU) or has_devices(demand))
-        )
+        return resource not in NODE_RESOURCES or resource not in self.uncounted(demand)
 
     def guarantees(self, queue: str, names: Iterable[str], held: Amounts) -> bool:
         """Whether a quota that the queue has written covers what it holds of one of these resources.

@@ -317,8 +317,10 @@ class QueueTree:
 
     def diverging_ancestors(self, one: str, other: str) -> tuple[str, str]:
         """Return the ancestors of two queues just below their lowest common one; where none is, the queues."""
-        pairs = zip(reversed(self.path(self.leaf(one))), reversed(self.path(self.leaf(other))), strict=False)
-        return next((pair for pair in pairs if pair[0] != pair[1]), (one, other))
+        for pair in zip(reversed(self.path(self.leaf(one))), reversed(self.path(self.leaf(other))), strict=False):
+            if pair[0] != pair[1]:
+                return pair
+        return one, other
 
     def min_runtime(self, preemptor: str, victim: str) -> float:
         """Return for how many seconds after its start a job of queue `victim` is safe from queue `preemptor`.

@@ -244,7 +244,8 @@ class ReclaimRights:
             return
         for queue in self.losers(victim):
             before = _position(self._table, queue)
-            yield replace(before, held=plus(plus(before.held, self.taken_from(queue, taken), -1), victim.amounts, -1))
+            held = plus(before.held, self.taken_from(queue, taken), -1) if taken else before.held
+            yield replace(before, held=plus(held, victim.amounts, -1))
 
     def losers(self, victim: VictimCharge) -> tuple[str, ...]:
         """Return the victim's queue and its ancestors, up to the payer."""
@@ -271,7 +272,8 @@ class ReclaimRights:
 
     def _counted(self, amounts: Amounts, at_stake: Collection[str] = ()) -> Amounts:
         """Return the part by which the job is judged. What is at stake counts even if the cluster has enough."""
-        return {name: one for name, one in amounts.items() if name in at_stake or self._table.counts(name, amounts)}
+        ample = self._table.uncounted(amounts)
+        return {name: one for name, one in amounts.items() if name in at_stake or name not in ample}
 
     def _is_within_quota(self, own: _Position, at_stake: Collection[str]) -> bool:
         return own.covers(self._counted(self._wanted(own, at_stake), at_stake)) or self._is_guaranteed(own, at_stake)
@@ -324,7 +326,8 @@ class ReclaimRights:
         common = [name for name in self._demand if held.get(name)]
         if _OF_NODES.issuperset(common) and not (self._asks_for_gpus and GPU in victim.amounts):
             return common
-        return [name for name in common if self._table.counts(name, victim.amounts)]
+        ample = self._table.uncounted(victim.amounts)
+        return [name for name in common if name not in ample]
 
     def _own_refusal(self, job: Reclaimer, demand: Amounts) -> Refusal | None:
         table = self._table
@@ -372,7 +375,9 @@ class VictimTally:
             certain = plus(victim.amounts, victim.guessed, -1) if victim.guessed else victim.amounts
             for queue in self._rights.losers(victim):
                 self._taken[queue] = plus(self._taken.get(queue, NO_AMOUNTS), certain)
-            for name, amount in plus(victim.amounts, victim.surplus, -1).items():
+            for name, amount in (
+                plus(victim.amounts, victim.surplus, -1) if victim.surplus else victim.amounts
+            ).items():
                 if amount > 0:
                     smallest[name] = min(max(amount - victim.guessed.get(name, 0), 0), smallest.get(name, amount))
         return refusal

@@ -113,7 +113,7 @@ class ClaimBook:
 
     def special_claims_of(self, pod: Pod) -> tuple[ResourceClaim, ...]:
         """Return the special claims that exist for exactly this pod, by name."""
-        keys = self._special.get(pod.metadata.uid)
+        keys = self._special.get(pod.metadata.uid) if self._special else None
         return tuple(self._claims[key] for key in sorted(keys)) if keys else ()
 
     def of_pod(self, pod: Pod) -> tuple[ResourceClaim, ...]:

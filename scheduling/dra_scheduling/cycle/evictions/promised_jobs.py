@@ -133,13 +133,13 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
     def observe(self, value: KubernetesObject, now: float) -> None:
         """Retry at once the pods whose last victim, claim or attachment is gone, or whose node is lost."""
         placements = self._placements
+        if (type(value) is Pod or type(value) is ResourceClaim) and not placements.plans.is_awaiting:
+            return
         if isinstance(value, Node) and value.name not in self._cluster.nodes:
             due = [one for one in placements.promised() if one.assignment.node == value.name]
         elif isinstance(value, Node):
             due = [one for one in self._on(value.name) if has_lost_node(self._cluster, one)]
-        elif isinstance(value, VolumeAttachment) or (
-            placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim)
-        ):
+        elif isinstance(value, (Pod, ResourceClaim, VolumeAttachment)):
             if isinstance(value, Pod) and not value.spec.node_name:
                 self._retry_refused((value,))
             waiting = self._awaiting(value)

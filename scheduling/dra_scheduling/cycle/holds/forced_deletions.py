@@ -168,12 +168,12 @@ class CooldownHolds(LoopPart):
 
     def _request_changed(self, before: BindRequest, after: BindRequest | None, now: float) -> ClusterEvent:
         """Follow the bind of a pod that is not seen bound."""
-        pod = self._cluster.pod(before.pod_key)
+        pod = self._cluster.pod(before.pod_key) if after is None or after.phase == FAILED else None
         if pod is None or pod.spec.node_name or pod.metadata.uid != before.pod_uid:
             return ClusterEvent.NOTHING
         if after is not None:
             # The claim has dropped the pod because the bind was undone.
-            return self._release(before.pod_uid) if after.phase == FAILED else ClusterEvent.NOTHING
+            return self._release(before.pod_uid)
         has_devices = before.spec.resource_claim_allocations or before.spec.extended_resource_claim_allocation
         if before.phase != SUCCEEDED or not has_devices:
             return ClusterEvent.NOTHING
