@@ -200,12 +200,12 @@ class Ledger(OldLedger):
 
     def holders(self, device: DeviceID) -> frozenset[Holder]:
         """Return who has the device as a whole; more than one means that it was given twice."""
-        taken = self._pools.get(device.pool_key)
+        taken = self._pools.get(device[:2])
         return frozenset(taken.dedicated.get(device.device, {}).values()) if taken is not None else frozenset()
 
     def sharers(self, device: DeviceID) -> frozenset[Holder]:
         """Return who has shares of the device."""
-        taken = self._pools.get(device.pool_key)
+        taken = self._pools.get(device[:2])
         said = taken.shared.get(device.device, {}) if taken is not None else {}
         return frozenset(holder for holder, _ in said.values())
 
@@ -248,7 +248,7 @@ class Ledger(OldLedger):
         def put_back() -> None:
             self._set(source, before)
             for device, charge in charges:
-                taken = self._pools[device.pool_key]
+                taken = self._pools[device[:2]]
                 if device.device in taken.uncharged:
                     _charge(taken, device.device, charge)
 
@@ -299,7 +299,7 @@ class Ledger(OldLedger):
         for device in devices:
             remove_member(self._pools[device[:2]].dedicated, device.device, source)
         for device in shared:
-            remove_member(self._pools[device.pool_key].shared, device.device, source)
+            remove_member(self._pools[device[:2]].shared, device.device, source)
         for device in devices | shared:
             self._clear(device)
 

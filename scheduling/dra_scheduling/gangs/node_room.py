@@ -56,6 +56,15 @@ class NodeRoom:
             return room
         return self._by_requests(room, query, requests, state)
 
+    def when_empty(self, state: NodeState) -> int:
+        """Return a bound that holds whichever pods leave the node."""
+        counts = self.counter.on(state)
+        if counts is None:
+            return 0
+        need = counts.least.resources
+        pods = min([state.allocatable.get(name, 0) // each for name, each in need.items()], default=UNBOUNDED)
+        return min(pods, counts.usable_devices // counts.need[DEVICES]) if DEVICES in counts.need else pods
+
     def _by_requests(
         self, room: PodRoom, query: ClaimQuery, requests: Sequence[Alternatives], state: NodeState
     ) -> PodRoom:

@@ -146,7 +146,7 @@ class VolumeBook:
 
     def set_use(self, pod: ObjectKey, use: VolumeUse | None) -> ClusterEvent:
         """Count the volumes of a pod on a node, or with None nowhere; return which pending pods this could help."""
-        before = exchange(self._uses, pod, use)
+        before = exchange(self._uses, pod, use) if use or self._uses else None
         if before is use:
             return ClusterEvent.NOTHING
         self._changes.journal.note(lambda: self.set_use(pod, before))

@@ -235,3 +235,18 @@ def test_only_the_first_label_reads_the_pods_of_other_namespaces(monkeypatch):
     jobs.set_namespace_queue("default", "team")
     assert (told, grouper.apply(namespace("default", "team"))) == ({"early", "member", "late", "owned"}, {group})
     assert queues_of(site, "early late owned") == ["team"] * 3
+
+
+def test_a_waiting_pod_follows_each_edit_of_its_owner_and_its_namespace():
+    site = ForeignSite(2, queues=QUEUES)
+    site.pods("a", **of_job(site))
+    found = []
+    for edit in (
+        lambda: label(site, "team"),
+        lambda: label(site, "poor"),
+        lambda: site.save(manifest("batch/v1", "Job", "j", OTHER)),
+    ):
+        edit()
+        found += queues_of(site, "a")
+
+    assert found == ["team", "poor", "other"]

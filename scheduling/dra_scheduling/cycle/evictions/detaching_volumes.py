@@ -28,7 +28,7 @@ class DetachingVolumes(LoopPart):
     def before_change(self, change: ObservedChange) -> None:
         """Await the attachments of a pod that ends, or whose name another one has by now."""
         pod = change.value
-        if not isinstance(pod, Pod) or (use := self._cluster.volumes.use_of(pod.key)) is None:
+        if change.before is None or not isinstance(pod, Pod) or (use := self._cluster.volumes.use_of(pod.key)) is None:
             return
         if change.is_removed or pod.is_finished or pod.metadata.uid != use.pod.metadata.uid:
             self._await(self._attachments.of(use), change.now)

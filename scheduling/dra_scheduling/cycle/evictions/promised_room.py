@@ -6,7 +6,7 @@ upper bound, so the gang has its attempt as soon as it may fit: on its promised 
 The answers follow from the cluster alone. A snapshot needs nothing of what is kept here.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import grouped, grouped_by
@@ -18,11 +18,13 @@ from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.domain_room import room_of
+from dra_scheduling.gangs.node_room import NodeRoom
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Promise
 from dra_scheduling.state.change_log import Everything
+from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.victims.preemptor import COUNTED_CLASSES
 from dra_scheduling.victims.promises import staying_pods
 
@@ -52,6 +54,8 @@ class _GangRoom:
         self._own_room: dict[str, int] = {}
         """By promised node, the bounds of all classes together."""
         self._own_total, self._cursor = 0, -1
+        self._uncounted: set[str] = set()
+        """The promised nodes that have changed, and count as empty. That needs no trial, and mostly is proof enough."""
 
     @property
     def is_current(self) -> bool:
@@ -73,7 +77,7 @@ class _GangRoom:
             return False
         if cluster.jobs.tally(self.job).counts.total() or any(map(cluster.holds.has_for, self._owners)):
             return False
-        return sum(map(self._elsewhere, classes)) + self._on_promised_nodes(classes) < self._needed
+        return self._promised_nodes_lack(classes, self._needed - sum(map(self._elsewhere, classes)))
 
     def _elsewhere(self, pod_class: PodClass) -> int:
         cluster, local = self._cluster, pod_class.local or pod_class
@@ -87,21 +91,30 @@ class _GangRoom:
         room = room_of(cluster, local, frozenset())
         return min(sum(room.on(node).pods for node in ranking.fits.keys() - self.promised.keys()), most)
 
-    def _on_promised_nodes(self, classes: Sequence[PodClass]) -> int:
+    def _promised_nodes_lack(self, classes: Sequence[PodClass], needed: int) -> bool:
         cluster = self._cluster
         changed = cluster.changes.since(self._cursor)
         nodes = self.promised.keys() if changed is Everything.EVERYTHING else self.promised.keys() & changed
-        if nodes:
-            bounds = [(room_of(cluster, one, frozenset()).bounds, len(self._kinds[one])) for one in classes]
+        self._count(nodes, classes, NodeRoom.when_empty)
+        self._uncounted.update(nodes)
+        if self._uncounted and self._own_total >= needed:
             with cluster.statement():
-                self._lift(nodes)
-                for node in nodes:
-                    state = cluster.nodes.get(node)
-                    room = sum(min(one.on(state).pods, most) for one, most in bounds) if state else 0
-                    self._own_total += room - self._own_room.get(node, 0)
-                    self._own_room[node] = room
+                self._lift(self._uncounted)
+                self._count(self._uncounted, classes, lambda bounds, state: bounds.on(state).pods)
+            self._uncounted.clear()
         self._cursor = cluster.changes.end
-        return self._own_total
+        return self._own_total < needed
+
+    def _count(
+        self, nodes: Collection[str], classes: Sequence[PodClass], pods_on: Callable[[NodeRoom, NodeState], int]
+    ) -> None:
+        cluster = self._cluster
+        bounds = [(room_of(cluster, one, frozenset()).bounds, len(self._kinds[one])) for one in classes if nodes]
+        for node in nodes:
+            state = cluster.nodes.get(node)
+            room = sum([min(pods_on(one, state), most) for one, most in bounds]) if state else 0
+            self._own_total += room - self._own_room.get(node, 0)
+            self._own_room[node] = room
 
     def _lift(self, nodes: Collection[str]) -> None:
         for node in sorted(nodes):

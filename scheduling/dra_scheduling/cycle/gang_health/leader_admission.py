@@ -218,7 +218,7 @@ class Leaders(LoopPart):
     def _touch_member(self, key: ObjectKey) -> None:
         """Note a member that has lost its place or become a victim, which changes no pod."""
         cluster = self._cluster
-        if (self._stand_ins or cluster.holds) and not cluster.journal.is_open:
+        if not cluster.journal.is_open and (self._stand_ins or cluster.holds):
             pod = cluster.pod(key)
             if membership := None if pod is None else cluster.jobs.membership(pod):
                 self.touch(membership.job)

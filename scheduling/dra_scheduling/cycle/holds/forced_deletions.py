@@ -86,8 +86,9 @@ class CooldownHolds(LoopPart):
         if change.is_removed:
             return self.replacing(change.value, None, change.now)
         # The loop keeps no earlier state of a request, and its pod is all that is read of that.
-        before = change.value if isinstance(change.value, BindRequest) else change.before
-        return None if before is None else self.replacing(before, change.value, change.now)
+        if isinstance(value := change.value, BindRequest):
+            return self.replacing(value, value, change.now) if value.phase == FAILED else None
+        return None if change.before is None else self.replacing(change.before, value, change.now)
 
     def members_of(self, group: ObjectKey) -> list[PodCooldown]:
         """Return the pods in cool-down that name this PodGroup of Kubernetes."""

@@ -49,12 +49,12 @@ class UnseenAllocations(LoopPart):
     def before_change(self, change: ObservedChange) -> None:
         """Hold the devices before the decision gives them up."""
         value, before = change.value, change.before
-        if isinstance(before, Pod) and isinstance(value, Pod):
+        if type(before) is Pod and type(value) is Pod:
             if change.is_removed or value.is_finished or value.metadata.uid != before.metadata.uid:
                 self._hold(before, change.now)
                 self._over.pop(before.metadata.uid, None)
                 self._dropped.discard(before.metadata.uid)
-        elif isinstance(value, BindRequest) and change.is_removed:
+        elif change.is_removed and isinstance(value, BindRequest):
             pod = self._cluster.pod(value.pod_key)
             # A plan is a later decision, and goes on.
             if pod and pod.metadata.uid == value.pod_uid and not self._cluster.placements.plan_of(value.pod_uid):

@@ -94,7 +94,8 @@ class VictimChanges(LoopPart):
 
     def changed(self, before: Pod | ResourceClaim | None, value: KubernetesObject) -> None:
         """Take note of an object that the cluster has taken in."""
-        if not self._queue.has_waiting(NEW_RANK):
+        is_placed = value.spec.node_name if type(value) is Pod else before
+        if not (is_placed and self._queue.has_waiting(NEW_RANK)):
             return
         if isinstance(value, Pod) and value.spec.node_name:
             self._note(self._of_pod(before if isinstance(before, Pod) else None, value))

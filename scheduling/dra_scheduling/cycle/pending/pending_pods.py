@@ -232,7 +232,7 @@ class PendingPods(LoopPart, OldPendingPods):
             queue, name = user
             part = name if name.startswith(NAMESPACE_PREFIX) else crc32(name.encode()) % LABEL_TENANTS
             return f"/{queue}/{part}", job.priority
-        has_queue = cluster.queues and not job.manager and job.queue != DEFAULT_QUEUE
+        has_queue = job.queue != DEFAULT_QUEUE and not job.manager and cluster.queues
         return f"/{job.queue}" if has_queue else pod.metadata.namespace, job.priority
 
     def _remember(self, request: BindRequest) -> None:
