@@ -40,7 +40,9 @@ def ends_beside_a_small_pod(world: VictimWorld, name: str) -> None:
 def test_the_ends_of_victims_cost_the_same_for_a_gang_of_any_size() -> None:
     def calls(members: int) -> int:
         world = promised(members)
+        # The first count reads all members, and the next one what its trial has touched.
         ends_beside_a_small_pod(world, "n00-0")
+        ends_beside_a_small_pod(world, "n02-0")
         gone = [one for name in ("n00-1", "n01-0") for one in world.objects if one.metadata.name.startswith(name)]
         return calls_of(lambda: [(world.remove(one), world.run(0.01)) for one in gone])
 
