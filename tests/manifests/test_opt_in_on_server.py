@@ -156,6 +156,26 @@ def test_an_exempt_namespace_keeps_its_pods_and_a_tenant_cannot_exempt_its_own(a
         assert schedulers({EXEMPT_LABEL: "true", OPT_IN_LABEL: "true", "third": "label"}, GPU) == {kube}
 
 
+def test_pods_that_only_hami_can_serve_keep_their_scheduler_unless_they_are_a_tenants(api, namespace):
+    def schedulers(where, limits):
+        container = {"name": "main", "image": "x", "resources": {"limits": {"nvidia.com/gpu": "1", **limits}}}
+        spec = {"schedulerName": kube, "containers": [container]}
+        given = {"metadata": {"namespace": where, "name": "p"}, "spec": spec}
+        expected = rule.admitted(read_as(Pod, given)).spec.scheduler_name
+        return {trial_pod(api, where, given)["spec"]["schedulerName"], expected}
+
+    kube, options, tenant = "default-scheduler", {"allDevices": True}, f"h-{namespace}"[:63].rstrip("-")
+    metadata = {"name": tenant, "labels": {TENANT_LABEL: "q"}}
+    created = api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
+    wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace=tenant), "the account of trial pods")
+    known = {tenant: read_as(Namespace, created), namespace: read_as(Namespace, label(api, namespace, "true"))}
+    rule = OptIn(known, DEFAULT_SCHEDULER_NAMES, opt_in_terms_of(json.dumps(options)))
+    with policy_with(api, namespace, options):
+        for name in ("nvidia.com/gpumem", "nvidia.com/gpumem-percentage", "nvidia.com/gpucores"):
+            assert schedulers("default", {name: "50"}) == schedulers(namespace, {name: "50"}) == {kube}
+            assert schedulers("default", {name: "0"}) == schedulers(tenant, {name: "50"}) == {"dra-scheduler"}
+
+
 def test_the_annotations_of_a_guest_ask_for_no_fraction(api, namespace):
     label(api, namespace, "true")
     with fraction_policies(api), policy_with(api, namespace, {"allDevices": True}):

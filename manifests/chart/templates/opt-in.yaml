@@ -80,11 +80,18 @@ spec:
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
         asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
-    # A tenant cannot leave its quota by a label of its own.
+    # Only HAMi serves these, and its webhook skips a pod that has a scheduler.
+    - name: needsHami
+      expression: >-
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
+        ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'].exists(name,
+        name in asked && string(asked[name]) != '0')))
+    # A tenant cannot leave its quota by a label or a resource of its own.
     - name: exempt
       expression: >-
         namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' ||
-        object.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' &&
+        (object.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.needsHami) &&
         !namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
     # The server fills in default-scheduler before admission. Pods of a tenant or a queue stay under its quota.
     - name: mark

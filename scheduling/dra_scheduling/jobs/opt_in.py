@@ -22,6 +22,9 @@ from dra_scheduling.state.node_state import DAEMON_SET
 OPTED_IN_ANNOTATION = "dra-scheduler.dev/opted-in"
 """On a pod whose scheduler was set at admission, so that its template is known not to name us."""
 
+HAMI_RESOURCES = frozenset({"nvidia.com/gpumem", "nvidia.com/gpumem-percentage", "nvidia.com/gpucores"})
+"""Only HAMi serves these, and its webhook skips a pod that has a scheduler."""
+
 
 def opt_in_name(scheduler_names: Iterable[str]) -> str:
     """Return the name that the policy writes: the first of ours in the alphabet, if possible not kube-scheduler's."""
@@ -75,13 +78,15 @@ class OptIn:
         """Return the annotation with which a pod of kube-scheduler becomes ours, empty if it does not."""
         namespace, spec = self._namespaces.get(pod.metadata.namespace), pod.spec
         is_tenant = namespace is not None and self.terms.tenant_label in namespace.metadata.labels
-        # A tenant cannot leave its quota by a label of its own.
-        is_exempt = not is_tenant and pod.metadata.labels.get(EXEMPT_LABEL) == "true"
-        if is_exempt or (namespace is not None and namespace.is_exempt):
+        has_opted_in = namespace is not None and namespace.has_opted_in
+        if not (has_opted_in or self.terms.all_devices) or (namespace is not None and namespace.is_exempt):
             return ""
-        if namespace is not None and namespace.has_opted_in:
+        # A tenant cannot leave its quota by a label or a resource of its own.
+        if not is_tenant and (pod.metadata.labels.get(EXEMPT_LABEL) == "true" or _needs_hami(pod)):
+            return ""
+        if has_opted_in:
             return OPTED_IN_ANNOTATION
-        if not self.terms.all_devices or spec.priority_class_name in BUILT_IN_PRIORITIES:
+        if spec.priority_class_name in BUILT_IN_PRIORITIES:
             return ""
         # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
         if not (asks_for_devices(pod, self.terms) or spec.scheduling_group.pod_group_name):
@@ -120,6 +125,12 @@ def asks_for_devices(pod: Pod, terms: OptInTerms) -> bool:
     resources = (one.resources for one in (*pod.spec.init_containers, *pod.spec.containers))
     asked = (item for one in resources for item in (*one.limits.items(), *one.requests.items()))
     return bool(pod.spec.resource_claims) or any(amount.nano and terms.is_device(name) for name, amount in asked)
+
+
+def _needs_hami(pod: Pod) -> bool:
+    resources = (one.resources for one in (*pod.spec.init_containers, *pod.spec.containers))
+    asked = (some for one in resources for some in (one.limits, one.requests))
+    return any(some[name].nano for some in asked for name in some.keys() & HAMI_RESOURCES)
 
 
 def _is_eligible(pod: Pod) -> bool:
