@@ -16,6 +16,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.devices.accounts import Accounts
 from dra_scheduling.devices.ledger import Holder, held_by, special_holder
+from dra_scheduling.jobs.members.tenures import started_at
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
@@ -211,4 +212,4 @@ def is_staying(pod: Pod) -> bool:
 
 
 def _since(pod: Pod) -> float:
-    return seconds_of(pod.bound_at or pod.status.start_time or pod.metadata.creation_timestamp)
+    return seconds_of(started_at(pod))

@@ -64,11 +64,11 @@ class IdleJobs:
 
     def of(self, pod: Pod, job: Job) -> Idleness | None:
         """Return the idleness of the run of a placed pod or a held place, as of the last `update`."""
-        return self._idle.get(_run_key(pod, job)) if self._idle else None
+        return self._idle.get(run_key(pod, job)) if self._idle else None
 
     def is_over(self, pod: Pod, job: Job) -> bool:
         """Whether that run is idle for longer than it may be."""
-        return bool(self.over) and _run_key(pod, job) in self.over
+        return bool(self.over) and run_key(pod, job) in self.over
 
     def read(self, pod: Pod, now: float) -> Idleness | None:
         """Return the idleness of a pod's run from the objects as they are. It is idle only if all its GPUs are."""
@@ -76,7 +76,7 @@ class IdleJobs:
 
     def not_over(self, pods: Iterable[Pod], now: float) -> list[Pod]:
         """Return a pod of each of their runs that, by `read`, may not be evicted for its idleness."""
-        runs = {_run_key(pod, self._jobs.job_of(pod)): pod for pod in pods}
+        runs = {run_key(pod, self._jobs.job_of(pod)): pod for pod in pods}
         return [pod for pod in runs.values() if not (one := self.read(pod, now)) or one.stage is not IdleStage.OVER]
 
     def pod_changed(self, key: ObjectKey, pod: Pod | None) -> None:
@@ -115,7 +115,7 @@ class IdleJobs:
             runs.add(self._due.pop())
         while self._touched:
             key = self._touched.pop()
-            run = _run_key(pods[key], self._jobs.job_of(pods[key])) if key in self.pods else None
+            run = run_key(pods[key], self._jobs.job_of(pods[key])) if key in self.pods else None
             move_member(self._pods_of, key, before := exchange(self._run_of, key, run), run)
             runs.update(filter(None, (before, run)))
         return [change for run in sorted(runs) if (change := self._follow(run, now))]
@@ -142,12 +142,12 @@ class IdleJobs:
     def _read(self, pod: Pod, now: float) -> tuple[Idleness | None, float]:
         """Return the idleness of the pod's run, and when time alone changes that."""
         jobs, job = self._jobs, self._jobs.job_of(pod)
-        members = jobs.members(job) if _run_key(pod, job).kind != LONE_POD else (self._placements.pods.get(pod.key),)
+        members = jobs.members(job) if run_key(pod, job).kind != LONE_POD else (self._placements.pods.get(pod.key),)
         spells: list[IdleSpell] = []
         for one in members:
             if one is None or not self._holds_devices(one):
                 continue
-            if one.key not in self.pods or (spell := idle_spell(one)) is None or jobs.may_idle(one):
+            if one.key not in self.pods or (spell := idle_spell(one)) is None or jobs.is_exempt_from_idle_time(one):
                 return None, inf
             spells.append(spell)
         if not spells or (lapse := min(one.lapses_at for one in spells)) <= now:
@@ -172,5 +172,6 @@ class IdleJobs:
             self._touched_runs.add(key)
 
 
-def _run_key(pod: Pod, job: Job) -> JobKey:
+def run_key(pod: Pod, job: Job) -> JobKey:
+    """Return the key of the pod's run: its job, or the pod itself."""
     return job.key if job.is_one_run else JobKey(*pod.key, LONE_POD)

@@ -13,6 +13,7 @@ from dra_scheduling.basics.mappings import Key, add_amounts, keep_bounded, large
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices.bits import mask_of, members
+from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead
 from dra_scheduling.inventory.machine import Machine
 from dra_scheduling.inventory.old_methods import OldMachineTable
@@ -351,7 +352,7 @@ def _plugins_of_daemons(machines: Sequence[Machine]) -> dict[str, int]:
     found: dict[str, int] = {}
     for number, machine in enumerate(machines):
         for name in (name for one in machine.daemons for name, amount in one.requests.items() if amount):
-            if "/" in name and machine.allocatable.get(name, -1) >= 0:
+            if is_extended_name(name) and machine.allocatable.get(name, -1) >= 0:
                 found[name] = found.get(name, 0) | 1 << number
     return found
 

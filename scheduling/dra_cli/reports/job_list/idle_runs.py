@@ -1,7 +1,6 @@
 """The idle jobs of any scheduler, from the readings of their pods.
 
-The unit is the scheduler's (`cluster/idle_jobs.py`): a gang, or a driver with its workers, is one run, and idle since
-its last pod is. So are the pods that name a group whose object is absent. Any other pod is a run by itself.
+The unit is the scheduler's run (`cluster/idle_jobs.py`). Pods that name a group whose object is absent are one too.
 """
 
 from collections import Counter
@@ -11,6 +10,7 @@ from typing import NamedTuple
 from dra_access.gpu_use.idle_spells import GpuActivity, PodGpuUse
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.cluster.idle_jobs import run_key
 from dra_scheduling.jobs.job import KUEUE_WORKLOAD, LONE_POD, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.job_names import WorkloadName
@@ -68,7 +68,7 @@ def idle_runs(snapshot: Snapshot, uses: Mapping[str, PodGpuUse]) -> Iterator[Idl
             since=last.since,
             until=last.until,
             may_be_longer=last.may_be_longer,
-            is_service=any(map(jobs.may_idle, pods)),
+            is_service=any(map(jobs.is_exempt_from_idle_time, pods)),
         )
 
 
@@ -79,8 +79,7 @@ def _run_of(jobs: JobIndex, pod: Pod) -> JobKey:
     if member and member.job not in jobs.groups and member.source is not GroupSource.MEMORY:
         # Without the operator no PodGroup says how many pods a training needs, so take it for a gang.
         return member.job
-    job = jobs.job_of(pod)
-    return job.key if job.is_one_run else JobKey(*pod.key, LONE_POD)
+    return run_key(pod, jobs.job_of(pod))
 
 
 def _named_group(meta: ObjectMeta) -> JobKey | None:

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple, get_args
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import LONE_POD, POD_GROUP, JobKey
 from dra_scheduling.jobs.owners.owner_index import LONGEST_LINEAGE
@@ -129,6 +130,4 @@ def owner_name(pod: Pod | EvictedPod) -> str:
     return f"{owner.kind}/{owner.name}" if owner else f"{LONE_POD}/{pod.metadata.name}"
 
 
-def started_at(pod: Pod) -> str:
-    """Return when a pod with a node got it, as far as its status says."""
-    return pod.bound_at or pod.status.start_time or pod.metadata.creation_timestamp
+keep_old_names(__name__)

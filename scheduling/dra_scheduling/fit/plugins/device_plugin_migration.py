@@ -9,12 +9,13 @@ plugin's resource gets it from the plugin, as kube-scheduler would decide.
 therefore recognized only by its BindRequest. Without that, it keeps new pods from the node's plugin until it ends.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.devices.device_criteria import selection
+from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.host import PlannedUse, ResourceHost
 from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, RuleView, Wanted
 from dra_scheduling.fit.two_ways import TwoWays
@@ -65,50 +66,54 @@ def _of_migration(host: ResourceHost, ways: TwoWays | None, state: NodeState | N
     return None
 
 
+def _one_way(
+    name: str, is_used: Callable[[str, str], object], *, of_plugin: bool, of_dra: bool, node: str = ""
+) -> Refusal | None:
+    """Refuse a pod that asks for the resource's devices both ways, or one way while the other `is_used` for it."""
+    if of_plugin and of_dra:
+        return _asks_both_ways(name, node)
+    other = DRA if of_plugin else PLUGIN
+    return _closed_by(other, name, node) if (of_plugin or of_dra) and is_used(name, other) else None
+
+
 def _of_node(host: ResourceHost, ways: TwoWays, state: NodeState) -> Refusal | None:
     need, plan, node = host.need, host.planned_use(), state.place
-    asked = {pool: name for name, pools in state.twice.items() if need.node.get(name) for pool in pools}
+
+    def is_used(name: str, way: str) -> object:
+        if way == PLUGIN:
+            return plan.amounts.get(name) if plan else state.from_plugin(name)
+        is_planned = plan is not None and any(ways.may_take(query, state.twice[name], node) for query in plan.queries)
+        return is_planned or ways.taken(state.twice[name], plan.leaving if plan else frozenset())
+
     for name, pools in state.twice.items():
-        if ways.may_take(need.query, pools, node):
-            if need.node.get(name):
-                return _asks_both_ways(name, node.name)
-            if plan.amounts.get(name) if plan else state.from_plugin(name):
-                return _closed_by(PLUGIN, name, node.name)
-    if not asked:
-        return None
-    is_planned = plan is not None and any(ways.may_take(query, asked, node) for query in plan.queries)
-    is_taken = is_planned or ways.taken(asked, plan.leaving if plan else frozenset())
-    return _closed_by(DRA, min(asked.values()), node.name) if is_taken else None
+        of_dra = ways.may_take(need.query, pools, node)
+        if refusal := _one_way(name, is_used, of_plugin=bool(need.node.get(name)), of_dra=of_dra, node=node.name):
+            return refusal
+    return None
 
 
 def _of_new_node(host: ResourceHost, ways: TwoWays, plan: PlannedUse) -> Refusal | None:
-    need = host.need
-    for name in () if plan.has_separate_devices else (*need.node.amounts, *plan.amounts):
-        if "/" not in name or not ways.classes_for(name):
-            continue
-        if not need.node.get(name):
-            if plan.amounts.get(name) and ways.may_take_later(need.query, name):
-                return _closed_by(PLUGIN, name)
-        elif ways.may_take_later(need.query, name):
-            return _asks_both_ways(name)
-        elif any(ways.may_take_later(query, name) for query in plan.queries):
-            return _closed_by(DRA, name)
-    return None if plan.has_separate_devices else _of_daemons(host, ways)
-
-
-def _of_daemons(host: ResourceHost, ways: TwoWays) -> Refusal | None:
-    """Refuse if DaemonSets, which come before any pod, will use the other way on every machine."""
+    """Refuse for the planned pods, or if DaemonSets, which come before any pod, use the other way on every machine."""
+    if plan.has_separate_devices:
+        return None
     need, found = host.need, list[Refusal]()
 
-    def is_in_the_way(plugin: str, query: ClaimQuery | None) -> bool:
-        if plugin:
-            names = [plugin] if ways.may_take_later(need.query, plugin) else []
-        else:
-            names = [name for name in need.node.amounts if "/" in name and ways.may_take_later(query, name)]
-        found.extend(_closed_by(PLUGIN if plugin else DRA, name) for name in names)
-        return bool(names)
+    def fits_beside(amounts: Mapping[str, int], queries: Iterable[ClaimQuery | None], names: Iterable[str]) -> bool:
+        def is_used(name: str, way: str) -> object:
+            return amounts.get(name) if way == PLUGIN else any(ways.may_take_later(one, name) for one in queries)
 
-    return None if host.avoid_daemons(is_in_the_way) else found[0]
+        for name in filter(ways.classes_for, filter(is_extended_name, names)):
+            of_dra = ways.may_take_later(need.query, name)
+            if refusal := _one_way(name, is_used, of_plugin=bool(need.node.get(name)), of_dra=of_dra):
+                found.append(refusal)
+                return False
+        return True
+
+    def is_in_the_way(plugin: str, query: ClaimQuery | None) -> bool:
+        return not (fits_beside({plugin: 1}, (), (plugin,)) if plugin else fits_beside({}, (query,), need.node.amounts))
+
+    fits = fits_beside(plan.amounts, plan.queries, (*need.node.amounts, *plan.amounts))
+    return None if fits and host.avoid_daemons(is_in_the_way) else found[0]
 
 
 def _closed_by(way: str, name: str, node: str = "") -> Refusal:

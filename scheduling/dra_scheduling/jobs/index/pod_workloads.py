@@ -147,7 +147,7 @@ class PodWorkloads(JobLookup):
         """Whether a known pod is part of a replica of a service."""
         return self.services.replica_of(pod) is not None
 
-    def may_idle(self, pod: Pod) -> bool:
+    def is_exempt_from_idle_time(self, pod: Pod) -> bool:
         """Whether it is the pod's task to wait: it serves and is no notebook, or is a placeholder or a node's agent."""
         lineage, job = self._owners.lineage(pod), self.job_of(pod)
         if job.is_placeholder or lineage.kind.is_node_agent or is_system_pod(pod):

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import NON_PREEMPTIBLE_PRIORITY, Job, JobKey
+from dra_scheduling.jobs.members.tenures import started_at
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, NON_PREEMPTIBLE, PREEMPTIBLE
@@ -71,7 +72,7 @@ class RemainderTerms:
         """Whether the pod was bound before the remainder came into force."""
         if not (self.since and pod.spec.node_name):
             return False
-        return seconds_of(pod.bound_at or pod.status.start_time or pod.metadata.creation_timestamp) < self.since
+        return seconds_of(started_at(pod)) < self.since
 
     def keeps_terms(self, pod: Pod, job: Job) -> bool:
         """Whether the pod is judged by what the default queue states, since it `ran_before` there."""

@@ -20,7 +20,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.kept_queues import is_loose
 from dra_scheduling.jobs.members.membership import Membership
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.jobs.members.tenures import NOT_YET
+from dra_scheduling.jobs.members.tenures import NOT_YET, started_at
 from dra_scheduling.jobs.services import Replica, ServiceIndex, ServiceKey
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -151,9 +151,7 @@ class Rollouts:
     def _read(self, replica: Replica, keys: Iterable[ObjectKey]) -> _Reading:
         pods = sorted(self.pods(sorted(keys)), key=is_stand_in)
         age = min(((not pod.spec.node_name, pod.metadata.creation_timestamp) for pod in pods), default=(True, ""))
-        placed = (one for one in pods if one.spec.node_name)
-        times = (one.bound_at or one.status.start_time or one.metadata.creation_timestamp for one in placed)
-        bound = min(times, default=NOT_YET)
+        bound = min(map(started_at, (one for one in pods if one.spec.node_name)), default=NOT_YET)
         found = _Reading(*age, not self._services.is_ready(replica), replica, [pod.key for pod in pods], bound)
         return self._readings.setdefault(replica, found)
 

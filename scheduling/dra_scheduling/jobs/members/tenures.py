@@ -21,6 +21,11 @@ def bound_time(pod: Pod) -> str:
     return (pod.spec.node_name and (pod.bound_at or pod.status.start_time)) or NOT_YET
 
 
+def started_at(pod: Pod) -> str:
+    """Return when a pod with a node got it, as far as its status says."""
+    return pod.bound_at or pod.status.start_time or pod.metadata.creation_timestamp
+
+
 def _own_since(pod: Pod) -> str:
     return (grant.since if (grant := grant_of(pod)) else "") or bound_time(pod)
 

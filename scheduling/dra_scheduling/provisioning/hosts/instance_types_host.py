@@ -15,6 +15,7 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed, in_sho
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.charges.device_measure import DeviceMeasure
+from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.host import Host, MachineDevices, PlannedUse, ResourceHost
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_needs import ExtendedNeed
@@ -83,7 +84,7 @@ class InstanceTypesHost(ResourceHost):
     def avoid_daemons(self, is_in_the_way: Callable[[str, ClaimQuery | None], bool]) -> bool:
         """Drop the types on which a DaemonSet's resource or query is in the way; return whether any is left."""
         closed = [types for name, types in self._table.plugins_of_daemons.items() if is_in_the_way(name, None)]
-        if any("/" in name for name in self.need.node.amounts):
+        if any(map(is_extended_name, self.need.node.amounts)):
             asking = self._context.daemons.queries(self._node.spec, self.types)
             closed += [types for query, types in asking if is_in_the_way("", query)]
         return not closed or self._keep(~reduce(or_, closed))

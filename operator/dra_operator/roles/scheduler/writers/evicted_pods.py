@@ -11,7 +11,8 @@ from dra_operator.host import wall_time
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.decisions import EvictionRequest
-from dra_scheduling.cycle.evictions.past_evictions import LONGEST_MESSAGE, PodEvicted, started_at, workload_of
+from dra_scheduling.cycle.evictions.past_evictions import LONGEST_MESSAGE, PodEvicted, workload_of
+from dra_scheduling.jobs.members.tenures import started_at
 from dra_scheduling.model import eviction_events as events
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictedPod, PastEviction

@@ -20,6 +20,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.evictions import past_evictions
 from dra_scheduling.cycle.evictions.past_evictions import PodEvicted, PodStarted, owner_name, unexpired
+from dra_scheduling.jobs.members.tenures import started_at
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.eviction_records import (
@@ -133,7 +134,7 @@ class EvictionHistoryWriter(Writer):
             key, until = awaited
             # In the second of the eviction, only a new pod is known to have come after it.
             is_new = until == pod.metadata.creation_timestamp and not is_ending
-            if until < (started := past_evictions.started_at(pod)) or is_new:
+            if until < (started := started_at(pod)) or is_new:
                 del self._waiting[name]
                 self._add(key, OwnerReference(), PodStarted(started))
         if is_ending and (evicted := self._pods.eviction_of(pod, is_fresh=is_fresh)) is not None:
