@@ -7,10 +7,10 @@ no trial changes them.
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 from contextlib import contextmanager
 from functools import partial
-from itertools import takewhile
-from operator import eq
+from itertools import islice
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -29,6 +29,7 @@ from dra_scheduling.jobs.members.grants import preemptibility_of
 from dra_scheduling.jobs.members.minimum_and_surplus import Parts, minimum_and_surplus, open_end, seniority
 from dra_scheduling.jobs.members.readiness import is_up
 from dra_scheduling.jobs.members.rollouts import RolloutRole
+from dra_scheduling.jobs.members.serving_gang import ServingGang, ServingMember
 from dra_scheduling.jobs.members.tenures import NOT_YET, bound_time
 from dra_scheduling.jobs.services import WHOLE, ServiceKey
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
@@ -41,11 +42,13 @@ from dra_scheduling.queues.queue_spec import QueueTerms
 
 Subject = JobKey | ObjectKey
 """What is read at once: a job, or a replica that is a pod by itself."""
+FOLLOWED_MEMBERS = 8
+"""A smaller serving gang is read as a whole after each change."""
 _Turn = tuple[bool, bool, float, ReplicaRank]
 
 
 class _End(NamedTuple):
-    """Where a gang can grow without being read again."""
+    """Where a gang that does not serve can grow without being read again."""
 
     job: Job
     last: Pod
@@ -53,10 +56,12 @@ class _End(NamedTuple):
 
 
 class _Reading(NamedTuple):
-    pods: frozenset[ObjectKey] = frozenset()
-    surplus: frozenset[ObjectKey] = frozenset()
+    """The collections of a serving gang are changed in place. `replicas` are by their first pod, the minimum first."""
+
+    pods: set[ObjectKey]
+    surplus: set[ObjectKey]
+    replicas: dict[ObjectKey, PlacedReplica]
     service: ServiceKey | None = None
-    replicas: tuple[PlacedReplica, ...] = ()
     founded: tuple[str, ...] = ()
     head_created: float = 0.0
     """When its head was created, if all its pods are ready. The newest such job gets all requests of the service."""
@@ -65,9 +70,14 @@ class _Reading(NamedTuple):
     """Whether no written quota covers its replicas, so that only the first of the service is protected."""
 
     @property
+    def first(self) -> PlacedReplica:
+        """The first of its `replicas`."""
+        return next(iter(self.replicas.values()))
+
+    @property
     def turn(self) -> _Turn:
         """The lowest has the first replica of its service."""
-        rank = self.replicas[0].rank
+        rank = self.first.rank
         is_surge = rank.role is RolloutRole.SURGE
         return self.is_first_only, is_surge, -self.head_created, rank._replace(role=RolloutRole.NONE)
 
@@ -86,7 +96,9 @@ class WholeGpus(NamedTuple):
     left: Callable[[], int]
 
 
-_NOTHING = _Reading()
+_NOTHING = _Reading(set(), set(), {})
+_Changes = dict[Subject, set[ObjectKey] | None]
+"""By subject, the first pods of the replicas that may have changed; None for all."""
 _WHOLE_GPUS = DEFAULT_QUEUE, "whole gpu"
 """Stands for `WholeGpus.left` among the quotas that a replica needs."""
 
@@ -116,11 +128,11 @@ class ProtectedPods:
         self._subjects: dict[ObjectKey, Subject] = {}
         self._ranks: dict[ServiceKey, dict[Subject, _Turn]] = {}
         self._first: dict[ServiceKey, Subject] = {}
-        self._entered: dict[Subject, tuple[PlacedReplica, ...]] = {}
+        self._entered: dict[Subject, dict[ObjectKey, PlacedReplica]] = {}
+        self._gangs, self._touched_gangs = dict[Subject, ServingGang](), set[Subject]()
         self._ends: dict[Subject, _End] = {}
         self._quotas: dict[str, ReplicaQuota] = {}
-        self._touched: set[ObjectKey] = set()
-        self._stale: set[Subject] = set()
+        self._touched, self._stale = set[ObjectKey](), set[Subject]()
         self._flipped: set[ObjectKey] = set()
         """The pods whose answer differs from what the watchers know."""
         self._paid: dict[ObjectKey, bool] = {}
@@ -200,7 +212,7 @@ class ProtectedPods:
     def has_room(self, book: ChargeBook, job: Job, amounts: Amounts, pods: Sequence[ObjectKey] = ()) -> bool:
         """Whether a new replica with this charge would be protected, at no other replica's cost."""
         if (known := self.readings.get(job.key)) and known.service and not known.is_first_only:
-            if known.replicas[0].pods[0] not in self.in_quota:
+            if known.first.pods[0] not in self.in_quota:
                 return False
         elif not self.has_quota(job, amounts):
             return False
@@ -258,7 +270,9 @@ class ProtectedPods:
 
     def touch_group(self, key: JobKey) -> None:
         """Note that a group has changed, or what is held for it."""
-        if key in self.readings or ((job := self._jobs.get(key)) and job.preemptibility == SEMI_PREEMPTIBLE):
+        if key in self._gangs:
+            self._touched_gangs.add(key)
+        elif key in self.readings or ((job := self._jobs.get(key)) and job.preemptibility == SEMI_PREEMPTIBLE):
             self._stale.add(key)
 
     def touch_all(self) -> None:
@@ -302,14 +316,12 @@ class ProtectedPods:
         if self._rolled and book is not None:
             self._follow_rollouts()
             book.refresh()
+        if self._touched_gangs:
+            self._stale.update(one for one in self._touched_gangs if not self._is_as_read(book, one))
+            self._touched_gangs.clear()
         if not (self._touched or self._stale or (book and self._quotas and book.touched_queues.mark != self._mark)):
             return
-        changed = set[Subject]()
-        # A new surplus changes who pays for shared claims, so their users are read once more.
-        while self._touched or self._stale:
-            changed |= self._grow(book) or self._read_changes(book)
-            self._publish(book)
-        tops = self._enter(changed)
+        tops = self._enter(self._read_touched(book))
         released = set(self._flipped)
         if book is not None:
             book.touched_pods |= released
@@ -332,6 +344,15 @@ class ProtectedPods:
             self._follow_minimum(book, self._stale_minimums.pop())
         self._publish(book)
         self._touched, self._mark = set(), book.touched_queues.mark if book else 0
+
+    def _read_touched(self, book: ChargeBook | None) -> _Changes:
+        changed: _Changes = {}
+        # A new surplus changes who pays for shared claims, so their users are read once more.
+        while self._touched or self._stale:
+            if not self._grow(book):
+                self._read_changes(book, changed)
+            self._publish(book)
+        return changed
 
     def _has_old(self, keys: Iterable[ObjectKey]) -> bool:
         """Whether one of the pods has the quota that the default queue states, in place of the remainder."""
@@ -358,14 +379,14 @@ class ProtectedPods:
             before = exchange(self._roles, service, now or None) or {}
             self.reconsider({key for key, _ in before.items() ^ now.items()})
 
-    def _grow(self, book: ChargeBook | None) -> set[Subject]:
-        """Return the gang, if all that has changed is a place for its next surplus pod. These start one by one."""
+    def _grow(self, book: ChargeBook | None) -> bool:
+        """Whether all that has changed is a place for the next surplus pod of a training. These start one by one."""
         if self._stale or len(self._touched) != 1:
-            return set()
+            return False
         jobs, (key,) = self._jobs, self._touched
         if (end := self._ends.get(subject := self._subjects.get(key, key))) is None or key not in end.waiting:
-            return set()
-        job, pod, known = end.job, end.waiting[key], self.readings[subject]
+            return False
+        job, pod = end.job, end.waiting[key]
 
         def kind(one: Pod) -> tuple[object, ...]:
             charges = book and _charges(book, job, [one.key])
@@ -379,65 +400,146 @@ class ProtectedPods:
 
         is_same = pod is self._sources.placements.pods.get(key) and job == jobs.get(job.key)
         if not (is_same and kind(pod) == kind(end.last) and seniority(jobs, pod) > seniority(jobs, end.last)):
-            return set()
+            return False
         del end.waiting[key]
         self._ends[subject], self._touched, self._paid = end._replace(last=pod), set(), {}
-        if known.service and book is not None:
-            more = self._replicas(book, subject, job, [[pod]], known.replicas)
-            self.readings[subject] = known._replace(replicas=(*known.replicas, *more))
-        return {subject}
+        return True
 
-    def _read_changes(self, book: ChargeBook | None) -> set[Subject]:
-        """Read what was touched; return the subjects whose replicas or ranks have changed."""
-        stale, self._stale = self._stale, set()
-        stale.update(one for key in self._touched for one in (self._subjects.get(key), self._subject_of(key)) if one)
-        self._touched, self._paid = set(), {}
+    def _is_as_read(self, book: ChargeBook | None, subject: Subject) -> bool:
+        """Whether only members of a serving gang can have changed since it was read as a whole."""
+        jobs, gang = self._jobs, self._gangs.get(subject)
+        if book is None or gang is None or (job := jobs.get(gang.job.key)) != gang.job:
+            return False
+        return jobs.whole(job) == gang.whole and self._is_followed(book, job, gang.lead)
+
+    def _is_followed(self, book: ChargeBook, job: Job, lead: Pod) -> bool:
+        """Whether each member counts by itself. A held place or a rollout changes the ranks of all."""
+        replica = self._jobs.services.replica_of(lead)
+        return not (replica is None or replica.service in self._jobs.rollouts.mixed or self._held(book, job))
+
+    def _member(self, book: ChargeBook, job: Job, pod: Pod) -> ServingMember | None:
+        """Return the pod as a member of a serving gang; None if its quota depends on other pods."""
+        if not self._stays(pod):
+            return ServingMember(pod)
+        charges, grant, whole = _charges(book, job, [pod.key]), grant_of(pod), self.whole_gpus
+        terms = (
+            charges,
+            bool(grant and grant.above),
+            self._has_old([pod.key]),
+            bool(whole and whole.is_partition(pod.key)),
+            self._jobs.ordinals.turns.get(pod.key),
+            pod.metadata.creation_timestamp,
+        )
+        return ServingMember(pod, terms, has_devices(charges[None])) if len(charges) == 1 else None
+
+    def _follow_member(self, book: ChargeBook, subject: Subject, key: ObjectKey) -> bool:
+        """Bring the reading of a serving gang up to date with one pod; return False if all have to be read."""
+        jobs, gang, reading = self._jobs, self._gangs[subject], self.readings[subject]
+        pod = self._sources.placements.pods.get(key)
+        pod = pod if pod and self._group_of(key) == subject and self._is_read_with(pod, gang.job) else None
+        member = self._member(book, gang.job, pod) if pod else None
+        if (pod and not member) or not gang.follow(key, member):
+            return False
+        if pod is not None:
+            reading.pods.add(key)
+            self._subjects[key] = subject
+        else:
+            reading.pods.discard(key)
+            if self._subjects.get(key) == subject:
+                del self._subjects[key]
+        is_other = pod is not None and not jobs.serves(pod) and self.may_borrow(gang.lead, gang.job)
+        if is_other != (key in reading.surplus):
+            reading.surplus.symmetric_difference_update((key,))
+            self._flip(self._surplus, (key,))
+        if reading.replicas and not gang.is_first(key):
+            parts = [[member.pod]] if member and member.terms else []
+            exchange(reading.replicas, key, next(self._replicas(book, subject, gang.job, parts, reading.first), None))
+        return True
+
+    def _follow_gang(self, book: ChargeBook | None, subject: Subject, keys: Iterable[ObjectKey]) -> bool:
+        """Do `_follow_member` for these pods, and follow what depends on all members."""
+        if book is None or not self._is_as_read(book, subject):
+            return False
+        if not all(self._follow_member(book, subject, key) for key in keys):
+            return False
+        gang, reading = self._gangs[subject], self.readings[subject]
+        if reading.service:
+            if (first := reading.first).started:
+                reading.replicas[first.pods[0]] = first._replace(started=gang.started)
+            created = seconds_of(gang.lead.metadata.creation_timestamp) if reading.has_head and gang.is_up else 0.0
+            reading = reading._replace(founded=(gang.since, reading.founded[1]), head_created=created)
+            self.readings[subject] = reading
+        return True
+
+    def _touched_subjects(self) -> dict[Subject, set[ObjectKey]]:
+        found: dict[Subject, set[ObjectKey]] = {}
+        for key in self._touched:
+            group = self._group_of(key) if self._gangs else None
+            for subject in (self._subjects.get(key), self._subject_of(key), group if group in self._gangs else None):
+                if subject is not None:
+                    found.setdefault(subject, set()).add(key)
+        return found
+
+    def _read_changes(self, book: ChargeBook | None, changed: _Changes) -> None:
+        """Read what was touched, and add the subjects whose replicas or ranks have changed."""
+        stale, touched = self._stale, self._touched_subjects()
+        self._stale, self._touched, self._paid = set(), set(), {}
+        ranked: dict[ServiceKey, set[Subject]] = {}
+        for subject in (touched.keys() & self._gangs.keys()) - stale:
+            if (keys := changed.setdefault(subject, set())) is not None:
+                keys |= touched[subject]
+            if self._follow_gang(book, subject, touched[subject]):
+                del touched[subject]
+            now = self.readings[subject]
+            if now.service and exchange(self._ranks[now.service], subject, now.turn) != now.turn:
+                ranked.setdefault(now.service, set()).add(subject)
+        self._read_anew(book, stale.union(touched), ranked, changed)
+        changed |= dict.fromkeys(one for each in ranked.items() for one in self._choose_first(*each))
+
+    def _read_anew(
+        self, book: ChargeBook | None, stale: set[Subject], ranked: dict[ServiceKey, set[Subject]], changed: _Changes
+    ) -> None:
+        """Read the subjects as a whole. Those that differ are added to `changed`, and by service to `ranked`."""
         self._stale_minimums |= stale
         found = {one: now for one in stale if (now := self._read(book, one)) != self.readings.get(one, _NOTHING)}
-        services = set[ServiceKey]()
         for subject in found:
             before = self.readings.pop(subject, _NOTHING)
             self._flip(self._surplus, before.surplus)
             for key in before.pods:
-                self._subjects.pop(key, None)
+                if self._subjects.get(key) == subject:
+                    del self._subjects[key]
             if before.service:
-                services.add(before.service)
+                ranked.setdefault(before.service, set()).add(subject)
                 del self._ranks[before.service][subject]
         for subject, now in found.items():
             exchange(self.readings, subject, now if now.pods else None)
             self._flip(self._surplus, now.surplus)
             self._subjects.update(dict.fromkeys(now.pods, subject))
             if now.service:
-                services.add(now.service)
+                ranked.setdefault(now.service, set()).add(subject)
                 self._ranks.setdefault(now.service, {})[subject] = now.turn
-        return {*found, *(one for service in services for one in self._choose_first(service, found))}
+        changed |= dict.fromkeys(found)
 
-    def _choose_first(self, service: ServiceKey, changed: dict[Subject, _Reading]) -> Iterable[Subject]:
+    def _choose_first(self, service: ServiceKey, changed: set[Subject]) -> Iterable[Subject]:
+        """Return the subjects that have gained or lost the first replica of the service."""
         ranks, before = self._ranks[service], self._first.get(service)
-        rivals = ranks if before is None or before in changed else {before, *(ranks.keys() & changed.keys())}
+        rivals = ranks if before is None or before in changed else {before, *(ranks.keys() & changed)}
         exchange(self._first, service, now := min(rivals, key=ranks.__getitem__, default=None))
         if not ranks:
             del self._ranks[service]
-        return filter(None, (before, now))
+        return () if before == now else filter(None, (before, now))
 
-    def _enter(self, subjects: Iterable[Subject]) -> set[str]:
+    def _enter(self, changed: _Changes) -> set[str]:
         """Hand the subjects' replicas to their top queues, and return these."""
         old, new = list[PlacedReplica](), list[PlacedReplica]()
-        for subject in subjects:
-            _, _, service, now, founded, _, has_head, is_first_only = self.readings.get(subject, _NOTHING)
-            if service and self._first[service] == subject:
-                rank = now[0].rank._replace(is_further=False, is_unready=False, founded=founded)
-                now = (now[0]._replace(rank=rank), *(() if is_first_only else now[1:]))
-            elif is_first_only:
-                now = ()
-            elif has_head:
-                # Another head gets all requests, so these replicas serve no more than unready ones.
-                now = tuple(one._replace(rank=one.rank._replace(is_unready=True)) for one in now)
-            before = exchange(self._entered, subject, now or None) or ()
-            # Each depends only on those before it.
-            same = sum(takewhile(bool, map(eq, before, now)))
-            old += before[same:]
-            new += now[same:]
+        for subject, keys in changed.items():
+            reading, entered = self.readings.get(subject, _NOTHING), self._entered.get(subject, {})
+            for key in {**entered, **reading.replicas} if keys is None else {*keys, *islice(reading.replicas, 1)}:
+                now = self._as_entered(subject, reading, key) if key in reading.replicas else None
+                if (before := exchange(entered, key, now)) != now:
+                    old += filter(None, (before,))
+                    new += filter(None, (now,))
+            exchange(self._entered, subject, entered or None)
         for one in old:
             self._quotas[one.top_queue].remove(one)
             if not self._quotas[one.top_queue]:
@@ -447,6 +549,17 @@ class ProtectedPods:
                 self._quotas[one.top_queue] = ReplicaQuota(self._flip_replica)
             self._quotas[one.top_queue].add(one)
         return {one.top_queue for one in (*old, *new)}
+
+    def _as_entered(self, subject: Subject, reading: _Reading, key: ObjectKey) -> PlacedReplica | None:
+        """Return a replica with its rank among all of its service; None if it gets no quota."""
+        one = reading.replicas[key]
+        if reading.service and self._first[reading.service] == subject:
+            if one is reading.first:
+                return one._replace(rank=one.rank._replace(is_further=False, is_unready=False, founded=reading.founded))
+        elif reading.has_head:
+            # Another head gets all requests, so these replicas serve no more than unready ones.
+            one = one._replace(rank=one.rank._replace(is_unready=True))
+        return None if reading.is_first_only else one
 
     def _flip_replica(self, replica: PlacedReplica) -> None:
         self._flip(self.ceded if replica.is_firm else self.in_quota, replica.pods)
@@ -473,56 +586,73 @@ class ProtectedPods:
             return key if job.is_evicted_singly and not job.is_gang else job.key
         return job.key if job.preemptibility == SEMI_PREEMPTIBLE else None
 
+    def _group_of(self, key: ObjectKey) -> JobKey | None:
+        pod = self._sources.placements.pods.get(key)
+        return member.job if pod and (member := self._jobs.membership(pod)) else None
+
+    def _is_read_with(self, pod: Pod, job: Job | None) -> bool:
+        """Whether a member counts with its group. A replica that was bound before an edit has its own terms."""
+        jobs = self._jobs
+        return self._subject_of(pod.key) != pod.key and (not jobs.serves(pod) or _is_alike(jobs.job_of(pod), job))
+
     def _read(self, book: ChargeBook | None, subject: Subject) -> _Reading:
         jobs, at = self._jobs, self._sources.placements
         if isinstance(subject, JobKey):
             job = jobs.get(subject)
-            pods = [pod for pod in (jobs.members(job) if job else ()) if self._subject_of(pod.key) != pod.key]
-            # A replica that was bound before an edit has its own terms.
-            pods = [pod for pod in pods if not jobs.serves(pod) or _is_alike(jobs.job_of(pod), job)]
+            pods = [pod for pod in (jobs.members(job) if job else ()) if self._is_read_with(pod, job)]
         else:
             pods = [at.pods[subject]] if self._subject_of(subject) == subject else []
             job = jobs.job_of(pods[0]) if pods else None
         self._ends.pop(subject, None)
+        self._gangs.pop(subject, None)
         if job is None or not pods:
             return _NOTHING
-        keys, placed = frozenset(pod.key for pod in pods), list(filter(self._stays, pods))
+        keys, placed = {pod.key for pod in pods}, list(filter(self._stays, pods))
         parts = minimum_and_surplus(jobs, job, placed) if isinstance(subject, JobKey) else [placed]
         ranked = next((pod for pod in pods if self._is_ranked(pod, job)), None)
         if ranked and (replica := jobs.services.replica_of(ranked)) and book is not None:
-            replicas = tuple(self._replicas(book, subject, job, parts)) if placed else ()
-            others = frozenset(pod.key for pod in pods if not jobs.serves(pod) and self.may_borrow(ranked, job))
+            joined = _joining_minimum(book, job, parts)
+            if len(pods) >= FOLLOWED_MEMBERS and ranked is pods[0] and self._is_followed(book, job, ranked):
+                self._note_gang(book, job, pods, parts, joined)
+            minimum, parts = parts[0], [parts[0] + joined, *(part for part in parts[1:] if part is not joined)]
+            replicas = _by_first_pod(self._replicas(book, subject, job, parts))
+            others = {pod.key for pod in pods if not jobs.serves(pod) and self.may_borrow(ranked, job)}
             has_head = replica.name == WHOLE
             is_complete = has_head and pods[1:] and all(pod.spec.node_name and is_up(pod) for pod in pods)
             since = seconds_of(pods[0].metadata.creation_timestamp) if is_complete else 0.0
-            self._note_end(job, pods, parts)
             if not replicas:
-                return _Reading(keys, others, has_head=has_head)
+                return _Reading(keys, others, replicas, has_head=has_head)
+            first = next(iter(replicas.values()))
             running = min(jobs.services.tenures.since(pod, replica.service) for pod in placed)
-            founded = running, min(map(jobs.service_created, parts[0] or placed)) or replicas[0].rank.created
-            is_first_only = not self._is_written(job, sum_of(_charges(book, job, replicas[0].pods).values()))
-            return _Reading(keys, others, replica.service, replicas, founded, since, has_head, is_first_only)
+            founded = running, min(map(jobs.service_created, minimum or placed)) or first.rank.created
+            is_first_only = not self._is_written(job, sum_of(_charges(book, job, first.pods).values()))
+            return _Reading(keys, others, replicas, replica.service, founded, since, has_head, is_first_only)
         if job.preemptibility != SEMI_PREEMPTIBLE:
             return _NOTHING
         # Until the minimum is placed, any waiting member may become part of it.
         has_minimum = job.disruption is not DisruptionMode.ALL and jobs.whole(job).root.is_satisfied(jobs.counts(job))
         if has_minimum:
             self._note_end(job, pods, parts)
-        among = keys if has_minimum else frozenset(pod.key for pod in placed)
+        among = keys if has_minimum else {pod.key for pod in placed}
         if book is None or job.manager or job.queue not in self._tree.attached:
-            return _Reading(keys, among.difference(pod.key for pod in parts[0]))
+            return _Reading(keys, among.difference(pod.key for pod in parts[0]), {})
         granted, moved_up = granted_and_moved_up(jobs, job, sorted(parts[0], key=partial(seniority, jobs)))
         surplus = among.difference(pod.key for pod in granted)
-        return _Reading(keys, surplus, replicas=tuple(self._moved_up(book, job, moved_up, surplus)))
+        return _Reading(keys, surplus, _by_first_pod(self._moved_up(book, job, moved_up, surplus)))
+
+    def _note_gang(self, book: ChargeBook, job: Job, pods: Sequence[Pod], parts: Parts, joined: list[Pod]) -> None:
+        members = [one for pod in pods if (one := self._member(book, job, pod))]
+        if len(members) == len(pods) and (gang := ServingGang(self._jobs, job, members, parts, joined)).is_uniform:
+            self._gangs[job.key] = gang
 
     def _moved_up(
-        self, book: ChargeBook, job: Job, parts: Parts, surplus: frozenset[ObjectKey]
+        self, book: ChargeBook, job: Job, parts: Parts, surplus: AbstractSet[ObjectKey]
     ) -> Iterator[PlacedReplica]:
         """Yield members that get quota before any replica, in the order in which they were bound."""
         bound, after, top = "", None, self._tree.path(job.queue)[-1]
         for number, pods in enumerate(parts):
             bound, keys = max(bound, *map(bound_time, pods)), tuple(pod.key for pod in pods)
-            rank = ReplicaRank(RolloutRole.SUCCESSOR, False, False, (), bound, job.key, number)  # noqa: FBT003 - a sort key
+            rank = ReplicaRank(RolloutRole.SUCCESSOR, False, False, (), bound, job.key, (number,))  # noqa: FBT003 - a sort key
             charges = _charges(book, job, keys)
             unpaid = (key for key in charges if key and not self._is_paid(book, key, surplus))
             needs = partial(self._needs_of, keys, job, is_old=self._has_old(keys))
@@ -585,18 +715,12 @@ class ProtectedPods:
         return at.commitment_of(pod.key) is not None and not (meta.is_deleting or at.is_victim(meta.uid))
 
     def _replicas(
-        self, book: ChargeBook, subject: Subject, job: Job, parts: Parts, known: Sequence[PlacedReplica] = ()
+        self, book: ChargeBook, subject: Subject, job: Job, parts: Parts, first: PlacedReplica | None = None
     ) -> Iterator[PlacedReplica]:
-        """Yield the job's minimum with its held places, and then its surplus; or only what follows `known`."""
-        holds = self._sources.holds.held_for(subject) if self._sources.holds and isinstance(subject, JobKey) else ()
-        held = [one.key for one in holds if one.key in book.pods and not _is_kept_safe(one)]
-        # A head without devices serves nobody by itself.
-        charged = (_charges(book, job, [pod.key for pod in pods]).values() for pods in parts)
-        if parts[1:] and (at := next((at for at, some in enumerate(charged) if any(map(has_devices, some))), 1)):
-            parts = [parts[0] + parts[at], *parts[1:at], *parts[at + 1 :]]
+        """Yield the job's minimum with its held places, and then its surplus; or only what follows `first`."""
+        held = self._held(book, job) if first is None and isinstance(subject, JobKey) else []
         is_surge = not job.may_borrow_whole and job.preemptibility != SEMI_PREEMPTIBLE
-        first = known[0] if known else None
-        for number, pods in enumerate(filter(None, parts), len(known)):
+        for pods in filter(None, parts):
             is_firm = first.is_firm if first else is_surge and not any(map(self.is_surge, pods))
             keys = (*sorted(pod.key for pod in pods), *(() if first or is_firm else held))
             charges = _charges(book, job, keys)
@@ -617,7 +741,7 @@ class ProtectedPods:
                 founded=(),
                 created=created,
                 job=first.rank.job if first else name,
-                part=number,
+                part=max(seniority(self._jobs, pod) for pod in pods) if first else (),
             )
             shared = {key: needs(one) for key, one in charges.items() if key and not self._is_paid(book, key)}
             own, after = needs(charges[None]), first.pods[0] if first else None
@@ -627,6 +751,20 @@ class ProtectedPods:
             top = self._tree.path(job.queue)[-1]
             yield (replica := PlacedReplica(rank, top, keys, own, shared, after, is_firm, started, has_borrowed))
             first = first or replica
+
+    def _held(self, book: ChargeBook, job: Job) -> list[ObjectKey]:
+        """Return the held places that share the quota of the job's minimum.
+
+        Any lost member leaves one. If the gang has its minimum without them, they end before the next decision.
+        """
+        jobs, at = self._jobs, self._sources.placements
+        holds = self._sources.holds.held_for(job.key) if self._sources.holds else []
+        if holds and all(one.kind == REPLACEMENT for one in holds):
+            # The hold comes before the end of its member.
+            ending = Counter(one.subgroup for one in holds if at.takes_room(one.id) and not at.is_terminating(one.id))
+            if (jobs.wanted_minimum(job) or jobs.whole(job).root).is_satisfied(jobs.tally(job).counts - ending):
+                return []
+        return [one.key for one in holds if one.key in book.pods and not _is_kept_safe(one)]
 
     def _age(self, subject: Subject, pods: Sequence[Pod], *, has_holds: bool) -> tuple[bool, str, tuple[str, ...]]:
         """Return whether the pods count as not ready, when as created, and what breaks ties. See `Ordinals`."""
@@ -645,10 +783,11 @@ class ProtectedPods:
         replicas = set(filter(None, map(services.replica_of, pods)))
         return all(pod.spec.node_name and is_up(pod) for pod in pods) and all(map(services.is_ready, replicas))
 
-    def _is_paid(self, book: ChargeBook, claim: ObjectKey, surplus: frozenset[ObjectKey] = frozenset()) -> bool:
+    def _is_paid(self, book: ChargeBook, claim: ObjectKey, surplus: AbstractSet[ObjectKey] = frozenset()) -> bool:
         """Whether a pod uses the claim that is non-preemptible in any case."""
         if claim not in self._paid:
-            pods = (self._sources.placements.pods[key] for key in book.pods_of[claim] - self._surplus - surplus)
+            keys = book.pods_of[claim] - self._surplus - surplus
+            pods = (self._sources.placements.pods[key] for key in keys)
             users = ((pod, self._jobs.job_of(pod)) for pod in pods if self._stays(pod))
             self._paid[claim] = not all(job.may_borrow_whole or self.may_borrow(pod, job) for pod, job in users)
         return self._paid[claim]
@@ -707,6 +846,17 @@ class ProtectedPods:
 def _is_kept_safe(hold: Hold) -> bool:
     """Whether the place has quota by itself, because it is of a safe replica that had no pod left."""
     return hold.kind == REPLACEMENT and hold.charge is not None and hold.charge.preemptibility == NON_PREEMPTIBLE
+
+
+def _joining_minimum(book: ChargeBook, job: Job, parts: Parts) -> list[Pod]:
+    """Return the part that is protected together with the minimum. A head without devices serves nobody by itself."""
+    charged = (_charges(book, job, [pod.key for pod in pods]).values() for pods in parts)
+    at = next((at for at, some in enumerate(charged) if any(map(has_devices, some))), 1) if parts[1:] else 0
+    return parts[at] if at else []
+
+
+def _by_first_pod(replicas: Iterable[PlacedReplica]) -> dict[ObjectKey, PlacedReplica]:
+    return {one.pods[0]: one for one in replicas}
 
 
 def _is_alike(own: Job, group: Job | None) -> bool:

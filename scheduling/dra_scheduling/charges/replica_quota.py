@@ -3,7 +3,8 @@
 A service's first replica can also get the quota of later non-preemptible replicas, which then borrow: they *cede* it.
 
 The result depends only on the replicas and on the room. Most changes show by themselves that nobody else's answer
-changes; after the others, all replicas below the same top queue are judged again.
+changes. After the others, the replicas below the same top queue are judged again from the first that has no quota.
+Where claims are shared or quota may be ceded, all of them are.
 
 Each service's first replica comes before any second, and the service that ran first before the others, ready or not. A
 waiting replica within quota that names no priority passes the reservations of its queue's training.
@@ -11,10 +12,13 @@ waiting replica within quota that names no priority passes the reservations of i
 A service whose last pod is replaced within 5 minutes keeps its turn, unless the scheduler restarts in between.
 """
 
+from bisect import bisect_left, insort
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator
+from heapq import heapify, heappop, heappush
+from itertools import count
 from operator import attrgetter
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.jobs.members.rollouts import RolloutRole
@@ -36,7 +40,8 @@ class ReplicaRank(NamedTuple):
     """Since when the service of a first replica has been running, through replaced pods, and when it was created."""
     created: str
     job: tuple[str, ...]
-    part: int
+    part: tuple[Any, ...]
+    """Orders the replicas of one job."""
 
     @property
     def is_first(self) -> bool:
@@ -70,6 +75,45 @@ class PlacedReplica(NamedTuple):
         return own.founded >= first.founded and self.started >= first.created
 
 
+_Turn = tuple[ReplicaRank, int, ObjectKey]
+"""The rank of a replica, a number by which the earlier of two equal ones goes first, and its first pod."""
+
+
+class _Lines:
+    """Replicas in their order: those with quota, and the others by what they need."""
+
+    def __init__(self) -> None:
+        self.kept: list[_Turn] = []
+        self.refused: dict[frozenset[object], list[_Turn]] = {}
+        self.refused_firsts: set[ObjectKey] = set()
+        self.turns: dict[ObjectKey, _Turn] = {}
+        self._numbers = count()
+
+    def enter(self, replica: PlacedReplica, *, is_kept: bool) -> None:
+        key = replica.pods[0]
+        turn = self.turns[key] = self.turns.get(key) or (replica.rank, next(self._numbers), key)
+        insort(self.kept if is_kept else self.refused.setdefault(frozenset(replica.own.items()), []), turn)
+        if not is_kept and replica.rank.is_first:
+            self.refused_firsts.add(key)
+
+    def leave(self, replica: PlacedReplica, *, is_kept: bool) -> None:
+        key, needs = replica.pods[0], frozenset(replica.own.items())
+        line = self.kept if is_kept else self.refused[needs]
+        del line[bisect_left(line, self.turns[key])]
+        if not (is_kept or line):
+            del self.refused[needs]
+        self.refused_firsts.discard(key)
+
+    def is_passed(self, turn: _Turn) -> bool:
+        """Whether a later replica has quota."""
+        return bool(self.kept) and self.kept[-1] > turn
+
+    def next_refused(self, needs: frozenset[object], after: _Turn) -> _Turn | None:
+        line = self.refused.get(needs, [])
+        at = bisect_left(line, (after[0], after[1] + 1))
+        return line[at] if at < len(line) else None
+
+
 class ReplicaQuota:
     """The replicas below one top queue, each by its first pod."""
 
@@ -80,6 +124,7 @@ class ReplicaQuota:
         self._firm: dict[ObjectKey, PlacedReplica] = {}
         self._ceded: dict[ObjectKey, PlacedReplica] = {}
         self._borrowed: dict[ObjectKey, PlacedReplica] = {}
+        self._borrowed_quotas: dict[tuple[str, str], int] = {}
         self._may_cede: dict[tuple[str, str], set[ObjectKey]] = {}
         self._lacking: set[tuple[str, str]] = set()
         """The quotas in which a first replica found too little."""
@@ -93,9 +138,11 @@ class ReplicaQuota:
         self.lent = Counter[tuple[str, str]]()
         """The part of `used` by replicas that need no quota to run, without their shared claims."""
         self._claims: dict[ObjectKey, int] = {}
-        self._last: tuple[object, ...] = ()
-        """No protected replica has a higher rank."""
-        self._has_freed = self._has_changed = False
+        self._lines = _Lines()
+        self._followers: dict[ObjectKey | None, int] = {}
+        self._sharing = 0
+        """How many of the `replicas` share claims."""
+        self._has_freed = self._has_changed = self._may_cede_anew = False
 
     def __bool__(self) -> bool:
         return bool(self.replicas or self._firm)
@@ -107,28 +154,38 @@ class ReplicaQuota:
             move_member(self._may_cede, key, None, quota)
         if replica.is_firm:
             self._firm[key] = replica
-            exchange(self._borrowed, key, replica if replica.has_borrowed else None)
+            self._count_borrowed(replica, 1)
         else:
             self.replicas[key] = self._new[key] = replica
+            self._lines.enter(replica, is_kept=False)
+            self._sharing += bool(replica.shared)
+            add_count(self._followers, replica.after, 1)
 
     def remove(self, replica: PlacedReplica) -> None:
         """Forget a replica that was settled."""
         key, self._has_changed = replica.pods[0], True
         for quota in replica.own if replica.started else ():
             move_member(self._may_cede, key, quota, None)
-        del (self._firm if replica.is_firm else self.replicas)[key]
-        self._borrowed.pop(key, None)
-        if key in self._ceded:
-            self._cede(replica, -1)
-        elif key in self.protected:
+        if replica.is_firm:
+            self._count_borrowed(self._firm.pop(key), -1)
+            if key in self._ceded:
+                self._cede(replica, -1)
+                self._may_cede_anew = True
+            return
+        # Another replica may take its place as the one that others are protected after.
+        self._has_freed |= key in self.protected or key in self._followers
+        if key in self.protected:
             self._count(replica, -1)
-            self._has_freed = True
+        self._lines.leave(replica, is_kept=False)
+        del self.replicas[key], self._lines.turns[key]
+        self._sharing -= bool(replica.shared)
+        add_count(self._followers, replica.after, -1)
 
     def settle(self, queues: Collection[str], left: Callable[[str, str], int]) -> None:
         """Follow the changes. `left` returns the unused part of a quota, which may have changed in these queues."""
         new, self._new = sorted(self._new.values(), key=attrgetter("rank")), {}
         quotas = {key for one in new for needs in (one.own, *one.shared.values()) for key in needs}
-        quotas.update(key for one in self._borrowed.values() for key in one.own)
+        quotas.update(self._borrowed_quotas)
         is_outdated = any(one.shared for one in new)
         quotas.update((queue, name) for queue in queues for name in self._room.get(queue, ()))
         for queue, name in quotas:
@@ -137,19 +194,60 @@ class ReplicaQuota:
             self._has_freed |= now > room.get(name, now)
             self._has_changed |= now != room.get(name)
             is_outdated |= max(now + self.ceded[queue, name], 0) < used
+            if (queue, name) in self._borrowed_quotas and now != (before := room.get(name, 0)):
+                self._may_cede_anew |= min(now, before) < 0
             room[name] = now
         is_outdated |= self._has_freed and len(self.protected) + len(new) < len(self.replicas)
-        is_outdated = is_outdated or not all(self._admit(one) or one.rank > self._last for one in new)
-        if is_outdated or (self._has_changed and (self._borrowed or self._lacking & self._may_cede.keys())):
+        is_outdated = is_outdated or not all(self._admit(one) or not self._is_passed(one) for one in new)
+        if is_outdated and not (self._sharing or self._may_cede_anew or self._lacking & self._may_cede.keys()):
+            self._judge_end(new)
+            is_outdated = False
+        if is_outdated or self._may_cede_anew or (self._has_changed and self._lacking & self._may_cede.keys()):
             self._judge_all()
-        self._has_freed = self._has_changed = False
+        self._has_freed = self._has_changed = self._may_cede_anew = False
+
+    def _count_borrowed(self, replica: PlacedReplica, sign: int) -> None:
+        if replica.has_borrowed:
+            exchange(self._borrowed, replica.pods[0], replica if sign > 0 else None)
+            for queue, name in replica.own:
+                add_count(self._borrowed_quotas, (queue, name), sign)
+                self._may_cede_anew |= self._room.get(queue, {}).get(name, 0) < 0
+
+    def _is_passed(self, replica: PlacedReplica) -> bool:
+        return self._lines.is_passed(self._lines.turns[replica.pods[0]])
+
+    def _judge_end(self, new: list[PlacedReplica]) -> None:
+        """Do `_judge_all` where nobody shares or cedes. Replicas that fit together with all before them keep theirs."""
+        lines = self._lines
+        for one in new:
+            may_follow = one.after is None or one.after in self.protected
+            if may_follow and one.pods[0] not in self.protected and self._is_passed(one):
+                self._count(one, 1)
+        gap = min((line[0] for line in lines.refused.values()), default=None)
+        overdrawn = [key for key in self.used if self._is_overdrawn(key)]
+        while (gap and lines.is_passed(gap)) or any(map(self._is_overdrawn, overdrawn)):
+            self._count(self.replicas[lines.kept[-1][2]], -1)
+        heads = [(line[0], needs) for needs, line in lines.refused.items()]
+        heapify(heads)
+        while heads:
+            turn, needs = heappop(heads)
+            # What does not fit now does not fit later either.
+            if not self._missing(one := self.replicas[turn[2]]):
+                self._admit(one)
+                if following := lines.next_refused(needs, turn):
+                    heappush(heads, (following, needs))
+        self._lacking = {quota for key in lines.refused_firsts for quota in self._missing(self.replicas[key])}
+        self._has_changed = True
+
+    def _is_overdrawn(self, quota: tuple[str, str]) -> bool:
+        return self.used[quota] > 0 and self.used[quota] > self._room[quota[0]][quota[1]] + self.ceded[quota]
 
     def _judge_all(self) -> None:
-        for one in list(self.protected.values()):
-            self._count(one, -1)
+        while self._lines.kept:
+            self._count(self.replicas[self._lines.kept[-1][2]], -1)
         for one in list(self._ceded.values()):
             self._cede(one, -1)
-        self._last, self._lacking = (), set()
+        self._lacking = set()
         for one in sorted(self._borrowed.values(), key=lambda one: one.rank[1:])[::-1]:
             if any(self._room[queue][name] + self.ceded[queue, name] < 0 for queue, name in one.own):
                 self._cede(one, 1)
@@ -193,7 +291,6 @@ class ReplicaQuota:
             self._lacking.update(missing if replica.rank.is_first else ())
             return False
         self._count(replica, 1)
-        self._last = max(self._last, replica.rank)
         return True
 
     def _unpaid(self, replica: PlacedReplica) -> Iterator[Needs]:
@@ -211,5 +308,7 @@ class ReplicaQuota:
             self.lent[key] += sign * amount
         for key, amount in () if replica.serves else replica.own.items():
             self.of_minimums[key] += sign * amount
+        self._lines.leave(replica, is_kept=sign < 0)
+        self._lines.enter(replica, is_kept=sign > 0)
         exchange(self.protected, replica.pods[0], replica if sign > 0 else None)
         self._flip(replica)

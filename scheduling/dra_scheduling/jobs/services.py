@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Mapping
 from itertools import islice
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import add_count, exchange, move_member
+from dra_scheduling.basics.mappings import add_count, count_member, exchange, move_member
 from dra_scheduling.jobs.families.family import WHOLE, Replica, ServiceKey, TrafficShare
 from dra_scheduling.jobs.members.readiness import is_available
 from dra_scheduling.jobs.members.tenures import Tenures
@@ -32,6 +32,9 @@ class ServiceIndex:
         self._ready: dict[ServiceKey, list[Replica]] = {}
         self._indispensable: dict[ServiceKey, set[ObjectKey]] = {}
         self._cohorts: dict[ServiceKey, dict[tuple[str, bool], int]] = {}
+        self._ready_pods: dict[Replica, int] = {}
+        self._needed: dict[Replica, dict[int, int]] = {}
+        """For each replica, how many of its pods say that it needs so many."""
         self.tenures = Tenures()
         self.unbound: dict[ServiceKey, set[ObjectKey]] = {}
         self.watchers: list[Callable[[Replica], object]] = []
@@ -93,8 +96,10 @@ class ServiceIndex:
                 found.update(() if self.survives(service, keys[:1].__contains__) else keys)
         return self._indispensable.get(service, set())
 
-    def is_ready(self, replica: Replica, is_lost: Callable[[ObjectKey], bool] = lambda _: False) -> bool:
+    def is_ready(self, replica: Replica, is_lost: Callable[[ObjectKey], bool] | None = None) -> bool:
         """Whether as many of its pods as it needs are ready, and not terminating."""
+        if is_lost is None:
+            return self._ready_pods.get(replica, 0) >= max(self._needed.get(replica, ()), default=1)
         members = [self._members[key] for key in self.replicas(replica.service).get(replica, ()) if not is_lost(key)]
         return sum(one.is_ready for one in members) >= max((one.needed for one in members), default=1)
 
@@ -130,6 +135,10 @@ class ServiceIndex:
             move_member(self._replicas.setdefault(member.replica.service, {}), key, None, member.replica)
             move_member(self.unbound, key, None, None if member.state[1] else member.replica.service)
             add_count(self._cohorts.setdefault(member.replica.service, {}), member.replica.cohort, 1)
+        for one, step in ((before, -1), (member, 1)):
+            if one:
+                add_count(self._ready_pods, one.replica, step * one.is_ready)
+                count_member(self._needed, one.replica, one.needed, step)
         changed = dict.fromkeys(one.replica for one in (before, member) if one)
         for service in {one.service for one in changed}:
             self._ready.pop(service, None)

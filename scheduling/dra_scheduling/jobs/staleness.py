@@ -56,7 +56,8 @@ class Losses:
 
     def __init__(self, jobs: JobIndex, job: Job, reached: ReachedMinimums, is_held: IsHeld = _is_gated) -> None:
         self._jobs, self._job, self._reached, self._is_held = jobs, job, reached, is_held
-        self._bound = running_members(jobs, job)
+        is_short = any(_below_minimum(reached.applied_to(job.root, job.replicated), jobs.tally(job).bound_by_leaf))
+        self._bound = running_members(jobs, job) if is_short else []
         self.parts = stale_parts(jobs, job, self._bound, reached)
         self._members = [pod for pod in jobs.members(job) if not is_stand_in(pod)] if self.parts else []
 

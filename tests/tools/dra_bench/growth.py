@@ -45,6 +45,7 @@ SECONDS = 2.0
 """Of the scheduler's clock for one step: longer than the batch for a plan is open."""
 SETTINGS = SchedulerSettings(gpu=gpu_resource())
 QUARTER = {"memory": "20Gi"}
+SERVER = {"gpus": 1, "queue": "own", "group": "served", "replicaOf": "service"}
 WELL_USED = 0.8
 OfNode = Callable[[str], Iterable[Json]]
 
@@ -186,6 +187,14 @@ def borrowed_for_good(nodes: int) -> Stage:
     return Stage(objects_of(world), SETTINGS)
 
 
+def serving(nodes: int) -> Stage:
+    """Return a stage with one serving gang that grows with the nodes. Its queue has quota for three in four members."""
+    world = full(nodes, each=GPUS // 2)
+    pods = {name: SERVER | {"runs": pod["runs"]} for name, pod in world["pods"].items()}
+    groups, quotas = {"served": {"min": 2, "queue": "own"}}, {"own": len(pods) * 3 // 4}
+    return Stage(objects_of(world | {"pods": pods, "groups": groups, "quotas": quotas}), SETTINGS)
+
+
 def shared_gpus(nodes: int) -> Stage:
     """Return a stage whose GPUs are shared by their memory. A quarter is taken of every other one."""
     world = full(nodes, each=GPUS // 2)
@@ -311,6 +320,16 @@ def repair(stage: Stage) -> str:
     return f"{sum(one.node in spares for each in found for one in each.assignments)} placed on a spare"
 
 
+def replaced_server(stage: Stage) -> str:
+    """Place and bind one more member of the serving gang, and delete one that has quota."""
+    found = stage.submit({"pods": {f"server{stage.round}": SERVER}})
+    for one in (one for each in found for one in each.assignments):
+        stage.api.bind(one)
+    stage.api.delete(stage.find(Pod, f"n{1 + stage.round // 4:04}-{stage.round % 4}"))
+    stage.settle()
+    return _placed(found)
+
+
 def fraction(stage: Stage) -> str:
     """Place a pod with a quarter of a GPU."""
     return _placed(_asking(stage, _quarter()))
@@ -376,6 +395,7 @@ ROWS = (
     Row(borrowed_for_good, victims_of_nodes, "0 victims", "gang-without-victims"),
     Row(without_eviction, reservation, "2 nodes reserved", "reservation"),
     Row(half_full, repair, "1 placed on a spare", "repair"),
+    Row(serving, replaced_server, "1 placed", "serving-gang"),
     Row(shared_gpus, fraction, "1 placed", "fraction"),
     Row(half_full, forecast, "1 start expected", "forecast"),
     Row(with_node_pool, node_plan, "1 node planned", "node-plan"),

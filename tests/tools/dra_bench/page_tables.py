@@ -22,6 +22,7 @@ DECISIONS = {
     "gang-without-victims": "learn that no victims would free two whole nodes",
     "reservation": "reserve two whole nodes",
     "repair": "replace a gang's member whose GPUs have failed",
+    "serving-gang": "bind a member of a serving gang with four on each node, and delete another",
     "fraction": "place a pod with a quarter of a GPU",
     "forecast": "estimate a gang's start",
     "node-plan": "plan a new node for a pod",

@@ -284,7 +284,9 @@ class HeldReplacements(LoopPart):
         """Whether the pod is the last one of a replica that only its quota protects."""
         charges, jobs = self._cluster.charges, self._cluster.jobs
         is_safe = charges.protection.may_borrow(pod, job) and not charges.is_preemptible(pod, job)
-        return is_safe and not any(is_alive(one) and one.key != pod.key for one in jobs.placed(job))
+        if not is_safe or jobs.tally(job).bound > 1:
+            return False
+        return not any(is_alive(one) and one.key != pod.key for one in jobs.placed(job))
 
     def _keep_safe(self, key: JobKey) -> None:
         """Let the places keep the replica's quota, which is otherwise given only to replicas with a placed pod."""

@@ -256,7 +256,7 @@ class SchedulingQueue(OldSchedulingQueue):
         # The end of a nomination may void the promises of a whole gang.
         lacking = self.lacking_room() if masks and change & PASSING and not change & ClusterEvent.NOMINATIONS else ()
         for mask in masks:
-            spared = lacking if lacking and mask & change | PASSING == PASSING else ()
+            spared = lacking if (mask & change) | PASSING == PASSING else ()
             for uid in list(filterfalse(spared.__contains__, self._by_wake[mask])):
                 self._activate_or_delay(self._entries[uid], now)
 

@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
+from itertools import islice
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange
@@ -56,6 +57,11 @@ class MemberTally:
     def unbound(self) -> Counter[str]:
         """By leaf, the placed members that are not bound yet."""
         return Counter({leaf: sum(nodes.values()) for leaf, nodes in self.nodes.items()}) - Counter(self.bound_by_leaf)
+
+    @property
+    def any_bound(self) -> list[ObjectKey]:
+        """One of the bound members, if there are any."""
+        return list(islice((key for key, one in self._members.items() if one.is_bound), 1))
 
     def counts_for(self, job: Job) -> bool:
         """Whether the members are in the same leaves of that job."""

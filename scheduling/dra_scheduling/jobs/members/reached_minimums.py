@@ -66,13 +66,14 @@ def running_members(jobs: JobIndex, job: Job) -> list[Pod]:
 
 def reached_minimums(jobs: JobIndex, job: Job, known: ReachedMinimums | None) -> ReachedMinimums | None:
     """Return the `known` record, or else the stored one, brought up to date; None if no member runs."""
-    pods = list(running_members(jobs, job))
-    running = Counter(jobs.leaf_of(job, pod) for pod in pods)
-    if not running:
+    tally = jobs.tally(job)
+    if not tally.bound:
         return None
-    before = known or _stored(jobs, job)
-    done = jobs.completed(job)
-    counts = running + done
+    before, done = known or _stored(jobs, job), tally.succeeded
+    counts = Counter(tally.bound_by_leaf) + done
+    # While a known gang has its minimum, any member shows its owner, and a large one need not be read.
+    is_whole = before is not None and job.root.is_satisfied(counts)
+    pods = jobs.rollouts.pods(tally.any_bound) if is_whole else running_members(jobs, job)
     if before is None:
         # Pods that ran before their owner asked for a gang were not placed by its minimum.
         is_older = any("" < pod.status.start_time < job.created for pod in pods)
