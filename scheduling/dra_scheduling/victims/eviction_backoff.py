@@ -249,7 +249,7 @@ def next_lone_start(record: EvictionRecord | None, now: float) -> LoneStart:
 
 def is_forgotten(spec: EvictionRecordSpec, now: float) -> bool:
     """Whether the record has no effect any more."""
-    if spec.lone_start.leaders:
+    if spec.under_way or spec.readiness or spec.overrun or spec.idle or spec.lone_start.leaders:
         return False
     if spec.lone_start.failures and now < seconds_of(spec.lone_start.retry_at) + LONGEST_LONE_PAUSE:
         return False
@@ -257,8 +257,7 @@ def is_forgotten(spec: EvictionRecordSpec, now: float) -> bool:
         return False
     times = (*spec.evictions, *(one.time for one in spec.evicted_for))
     last = max(map(seconds_of, (spec.spared_until, *times)))
-    is_kept = spec.under_way or spec.readiness or spec.overrun or spec.idle
-    return not is_kept and (not times or last + WINDOW_SECONDS <= now)
+    return not times or last + WINDOW_SECONDS <= now
 
 
 def _marked(cluster: Cluster, marks: YieldMarks, pod: Pod) -> Collection[ObjectKey]:

@@ -152,6 +152,8 @@ def _placed_members(cluster: Cluster, job: Job) -> list[Pod]:
 
 def left_behind(cluster: Cluster, job: Job, victims: Sequence[Pod]) -> list[Pod]:
     """Return the members, bound or being bound, that would have to go with these victims."""
+    if victims and cluster.jobs.size(job) == 1 and cluster.jobs.group_of(victims[0]) is job:
+        return []
     jobs, gone = cluster.jobs, {pod.key for pod in victims}
     rest = [pod for pod in _placed_members(cluster, job) if pod.key not in gone and not is_foreign_launcher(jobs, pod)]
     if not rest or job.disruption is DisruptionMode.ALL:

@@ -60,6 +60,7 @@ class Reclaim(Rights):
         self._protections: dict[Hashable, str] = {}
         """By what a unit is charged, which most have in common."""
         self._charged: dict[Hashable, VictimCharge] = {}
+        self._consumed: dict[Unit, list[Occupant]] = {}
         # Most waiting jobs are above their own share, which is known without reading other queues.
         self._rights = ReclaimRights(self._table, self._reclaimer, frozenset())
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
@@ -368,9 +369,11 @@ class Reclaim(Rights):
         return self._cluster.charges.freed_by([one.pod for one in pods]).get(queue, NO_AMOUNTS) if pods else NO_AMOUNTS
 
     def _consumers(self, unit: Unit) -> list[Occupant]:
+        if (found := self._consumed.get(unit)) is not None:
+            return found
         cluster, claims = self._cluster, [claim for one in unit.occupants for claim in one.claims]
         uids = [user.uid for claim in claims for user in claim.status.reserved_for]
-        found = list(filter(None, map(self._occupants.by_uid.get, uids)))
+        found = self._consumed[unit] = list(filter(None, map(self._occupants.by_uid.get, uids)))
         if cluster.claims.of_groups:
             groups = {ObjectKey(one.key.namespace, one.reserving_group) for one in claims if one.reserving_group}
             members = sorted(key for one in groups for key in cluster.jobs.kubernetes.members_of(one))
