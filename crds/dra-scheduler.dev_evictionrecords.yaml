@@ -127,7 +127,7 @@ spec:
                       type: string
                       format: date-time
                     hasYielded:
-                      description: Whether it was evicted for that. Its new pods evict nobody, and get no new node.
+                      description: Whether it was evicted for that. Its new pods evict nobody.
                       type: boolean
                     since:
                       description: When it was first chosen for such an eviction.

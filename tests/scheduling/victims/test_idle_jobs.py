@@ -9,14 +9,13 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster.idle_jobs import IdleJobs
-from dra_scheduling.cycle.nodes.autoscaler_demand import not_asking
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.metadata.gpu_idle import IdleSpell, pod_idle_since, with_idle_spell
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.victims.eviction_backoff import record_key, was_idle
+from dra_scheduling.victims.eviction_backoff import was_idle
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
 from dra_scheduling.wire import read, write
 
@@ -276,24 +275,8 @@ def test_an_idle_victim_comes_before_a_new_node(hours, victims, planned):
     assert (planned_for(world), world.victims) == (planned, victims)
 
 
-@pytest.mark.parametrize("lifted_by", ["record", "queue"])
-def test_its_new_pod_gets_no_node_until_it_has_its_rights_back(lifted_by):
-    world = evicted_notebook(with_node_pool(notebook("lab", RUNS), other=4))
-    assert planned_for(world) == []
-    assert "no new node: it was evicted for its idle GPUs" in world.says["again"]
-
-    if lifted_by == "record":
-        world.drop(EvictionRecord, record_key(world.cluster, world.find(Pod, "again")).name)
-    else:
-        queue = world.find(Queue, "own")
-        world.put(replace(queue, spec=replace(queue.spec, max_idle_time="")))
-    assert planned_for(world) + planned_for(world) == ["again"]
-
-
-def test_its_new_pod_asks_no_other_autoscaler():
-    world = evicted_notebook()
-    world.put(*objects({"pods": {"other": WAITS}}))
-    assert [one.key.name for one in not_asking(world.cluster, world.cluster.pending())] == ["again"]
+def test_its_new_pod_gets_a_node_since_it_might_else_wait_for_good():
+    assert planned_for(evicted_notebook(with_node_pool(notebook("lab", RUNS), other=4))) == ["again"]
 
 
 def test_a_recording_that_begins_after_a_renewal_knows_the_idle_job():

@@ -31,7 +31,6 @@ from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, claim_keys
 from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED
 from dra_scheduling.state.assignments import Nominated, Refused, Waiting
-from dra_scheduling.victims.eviction_backoff import was_idle
 
 OF_QUEUES = OF_LIMITS | {reason for reason, row in REASONS.items() if row.nodes is BlockedNodes.FORBIDDEN}
 COUNTED_SECONDS = 900.0
@@ -45,16 +44,6 @@ def queue_reason(outcome: Refused) -> str:
     """Return the reason for which the pod's queue refuses it on any node, also on a new one; empty if it does not."""
     lasting = (one.reason for one in outcome.reasons if not (one.nodes or one.facts.lacks_remainder))
     return next(filter(OF_QUEUES.__contains__, lasting), "")
-
-
-def not_asking(cluster: Cluster, pods: Iterable[Pod]) -> list[Pod]:
-    """Return the pods that never ask: their group says so, or their job was evicted for its idleness."""
-    groups, has_idle = ((pod, cluster.jobs.group_of(pod)) for pod in pods), bool(cluster.yielded.idle)
-    return [
-        pod
-        for pod, group in groups
-        if (group is not None and not group.marks_unschedulable) or (has_idle and was_idle(cluster, pod))
-    ]
 
 
 class _Rank(IntEnum):
@@ -123,8 +112,7 @@ class AutoscalerDemand:
     def _add_shown(self) -> None:
         """Count the pods whose conditions ask, or wait for a turn, and which are not known as such."""
         unknown = [pod for pod in self._cluster.pending() if pod.key not in self._requests]
-        silent = {pod.key for pod in not_asking(self._cluster, unknown)}
-        unknown = [pod for pod in unknown if pod.key not in silent]
+        unknown = [pod for pod in unknown if self._cluster.jobs.job_of(pod).marks_unschedulable]
         for reason in (UNSCHEDULABLE, NOT_SCHEDULED):
             self._add_refused(pod for pod in unknown if any(one.reason == reason for one in pod.status.conditions))
 

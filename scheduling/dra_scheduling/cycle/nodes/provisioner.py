@@ -11,7 +11,7 @@ import msgspec
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import nodes_that_may_help
@@ -38,11 +38,9 @@ from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
 from dra_scheduling.jobs.gang_nodes import NodeHold
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
-from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning import Nomination, PlanOptions, ProvisioningResult, nominated_nodeclaim, plan_in_steps
 from dra_scheduling.provisioning.gangs.waiting import gang_of, has_node_for_victims, needing_victims
@@ -51,7 +49,6 @@ from dra_scheduling.provisioning.pending_changes import ExpectedDevices
 from dra_scheduling.provisioning.result import unplaced
 from dra_scheduling.provisioning.who_provisions import karpenter_pools
 from dra_scheduling.state.assignments import Nominated, Outcome, Refused
-from dra_scheduling.victims.eviction_backoff import was_idle
 from dra_scheduling.wire import KubernetesObject
 
 PLAN_LIMIT_SECONDS = 10.0
@@ -62,10 +59,6 @@ REPLAN_SECONDS = 5.0
 OVERDUE_SECONDS = 60.0
 # What a pod waits for by affinity or spread may never come, and only another plan can find that out.
 TIED_SECONDS = 10.0
-# With a new node for the victim, its eviction would have saved nothing.
-WAS_IDLE = Refusal(
-    reason="EvictedAsIdle", message="it was evicted for its idle GPUs", wake=ClusterEvent.VICTIMS | ClusterEvent.QUEUES
-)
 FindPlan = Callable[[Cluster, Sequence[Pod], PlanOptions], Generator[int, None, ProvisioningResult]]
 
 
@@ -164,19 +157,13 @@ class Provisioner:
             case Node():
                 names = self._cluster.inventory.claims_of_node(value)
             case _:
-                self._other_changed(value)
+                pass
         if not names:
             return ()
         over = tuple(name for name in names if self.tracker.is_over(name))
         for refused in (one for name in over for one in self.tracker.end(name, now)):
             self._refusals.keep(KeptRefusal(refused=refused, is_current=False, since=0.0))
         return tuple(name for name in names if self.tracker.has_news(name) or name in over)
-
-    def _other_changed(self, value: KubernetesObject) -> None:
-        """Outdate the refusals if a job that was evicted as idle may have the right to new nodes again."""
-        is_record = isinstance(value, EvictionRecord) and value.spec.idle
-        if is_record or (isinstance(value, Queue) and self._cluster.yielded.idle):
-            self._refusals.changed(ClusterEvent.SUPPLY)
 
     def backoff_ended(self, now: float) -> ClusterEvent:
         """Take note of the time; return whom it could help that instance types may be tried again."""
@@ -323,8 +310,6 @@ class Provisioner:
         """
         of_nodes = {one.pod.metadata.uid: one for one in refused}
         pods, is_beside = [one.pod for one in refused], self._is_beside_karpenter
-        idle = [pod for pod in pods if was_idle(self._cluster, pod)] if self._cluster.yielded.idle else []
-        pods = [pod for pod in pods if not was_idle(self._cluster, pod)] if idle else pods
         left = self._left.among(pods, now) if is_beside else frozenset()
         plans = yield from self._plans([pod for pod in pods if pod.metadata.uid not in left], expected, now, find)
         results = [with_stuck_gangs_refused(self._cluster, one, of_nodes) for one in plans]
@@ -346,7 +331,6 @@ class Provisioner:
                 conditions.append(self._condition(nomination, claim, outcome, expected, now))
         refusals = (one for result in results for one in result.refused)
         conditions += [self._keep(of_nodes[one.pod.metadata.uid], one, now) for one in refusals]
-        conditions += [self._keep(of_nodes[pod.metadata.uid], unplaced(pod, (WAS_IDLE,)), now) for pod in idle]
         if not self._settings.is_trial:
             made = {claim.name for result in results for claim in result.created}
             self._orders = {

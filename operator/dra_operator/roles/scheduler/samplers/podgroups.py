@@ -12,7 +12,6 @@ from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionS
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
-from dra_scheduling.cycle.nodes.autoscaler_demand import not_asking
 from dra_scheduling.cycle.status.group_status import GroupReport, child_reports, group_report
 from dra_scheduling.cycle.status.mixed_groups import PodNote, mixed_notes
 from dra_scheduling.gangs.foreign_members import is_foreign_member
@@ -75,9 +74,9 @@ class GroupSampler:
                 self._changed.add(job.key)
 
     def unmarked(self, decisions: Decisions) -> frozenset[str]:
-        """Return the UIDs of the refused pods that autoscalers are to ignore, whatever room their queue has."""
-        pods = not_asking(self.cluster, (one.pod for one in decisions.conditions))
-        return frozenset(pod.metadata.uid for pod in pods)
+        """Return the UIDs of the refused pods whose group has `markUnschedulable: false`."""
+        jobs = ((one.pod, self.cluster.jobs.group_of(one.pod)) for one in decisions.conditions)
+        return frozenset(pod.metadata.uid for pod, job in jobs if job is not None and not job.marks_unschedulable)
 
     def run(self, now: float) -> float:
         """Take a sample if one is due, and return when the next one is. No statement may be open."""
