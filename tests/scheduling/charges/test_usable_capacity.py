@@ -5,8 +5,10 @@ import pytest
 from dra_builders.gpu_worlds import GPU_NAME
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of, gpus, objects
+from dra_histories.manifests import manifest
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, gpu_named
+from dra_scheduling.wire import read
 
 # Queue a holds the four GPUs of n1. `n2` has four more, and `shares` are those of a and b.
 CASES = load_yaml("""
@@ -73,3 +75,14 @@ def test_mig_devices_and_the_other_gpu_classes_of_nvidia_are_charged_by_default(
 def test_only_the_end_of_a_resource_name_can_be_a_pattern(entry):
     with pytest.raises(ValueError, match="is not a DeviceClass"):
         gpu_named(entry)
+
+
+def test_estimates_follow_a_new_instance_type_although_no_node_has_changed():
+    cluster = cluster_of({"nodes": {"n": {"gpus": 1}}, "quotas": {"a": 0}})
+    group = {"driver": "gpu.nvidia.com", "name": "gpu-{index}", "allowMultipleAllocations": True}
+    spec = {"offerings": [{"zone": "z", "price": "1"}], "capacity": {"cpu": "8"}, "devices": {"groups": [group]}}
+    assert not cluster.charges.book().reader.estimator.shares.has_shareable
+
+    cluster.apply(read(manifest("dra-scheduler.dev/v1alpha1", "InstanceType", "t", spec=spec)))
+
+    assert cluster.charges.book().reader.estimator.shares.has_shareable

@@ -53,7 +53,7 @@ class _GangRoom:
                 self._kinds = grouped_by(pods, self._class_of)
         self._own_room: dict[str, int] = {}
         """By promised node, the bounds of all classes together."""
-        self._own_total, self._cursor = 0, -1
+        self._own_total, self._other_total, self._cursor = 0, 0, -1
         self._uncounted: set[str] = set()
         """The promised nodes that have changed, and count as empty. That needs no trial, and mostly is proof enough."""
 
@@ -77,7 +77,11 @@ class _GangRoom:
             return False
         if cluster.jobs.tally(self.job).counts.total() or any(map(cluster.holds.has_for, self._owners)):
             return False
-        return self._promised_nodes_lack(classes, self._needed - sum(map(self._elsewhere, classes)))
+        changed = cluster.changes.since(self._cursor)
+        nodes = self.promised.keys() if changed is Everything.EVERYTHING else self.promised.keys() & changed
+        if changed is Everything.EVERYTHING or any(node not in self.promised for node in changed):
+            self._other_total = sum(map(self._elsewhere, classes))
+        return self._promised_nodes_lack(nodes, classes, self._needed - self._other_total)
 
     def _elsewhere(self, pod_class: PodClass) -> int:
         cluster, local = self._cluster, pod_class.local or pod_class
@@ -91,10 +95,8 @@ class _GangRoom:
         room = room_of(cluster, local, frozenset())
         return min(sum(room.on(node).pods for node in ranking.fits.keys() - self.promised.keys()), most)
 
-    def _promised_nodes_lack(self, classes: Sequence[PodClass], needed: int) -> bool:
+    def _promised_nodes_lack(self, nodes: Collection[str], classes: Sequence[PodClass], needed: int) -> bool:
         cluster = self._cluster
-        changed = cluster.changes.since(self._cursor)
-        nodes = self.promised.keys() if changed is Everything.EVERYTHING else self.promised.keys() & changed
         self._count(nodes, classes, NodeRoom.when_empty)
         self._uncounted.update(nodes)
         if self._uncounted and self._own_total >= needed:

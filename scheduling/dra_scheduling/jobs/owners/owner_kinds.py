@@ -104,6 +104,8 @@ def lifetime_by_kind(meta: ObjectMeta, top: OwnerReference | None) -> Lifetime |
     for owner in filter(None, (top, meta.controller)):
         if found := _LIFETIMES.get(group_and_kind(owner)):
             return found
+    if not meta.labels:
+        return None
     if not meta.labels.items().isdisjoint(_SERVICE_MARKS):
         return Lifetime.SERVICE
     return Lifetime.JOB if application_of(meta) else None
