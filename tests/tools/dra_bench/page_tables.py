@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from dra_bench import fleet_costs, idle_weeks, node_faults, reclaim_weeks
+from dra_bench import fleet_costs, idle_weeks, node_faults, reclaim_weeks, role_costs
 from dra_bench.quality import WEEKS
 from dra_bench.report import Table
 from dra_bench.weeks import SIZES, WITH_QUEUES
@@ -45,6 +45,7 @@ SEARCHES = {
 PODS = {
     "extended": "with an extended resource",
     "template": "with a claim template",
+    "gangs-template": "in gangs, with a claim template",
     "plain": "without devices",
     "partitions": "with mixed partitions",
     "fractions": "with mixed fractions",
@@ -124,6 +125,7 @@ TABLES: Mapping[str, Sequence[Column]] = {
     "binds": BINDS,
     "gang-binds": BINDS,
     "binds-plain": BINDS,
+    "role-costs": (Column("pods", _pods), *_rounded(*role_costs.COLUMNS[1:])),
     "full-size": (
         Column("nodes"),
         Column("pods"),
