@@ -437,6 +437,33 @@ def test_a_running_pod_is_charged_to_its_queue_in_whichever_shard_that_is(moved,
     site_of().run(story)
 
 
+@pytest.mark.parametrize("moved", ["group", "queue"])
+def test_a_gang_whose_replacement_runs_in_another_shard_than_its_queue_is_not_evicted(moved) -> None:
+    paths = {"group": f"{GROUPS}/gang", "queue": "/apis/scheduling.run.ai/v2/queues/team"}
+
+    async def story(site):
+        add_queue(site, "team", "a", 2)
+        add_group(site, "gang", "a", 2, queue="team")
+        await sleep(1)
+        for name in ("stays", "lost"):
+            site.add_pod(name, "a", meta=member("gang"), **LOW)
+        await sleep(10)
+        site.move(paths[moved], "b")
+        await sleep(10)
+        site.remove_pod("lost")
+        # Its shard has no Queue, so it starts and keeps none.
+        site.add_pod("new", "a", meta=member("gang"), **LOW)
+        await sleep(20)
+        expected = {"stays": "a", "new": "b" if moved == "group" else "a"}
+        assert site.places() == expected
+        writes = writes_of(site)
+        await sleep(300)
+        assert site.places() == expected
+        assert len([path for _, path in writes if path.startswith(GROUPS)]) < 3
+
+    site_of().run(story)
+
+
 def test_pods_without_a_queue_stay_in_their_shard_beside_the_default_queue_of_another() -> None:
     async def story(site):
         add_queue(site, "default-queue", "default", 0)

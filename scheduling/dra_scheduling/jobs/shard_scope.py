@@ -13,7 +13,8 @@ nodes, and its own QueueUsage and DeviceUsage. Only the default shard writes the
 fractions, for which it keeps all shareable devices and the pods that ask for fractions.
 
 A bound pod belongs to the shard of the Queue that it keeps. No other could charge it: there its queue would count as
-deleted, and any other queue could evict it. Only the default queue is in every shard.
+deleted, and any other queue could evict it. Only the default queue is in every shard. If its label
+names another shard, the replacements of its gang start there unseen, so that gang is never evicted as stale.
 
 Any other pod stays with the shard of its label, not of its node. Otherwise a moved node would tear a gang apart, and
 both halves would be evicted as stale. An owner's label wins over the pod's, as in KAI, whose pod grouper copies the top
@@ -45,6 +46,7 @@ from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import (
     INHERITED,
+    LABELLED_ELSEWHERE,
     NODE_ELSEWHERE,
     OF_SHARD,
     OWN_USAGE,
@@ -119,6 +121,15 @@ class ShardScope(OldShardScope):
         """Return the shard that schedules the pod."""
         return self.shard_by(pod.metadata.labels, speakers_of(pod))
 
+    def owner_of(self, pod: Pod) -> str:
+        """Return the shard that the pod belongs to. Once it is bound, that is the shard of its Queue."""
+        return self._shard_of_queue(pod) or self.shard_of(pod)
+
+    def _shard_of_queue(self, pod: Pod) -> str:
+        if not pod.spec.node_name or (queue := kept_queue(pod)) == DEFAULT_QUEUE:
+            return ""
+        return self._own_queues.get(queue) or self._other_queues.get(queue, "")
+
     def seen(self, value: KubernetesObject) -> KubernetesObject | None:
         """Return the object as the shard's scheduler is to see it, None if not at all."""
         match value:
@@ -139,13 +150,11 @@ class ShardScope(OldShardScope):
         name = scheduler_of(pod)
         if name not in self._names:
             return pod
-        owner = self.shard_of(pod)
-        if pod.spec.node_name and (queue := kept_queue(pod)) != DEFAULT_QUEUE:
-            owner = self._own_queues.get(queue) or self._other_queues.get(queue, owner)
-        is_elsewhere = owner == self.shard.name and pod.spec.node_name in self.nodes_elsewhere
-        if is_elsewhere != (NODE_ELSEWHERE in pod.metadata.annotations):
-            pod = _marked(pod, NODE_ELSEWHERE) if is_elsewhere else _unmarked(pod, NODE_ELSEWHERE)
-        shown = name if owner == self.shard.name else f"{name}{OF_SHARD}{owner}"
+        labelled = self.shard_of(pod)
+        is_own = (owner := self._shard_of_queue(pod) or labelled) == self.shard.name
+        pod = _marked_if(pod, NODE_ELSEWHERE, applies=is_own and pod.spec.node_name in self.nodes_elsewhere)
+        pod = _marked_if(pod, LABELLED_ELSEWHERE, applies=is_own and labelled != owner)
+        shown = name if is_own else f"{name}{OF_SHARD}{owner}"
         return pod if shown == pod.spec.scheduler_name else replace(pod, spec=replace(pod.spec, scheduler_name=shown))
 
 
@@ -189,7 +198,11 @@ def _marked(value: Marked, annotation: str) -> Marked:
     return replace(value, metadata=replace(value.metadata, annotations={**value.metadata.annotations, annotation: ""}))
 
 
-def _unmarked(pod: Pod, annotation: str) -> Pod:
+def _marked_if(pod: Pod, annotation: str, *, applies: bool) -> Pod:
+    if applies == (annotation in pod.metadata.annotations):
+        return pod
+    if applies:
+        return _marked(pod, annotation)
     others = {key: text for key, text in pod.metadata.annotations.items() if key != annotation}
     return replace(pod, metadata=replace(pod.metadata, annotations=others))
 

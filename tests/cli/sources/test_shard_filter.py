@@ -10,6 +10,7 @@ from dra_cli.commands.doctor.shard_checks import grouper_findings, shard_finding
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.crds.queues import Queue, QueueSpec
+from dra_scheduling.model.metadata.kept_queue import with_kept_queue
 from dra_scheduling.model.shards import NO_LEADER, NODE_ELSEWHERE, SHARD_LABEL, Shard
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import write
@@ -38,6 +39,7 @@ def queue(name, parent=""):
 
 
 WHOLE = [node("n"), of("a", node("na")), of("b", node("nb")), of("a", pod("p")), on("nb", of("b", pod("q")))]
+RELABELLED = [of("a", queue("team")), on("na", with_kept_queue(of("b", pod("x")), "team"))]
 FINDINGS = {
     "nothing": ([], SHARDS, [], []),
     "pod of nobody": ([of("c", pod("x"))], SHARDS, [], ["error: 1 pending pod in no shard: default/x (c)"]),
@@ -61,6 +63,7 @@ FINDINGS = {
         [],
         ["warning: 1 pod on a node that has changed its shard: default/x of shard a on nb of shard b"],
     ),
+    "running pod with a new label": (RELABELLED, SHARDS, [], ["warning: 1 pod in a Queue of another shard"]),
     "torn job": (
         [of("a", pod("x"), JOB), of("b", pod("y"), JOB)],
         SHARDS,
@@ -120,6 +123,12 @@ def test_explain_asks_only_the_nodes_of_the_pods_shard(dra) -> None:
     assert "Shard c has 0 of 3 nodes" in (asked := dra("explain", "pod/x", "-o", "wide").out)
     assert "in the shards a, b, default" in " ".join(asked.split())
     assert '"nb"' in dra("explain", "pod/p", "-o", "json", "--shard-label", "none").out
+
+
+def test_explain_shows_a_running_pod_in_the_shard_of_its_queue(tmp_path, capsys) -> None:
+    (path := tmp_path / "all.json").write_text(json.dumps({"kind": "List", "items": [*map(write, WHOLE + RELABELLED)]}))
+    main(["explain", "pod/x", "-f", str(path), "-o", "wide"])
+    assert "Shard a has 1 of 3 nodes" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("order", [1, -1])

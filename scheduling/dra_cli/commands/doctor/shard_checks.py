@@ -132,7 +132,7 @@ def _coverage(division: _Division, scopes: Sequence[ShardScope]) -> Iterator[Dia
 
 
 def _moved_nodes(division: _Division) -> Iterator[Diagnosis]:
-    nodes, shard_of = division.shards(Node), division.scope.shard_of
+    nodes, shard_of = division.shards(Node), division.scope.owner_of
     binding = {one.pod_key: one.spec.selected_node for one in division.of(BindRequest) if not one.has_ended}
     strays = (
         f"{pod.key} of shard {shard_of(pod)} on {node} of shard {nodes[node]}"

@@ -179,7 +179,7 @@ def _explained(snapshot: Snapshot, pod: Pod, workload: _Workload | None = None) 
     if not snapshot.unchosen_shards:
         return _with_verdicts(snapshot, pod, workload)
     label = snapshot.shard_label
-    name = ShardScope(Shard(DEFAULT_SHARD, label), snapshot.scheduler_names, snapshot.objects).shard_of(pod)
+    name = ShardScope(Shard(DEFAULT_SHARD, label), snapshot.scheduler_names, snapshot.objects).owner_of(pod)
     view = snapshot.of_shard(name)
     item, blocks = _with_verdicts(view, view.by_key(Pod)[pod.key], workload)
     nodes = f"{len(view.by_key(Node))} of {counted(len(snapshot.by_key(Node)), 'node')}"
