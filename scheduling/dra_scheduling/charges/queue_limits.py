@@ -208,6 +208,9 @@ class QueueLimits:
         tree = self._sources.tree
         if not (tree and (tree.models.with_quota or self.has_ceiling(pod))):
             return None
+        if not tree.models and self._charges.is_exact(pod):
+            # It exceeds a ceiling on all devices, or on none.
+            return None
         found = self.verdict(pod)
         if tree.models and not isinstance(found, Refusal):
             found = self._with_choice(pod, found)
