@@ -237,6 +237,8 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         self._ranks: dict[Hashable, JobRank] = {}
         self._arrivals: dict[_Key, tuple[str, str]] = {}
         self._revisions: object = None
+        self._access: dict[tuple[str, float], tuple[Pod, ReservedAccess]] | None = None
+        """By UID and time, the answers within `keeping_answers`."""
         self._overruns: tuple[float | None, list[Hold]] = None, []
         """The holds that await an overrun, and when they were found."""
         book.watchers.append(self._changed)
@@ -265,8 +267,34 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         finally:
             self._is_waived = before
 
+    @contextmanager
+    def keeping_answers(self) -> Iterator[None]:
+        """Judge each pod's access once in the block, until a reservation or a charge changes. No object may change."""
+        before, self._access = self._access, {}
+        try:
+            yield
+        finally:
+            self._access = before
+            self._forget_access()
+
+    def _forget_access(self) -> None:
+        if self._access:
+            self._access.clear()
+
     def access_of(self, pod: Pod) -> ReservedAccess:
         """Return the reservations that the pod does not simply pass."""
+        if self._is_waived:
+            return ReservedAccess([], [])
+        # Without Queues, nothing tells that a pod was placed.
+        if self._access is None or self._book.is_in_trial or not self.sources.tree:
+            return self._judged(pod)
+        self.refresh()
+        known = self._access.get(key := (pod.metadata.uid, self.now))
+        if known is None or known[0] is not pod:
+            known = self._access[key] = pod, self._judged(pod)
+        return known[1]
+
+    def _judged(self, pod: Pod) -> ReservedAccess:
         closed, lent = set[int](), set[int]()
         blocking = self.sources.jobs.blocking_jobs_if_needed(pod)
         for key in self.closed_among(pod, self.terms, lends_to_victims=False):
@@ -299,7 +327,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
 
     def _outranked_by(self, pod: Pod, judged: set[int]) -> Iterator[int]:
         """Yield the numbers of the other reservations that the pod passes by its rank alone."""
-        if self._is_waived or len(judged) == len(self.terms):
+        if len(judged) == len(self.terms):
             return
         job, end = self.sources.jobs.job_of(pod), end_of(self.sources.jobs, pod, self.now)
         for key, terms in self.terms.items():
@@ -612,6 +640,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
     def rank_anew(self) -> None:
         """Forget the ranks. A trial calls this if its changes so far are to count for them."""
         self._ranks, self._arrivals, self._revisions = {}, {}, self._shares.revisions
+        self._forget_access()
 
     def demand_of(self, job: Job, pod: Pod) -> Amounts:
         """Return what the pod's attempt adds to the charges of its queue, on the models that it prefers."""
@@ -628,6 +657,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
     def _changed(self, before: Hold | None, now: Hold | None) -> None:
         for hold in (one for one in (before, now) if one and (one.reservation or one.quota)):
             job, self._overruns = hold.beneficiary, (None, [])
+            self._forget_access()
             if hold.overruns:
                 # While they pass from one hold of the job to another, both list them.
                 listed = (one.overruns for one in self._book.held_for(job) if one is not before)

@@ -177,6 +177,10 @@ class JobAttempts:
         if self._promises.end_without_victims(now):
             self.refused.clear()
             self._pods.queue.wake(self.cluster.holds.take_freed(), now)
+        with self.cluster.reservations.keeping_answers():
+            return self._allocate_woken(now, limit, steps)
+
+    def _allocate_woken(self, now: float, limit: int, steps: int) -> Decisions:
         self._equal.wake(now)
         outcomes: dict[str, Outcome] = {}
         admitted = self._pods.queue.admit_limited(now)
