@@ -40,6 +40,7 @@ from dra_scheduling.model.crds.holds import (
     Backfills,
     ReservationTerms,
     ReservedCeiling,
+    ReservedRoom,
     whole_amounts,
 )
 from dra_scheduling.model.ids import ObjectKey
@@ -179,8 +180,16 @@ class Reservations(LoopPart):
             is_progress = pod.metadata.uid in room.awaited and not self._reserved.is_borrower(pod, room.terms)
             progress = change.now if is_progress else job.progress
             # Other devices may be free first now.
-            job = replace(job, counted={}) if room.devices else job
+            job = replace(job, counted={}) if self._has_other_devices(hold.node, room) else job
             self._jobs[job.job] = self._releasing(replace(job, progress=progress), pod, change.now)
+
+    def _has_other_devices(self, node: str, room: ReservedRoom) -> bool:
+        """Whether a new trial could reserve other devices of the node. It cannot if the job takes all as a whole."""
+        if not room.devices:
+            return False
+        if (state := self._cluster.nodes.get(node)) is None or any(room.devices.values()):
+            return True
+        return len(room.devices) != sum(one.everything.bit_count() for one in self._cluster.pools.on_node(state.place))
 
     def _releasing(self, job: ReservationRecord, pod: Pod, now: float) -> ReservationRecord:
         claims = (*claim_keys(pod).values(), *(one.key for one in self._cluster.claims.special_claims_of(pod)))
@@ -343,7 +352,8 @@ class Reservations(LoopPart):
                 # Jobs within their quota pass from now on.
                 self._book.wake(ClusterEvent.CHARGES)
         if hold and (room := hold.reservation) and (record := self._jobs.get(JobKey(*hold.beneficiary))):
-            if not room.devices.keys().isdisjoint(devices_of(allocations_of(placed))):
+            takes_devices = not room.devices.keys().isdisjoint(devices_of(allocations_of(placed)))
+            if takes_devices and self._has_other_devices(placed.node, room):
                 self._jobs[record.job] = replace(record, counted={})
             if is_in_the_way(placed, room, self._cluster.nodes[placed.node]):
                 self._count_pass(record.job, pod, room.terms, now)

@@ -1,7 +1,9 @@
 """Jobs that have waited long reserve room, lend it to jobs that end in time, and leave nothing behind."""
 
+from contextlib import ExitStack
 from pathlib import Path
 from random import Random
+from unittest.mock import patch
 
 import pytest
 from msgspec import json
@@ -26,6 +28,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import RESERVATION, HoldSetSpec
 from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.victims.eviction_backoff import has_yielded
+from dra_scheduling.victims.room_times import RoomTimes
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read, write
 
@@ -170,6 +173,52 @@ def test_a_job_that_has_only_outlived_its_estimate_may_still_evict():
         world.take(step)
     assert world.victims == ["late"]
     assert not has_yielded(world.cluster, world.find(Pod, "late"))
+
+
+@pytest.mark.parametrize(("gpus", "is_tried"), [(4, False), (3, True)])
+@pytest.mark.parametrize("step", [{"end": ["x"]}, {"add": {"pods": {"short": {"gpus": 2, "limit": 5}}}}])
+def test_a_change_on_a_reserved_node_brings_a_trial_only_if_it_has_other_devices(step, gpus, is_tried):
+    running = {"gpus": 2, "started": 0, "limit": 60}
+    pods = {"x": {**running, "runs": "a"}, "y": {**running, "runs": "b"}, "m": {"gpus": gpus, "group": "g", "count": 2}}
+    world = Waiting({"nodes": {"a": {"gpus": 4}, "b": {"gpus": 4}}, "pods": pods, "groups": {"g": {"min": 2}}})
+    world.wait(900)
+
+    with patch.object(RoomTimes, "soonest", autospec=True, side_effect=RoomTimes.soonest) as trial:
+        world.take(step)
+
+    assert (trial.called, world.reserved) == (is_tried, {"a": "g", "b": "g"})
+
+
+@pytest.mark.parametrize("change", ["none", "reservation", "charge", "trial", "time"])
+def test_the_access_of_a_pod_is_kept_until_something_changes(change):
+    world = Waiting(CASES["a job within its quota takes the room that a larger one of its queue has reserved"])
+    world.wait(900)
+    world.take({"add": {"pods": {"late": {"gpus": 3, "queue": "q"}}}})
+    cluster, pod = world.cluster, world.find(Pod, "late")
+    reserved = cluster.reservations
+
+    with reserved.keeping_answers(), ExitStack() as stack:
+        first = reserved.access_of(pod)
+        if change == "reservation":
+            cluster.holds.end(*cluster.holds.of_kind(RESERVATION))
+        elif change == "charge":
+            cluster.remove(Pod, world.find(Pod, "x").key)
+        elif change != "none":
+            stack.enter_context(cluster.statement() if change == "trial" else cluster.clock.showing(world.now + 1))
+        second = reserved.access_of(pod)
+
+    assert any(first)
+    assert (second is first, reserved.access_of(pod) is second) == (change == "none", False)
+
+
+def test_the_class_of_a_pod_whose_charge_is_known_is_found_without_reading_its_limits():
+    world = Waiting(CASES["it takes the room that is reserved in the queue's limit"])
+    limits = world.cluster.limits
+
+    with patch.object(limits, "verdict") as verdict:
+        assert limits.headroom(world.find(Pod, "big")) is None
+
+    assert not verdict.called
 
 
 def test_the_time_that_a_pod_has_waited_outlasts_a_restart():
