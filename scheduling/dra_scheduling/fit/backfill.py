@@ -507,9 +507,11 @@ class ReservedNodes(ClockReader, OldReservedNodes):
     def _holder(self, holder: _Key) -> Holder:
         terms = self.terms[holder]
         rank = self._holder_rank(terms)
+        # Terms that were stored without Queues have no demand, which does not show that the job needs no devices.
+        is_firm = rank.gives_way and (terms.is_in_quota or not terms.demand)
         return Holder(
             queue=terms.queue,
-            rank=rank._replace(gives_way=False) if rank.gives_way and terms.is_in_quota else rank,
+            rank=rank._replace(gives_way=False) if is_firm else rank,
             demand=whole_amounts(terms.demand),
             since=seconds_of(self._arrival(holder)),
             only_waits=self._only_waits(holder),
