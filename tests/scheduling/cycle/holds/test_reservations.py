@@ -1,6 +1,7 @@
 """Jobs that have waited long reserve room, lend it to jobs that end in time, and leave nothing behind."""
 
 from contextlib import ExitStack
+from math import inf
 from pathlib import Path
 from random import Random
 from unittest.mock import patch
@@ -414,7 +415,7 @@ def test_no_large_job_starves_and_no_reservation_leaks(seed):
     nodes = {f"n{number}": {"gpus": 4} for number in range(3)}
     world = Waiting({"nodes": nodes}, RESTARTS[seed % 3])
     kinds = [{"limit": 4 * minutes}, {}, {"takes": minutes}]
-    ends, large, waits = {}, {}, []
+    ends, large, waits, estimated_ends, backfilled = {}, {}, [], {}, set()
     for tick in range(40):
         for name in [name for name, end in ends.items() if end <= tick]:
             del ends[name]
@@ -430,7 +431,13 @@ def test_no_large_job_starves_and_no_reservation_leaks(seed):
         waits += [tick - large[name] for name in world.started if name in large]
         cluster = world.scheduler.cluster
         assert set(world.reserved.values()) <= {cluster.jobs.job_of(pod).key.name for pod in cluster.pending()}
-        assert world.victims == []
+        # Only a pod that has backfilled by its estimate, and has outlived it, gives way.
+        for name in world.victims:
+            assert estimated_ends.get(name, inf) <= tick
+            assert name in backfilled
+        started = (world.find(Pod, name).metadata for name in world.started)
+        estimated_ends |= {one.name: tick + 1 for one in started if RUN_TIME_ANNOTATION in one.annotations}
+        backfilled |= {name for name, node in world.started.items() if node in world.reserved}
         world.replace_scheduler()
     assert len(waits) == 2
     assert max(waits) <= 6
