@@ -88,5 +88,30 @@ def test_counts_of_another_python_are_refused(guard):
     assert (status, "those of Python 3.0" in said) == (1, True)
 
 
+@pytest.mark.parametrize("count", [-5, "many"])
+def test_damaged_counts_are_named(guard, count):
+    status, said = guard({ROW: count})
+
+    assert (status, "work-counts.json cannot be read" in said) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("words", "refusal"),
+    [
+        ("--only work --rows lone-pod,partitions", "work has no row partitions"),
+        ("--only work --minutes 3", "at its own sizes"),
+        ("--only work --rows lone-pod --store", "leave out --rows"),
+        ("--store", "add ONLY=work"),
+    ],
+)
+def test_options_that_do_not_go_together_are_refused(monkeypatch, capsys, words, refusal):
+    monkeypatch.setattr(sys, "argv", ["bench", *words.split()])
+
+    with pytest.raises(SystemExit):
+        main()
+
+    assert refusal in capsys.readouterr().err
+
+
 def test_each_row_has_a_stored_count():
     assert list(msgspec.json.decode(STORED.read_bytes(), type=StoredCounts).rows) == list(work.ROWS)

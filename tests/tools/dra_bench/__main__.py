@@ -156,7 +156,9 @@ def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="make bench", description=__doc__)
     known = ", ".join((*SECTIONS, *GROUPS))
     parser.add_argument("--only", type=names, default=(), help=f"comma list of {known}")
-    parser.add_argument("--rows", type=row_patterns, help="of pod-rules, gangs or victims: plain,reclaim-*")
+    parser.add_argument(
+        "--rows", type=row_patterns, help="of the sections that have rows, such as work: plain,reclaim-*"
+    )
     parser.add_argument(
         "--nodes",
         dest="size",
@@ -181,13 +183,20 @@ def _arguments() -> argparse.Namespace:
         parser.error("the page has whole tables: leave out --against, --rows, --nodes and --no-page")
     if arguments.tables and PAGE not in arguments.only:
         parser.error("--tables names tables of the page: add ONLY=page")
-    if WORK in arguments.only and (
-        len(arguments.only) > 1 or arguments.size or not work_guard.chosen(arguments.rows or ())
-    ):
-        parser.error(f"work runs alone, at its own sizes, and has the rows {', '.join(work.ROWS)}")
-    if arguments.store and (WORK not in arguments.only or arguments.rows or arguments.against):
-        parser.error("--store writes all counts of this tree: add ONLY=work, and leave out --rows and --against")
+    if refusal := _refusal_of_work(arguments):
+        parser.error(refusal)
     return arguments
+
+
+def _refusal_of_work(arguments: argparse.Namespace) -> str:
+    if WORK not in arguments.only:
+        return "--store writes the counts of work: add ONLY=work" if arguments.store else ""
+    if len(arguments.only) > 1 or arguments.size or arguments.minutes:
+        return "work runs alone and at its own sizes: leave out other sections, --nodes and --minutes"
+    if arguments.store and (arguments.rows or arguments.against):
+        return "--store writes all counts of this tree: leave out --rows and --against"
+    unknown = [one for one in arguments.rows or () if not work_guard.chosen([one])]
+    return f"work has no row {unknown[0]}, only {', '.join(work.ROWS)}" if unknown else ""
 
 
 def names(text: str) -> tuple[str, ...]:
@@ -234,8 +243,9 @@ def _count(arguments: argparse.Namespace, results: dict[str, object]) -> int:
         _show("instructions", work_guard.table(found, commit or "stored"))
     if wrong:
         _say(f"failed: rows that {advice} by more than {work_guard.ALLOWED:.0%}: {', '.join(one.row for one in wrong)}")
-    if wrong and not commit:
-        _say('if that is on purpose, run: make bench ONLY=work BENCH="--store"')
+        _say(
+            'take the new work out of the functions named, or if it is on purpose: make bench ONLY=work BENCH="--store"'
+        )
     return FAILED if wrong else 0
 
 

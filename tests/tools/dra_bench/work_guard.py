@@ -6,6 +6,7 @@ import sys
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import Annotated
 
 import msgspec
 
@@ -27,7 +28,7 @@ class StoredCounts(msgspec.Struct, frozen=True):
     """The instructions of each row. Another version of Python compiles to other ones."""
 
     python: str
-    rows: dict[str, int]
+    rows: dict[str, Annotated[int, msgspec.Meta(gt=0)]]
 
 
 class Work(msgspec.Struct, frozen=True):
@@ -88,7 +89,12 @@ def against_commit(commit: str, now: Counts, say: Say) -> list[Work]:
 
 def against_stored(patterns: Sequence[str], say: Say) -> list[Work]:
     """Return the rows beside the stored counts. Those that grew are compared with the commit that stored them."""
-    stored = msgspec.json.decode(STORED.read_bytes(), type=StoredCounts)
+    try:
+        stored = msgspec.json.decode(STORED.read_bytes(), type=StoredCounts)
+    except (OSError, msgspec.DecodeError) as error:
+        raise RuntimeError(
+            f"{STORED.name} cannot be read: {error}; restore it, or write it anew with --store"
+        ) from error
     if stored.python != PYTHON:
         raise RuntimeError(f"the stored counts are those of Python {stored.python}, and this is {PYTHON}")
     now = count(chosen(patterns), say)
