@@ -8,7 +8,17 @@ import pytest
 
 from dra_apiserver.server import MemoryServer
 from dra_histories.checker.books import Books
-from dra_histories.checker.events import Bound, Created, Deleted, Needs, NodeSet, Nominated, QueueSet, Submitted
+from dra_histories.checker.events import (
+    Bound,
+    Created,
+    Deleted,
+    Evicted,
+    Needs,
+    NodeSet,
+    Nominated,
+    QueueSet,
+    Submitted,
+)
 from dra_histories.controllers.jobs import BatchJob
 from dra_histories.controllers.pods import LonePod
 from dra_histories.manifests import DRIVER, RESOURCES, claim_spec, manifest
@@ -284,6 +294,45 @@ def test_a_member_is_surplus_only_beyond_a_minimum_whose_edit_a_fault_can_have_h
     rights.see(160, None, {"metadata": {"uid": "r", "generation": 1}, "spec": {"podName": "high", "promise": promise}})
 
     assert rights.judge(books.pods["g-1"], "1")[1] == why
+
+
+def deleted_beside_an_eviction(minimum: dict, named: list[str], named_earlier: list[str]) -> list[str]:
+    """A worker is evicted for a job, and a second later somebody else deletes its head. Return the wrongs."""
+    site = Site()
+    site.checker.judge_waits(0, (), None)
+    events = [Deleted("p"), Deleted("q"), QueueSet("a", 2), QueueSet("b", 0), Submitted("g", "b"), Needs("g", minimum)]
+    events += [Created("head", "g", "g", 0, "head"), Created("worker", "g", "g", 2, "worker")]
+    events += [Bound("head", "node"), Bound("worker", "node", ("gpu-0", "gpu-1"))]
+    events += [Submitted("job", "a"), Created("job", "job", "job", 2)]
+    for one in events:
+        site.world.note(one)
+    request = manifest("scheduling.run.ai/v1alpha2", "BindRequest", "job", {"namespace": "default"})
+    for victims in (named_earlier, named):
+        site.loop.advance(5)
+        site.stored.delete(request)
+        promise = {
+            "reason": "Reclaim",
+            "victims": [{"namespace": "default", "name": one, "uid": one} for one in victims],
+        }
+        site.stored.create(request | {"spec": {"podName": "job", "selectedNode": "node", "promise": promise}})
+    for one in (Nominated("job", "node"), Evicted("worker", "Reclaim", "job"), Deleted("head")):
+        site.world.note(one)
+        site.loop.advance(1)
+    return [text for invariant, text in site.checker.waiting.faults(site.world.now + 5) if invariant == "promise"]
+
+
+@pytest.mark.parametrize(
+    ("minimum", "named", "named_earlier", "wrongs"),
+    [
+        ({"head": 1}, ["worker"], [], []),
+        ({"head": 1}, ["worker"], ["worker", "head"], []),
+        ({"head": 1}, ["worker", "head"], [], ["needless: job would also have room if head stayed"]),
+        ({"head": 1, "worker": 1}, ["worker", "head"], [], []),
+        ({"head": 1, "worker": 1}, ["worker"], [], ["part: the evictions leave a part of g running"]),
+    ],
+)
+def test_a_pod_that_others_delete_is_a_victim_only_if_a_promise_names_it(minimum, named, named_earlier, wrongs) -> None:
+    assert deleted_beside_an_eviction(minimum, named, named_earlier) == wrongs
 
 
 @pytest.mark.parametrize(("spared", "is_excused"), [("pg-gang-1", True), ("victim", True), ("other", False)])

@@ -58,6 +58,14 @@ class EvictionRights:
         why = why or f"{pod.made.pod} is evicted, though no promise names it and neither its gang nor its GPUs failed"
         return ev.Evicted(pod.made.pod, "NoRight"), why
 
+    def promised(self, pod: Member, time: float) -> ev.Evicted | None:
+        """Return the pod's eviction, if a promise that is open at this time names it and no earlier pod of its name."""
+        name = pod.made.pod
+        for key, promise in reversed(self._promises.items()):
+            if name in promise.reasons and pod.created_at <= promise.time <= time <= self._ended.get(key, inf):
+                return ev.Evicted(name, promise.reasons[name], promise.preemptor)
+        return None
+
     def _fault_of(self, pod: Member, promise: Promise) -> str:
         parts = [one for one in self._promises.values() if one.decision == promise.decision]
         victims = {name: one for one in (*parts, promise) for name in one.victims.values()}

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import has
 from dra_histories.checker.promise.reader import Promise, as_invariant
+from dra_soak.checker.eviction_rights import EvictionRights
 
 DECISION_SECONDS = 3.0
 """The evictions of one decision take at most so long. The history is read that much later, to have them all."""
@@ -13,8 +13,8 @@ DECISION_SECONDS = 3.0
 class Guarantee:
     """`end_of` says until when the faults last that have begun by a time."""
 
-    def __init__(self, history: ev.History, end_of) -> None:
-        self._history, self._end_of, self._read = history, end_of, 0
+    def __init__(self, history: ev.History, rights: EvictionRights, end_of) -> None:
+        self._history, self._rights, self._end_of, self._read = history, rights, end_of, 0
         self._taken: set[int] = set()
         """The positions of the evictions that were read early, with the first of their decision."""
         self.promise = Promise()
@@ -39,21 +39,17 @@ class Guarantee:
             time, event = self._history[position]
             if time > first + DECISION_SECONDS:
                 break
+            if isinstance(event, ev.Deleted) and found:
+                event = self._forestalled(event.pod, time)
             if isinstance(event, ev.Evicted) and position not in self._taken and self._is_decided(event, position):
                 self._taken.add(position)
                 found.append(event)
-            elif isinstance(event, ev.Deleted) and (leader := self._evicted_leader(event.pod, found)):
-                found.append(leader._replace(pod=event.pod))
         return found
 
-    def _evicted_leader(self, name: str, evicted: list[ev.Evicted]) -> ev.Evicted | None:
-        """Return the eviction that a running pod cannot outlive. Its controller may be quicker than its own."""
-        pods = self.promise.books.pods
-        if (pod := pods.get(name)) is None or not pod.runs:
-            return None
-        gone = {name, *(one.pod for one in evicted)}
-        is_broken = not has([one for one in pod.gang.running if one.made.pod not in gone], pod.gang.floor)
-        return next((one for one in evicted if is_broken and pods[one.pod].gang is pod.gang), None)
+    def _forestalled(self, name: str, time: float) -> ev.Evicted | None:
+        """Return the eviction that was promised for a deleted pod. Its controller may be quicker than the binder."""
+        pod = self.promise.books.pods.get(name)
+        return self._rights.promised(pod, time) if pod else None
 
     def _is_decided(self, event: ev.Evicted, position: int) -> bool:
         pods = self.promise.books.pods

@@ -30,7 +30,7 @@ class Safety:
         self._world, self._trouble, self._broken, self._counts = world, trouble, broken, counts
         self._stored: Stored = world.stored
         self._books: Books = world.books
-        self._rights = EvictionRights(world.history, world.books, trouble, partial(has_needed_attachment, world.stored))
+        self.rights = EvictionRights(world.history, world.books, trouble, partial(has_needed_attachment, world.stored))
         self.shared = SharedNodes(world, counts)
         self._plugin_gpus: dict[str, int] = {}
         self._to_undo: dict[str, set[str]] = {}
@@ -70,7 +70,7 @@ class Safety:
             self._plugin_gpus[node.name] = node.gpus
 
     def _request(self, old: dict | None, new: dict | None) -> None:
-        self._rights.see(self._world.now, old, new)
+        self.rights.see(self._world.now, old, new)
         spec = (new or old)["spec"]
         pod, raw = self._books.pods.get(spec["podName"]), self._pod_of(new or old)
         is_open = new is not None and not has_ended(new)
@@ -99,7 +99,7 @@ class Safety:
         if self._is_drained(pod.node):
             eviction, why = ev.Evicted(pod.made.pod, DRAINED), ""
         else:
-            eviction, why = self._rights.judge(pod, raw["metadata"]["uid"])
+            eviction, why = self.rights.judge(pod, raw["metadata"]["uid"])
         self._counts["evictions"] += 1
         if why:
             self._broken("outage" if why.endswith(OUTAGE) else "right", why)

@@ -87,7 +87,7 @@ class SoakChecker:
     def judge_waits(self, machines: int, refused: tuple[str, ...], storage: StoragePlan | None) -> None:
         """Add the invariants about waiting. They know one shard, and no claim that pods share."""
         mounts = partial(can_mount, self._world.stored, storage)
-        self.waiting = Waiting(self._world.history, self.trouble, machines, refused, mounts)
+        self.waiting = Waiting(self._world.history, self.trouble, machines, refused, mounts, rights=self.safety.rights)
         self._world.readers.append(self._judge_stale_gang)
         self._world.stored.listen("HoldSet", self._holds_changed)
 

@@ -11,6 +11,7 @@ from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.room import CanMount
 from dra_histories.checker.user_turns import UserTurns
 from dra_histories.checker.waits import Waits
+from dra_soak.checker.eviction_rights import EvictionRights
 from dra_soak.checker.guarantee import Guarantee
 from dra_soak.checker.trouble import Trouble
 from dra_soak.cluster_objects import MACHINE
@@ -27,11 +28,18 @@ class Waiting:
     """
 
     def __init__(
-        self, history: ev.History, trouble: Trouble, machines: int, refused: Container[str], can_mount: CanMount
+        self,
+        history: ev.History,
+        trouble: Trouble,
+        machines: int,
+        refused: Container[str],
+        can_mount: CanMount,
+        *,
+        rights: EvictionRights,
     ) -> None:
         self._history, self._trouble, self._read = history, trouble, 0
         self._books, self.outages = Books(), Trouble()
-        self._guarantee = Guarantee(history, self._end_of_faults)
+        self._guarantee = Guarantee(history, rights, self._end_of_faults)
         for books in (self._books, self._guarantee.promise.books):
             books.pool = ev.PoolSet(machines, MACHINE) if machines else None
             books.refused, books.can_mount = refused, can_mount
