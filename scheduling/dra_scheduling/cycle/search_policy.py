@@ -172,6 +172,11 @@ class SearchBackoffs:
         own = self._by_job.get(preemptor.uid)
         return own is not None and own.is_enforced and now < own.until
 
+    def is_put_off(self, uid: str, now: float) -> bool:
+        """Whether a back-off has kept the job from a search, which it makes when that is over."""
+        own = self._by_job.get(uid)
+        return own is not None and now < own.until == own.restart_at
+
     def last_result(self, preemptor: Preemptor, now: float) -> SearchResult | None:
         """Return the result that stands during a back-off; None if it may search."""
         if self.is_backed_off(preemptor, now):

@@ -445,7 +445,15 @@ class JobAttempts:
             is_shown = self._yielding is None or self._yielding.is_reported(outcome, now)
             if reported is not None and is_shown:
                 found.append(reported)
+        self._reservations.note_attempts(found, partial(self._awaits_search, now=now))
         return found
+
+    def _awaits_search(self, outcome: Unschedulable, now: float) -> bool:
+        """Whether the job's search for victims is still to come: after a plan for new nodes, a delay or a pause."""
+        if not self._is_final(outcome) or self._prefers_node((outcome,), now):
+            return True
+        pods = outcome.pod, *other_members(self.cluster, outcome.pod)
+        return any(self._preemption.backoffs.is_put_off(pod.metadata.uid, now) for pod in pods)
 
     def _settle(self, outcome: Outcome | Nominated, now: float, *, is_reported: bool = True) -> None:
         """Put the pod where its outcome says. One whose outcome is not reported yet is planned for first."""

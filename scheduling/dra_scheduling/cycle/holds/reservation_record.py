@@ -24,7 +24,7 @@ class ReservationState(Enum):
     TAKING_BACK = "TakingBack"
     """Only victims are in the job's way, and it has been given an attempt to evict them."""
     REFUSED = "Refused"
-    """The attempt has failed. The next review finds out whether another pod had passed the job just before."""
+    """Its search has found no victims. The next review finds out whether another pod had passed it just before."""
     NOT_LENDING = "NotLending"
 
     def after_review(self, *, must_evict: bool) -> "ReservationState":

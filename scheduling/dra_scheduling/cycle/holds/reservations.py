@@ -230,10 +230,21 @@ class Reservations(LoopPart):
                 self._called[uid] = True
             if self._jobs and self._cluster.queues:
                 self._retry_after_hold_back(outcome.pod, now)
-            if (record := self._record_of(outcome.pod)) and record.state is ReservationState.TAKING_BACK:
-                self._jobs[record.job], self._due = replace(record, state=ReservationState.REFUSED), 0.0
         elif self._overdue.pods and not isinstance(outcome, OutOfBudget):
             self._drop(uid)
+
+    def note_attempts(
+        self, outcomes: Iterable[Outcome | Nominated], awaits_search: Callable[[Unschedulable], bool]
+    ) -> None:
+        """Follow the jobs that were to take back their room. One has failed once no search for victims is to come."""
+        keys = {key for key, one in self._jobs.items() if one.state is ReservationState.TAKING_BACK}
+        for outcome in outcomes if keys else ():
+            if not isinstance(outcome, Unschedulable) or is_yielding(outcome):
+                continue
+            if (key := self._cluster.jobs.job_of(outcome.pod).key) in keys:
+                keys.remove(key)
+                if not awaits_search(outcome):
+                    self._jobs[key], self._due = replace(self._jobs[key], state=ReservationState.REFUSED), 0.0
 
     def _retry_after_hold_back(self, pod: Pod, now: float) -> None:
         """No event tells a pod that it is too old to be held back."""

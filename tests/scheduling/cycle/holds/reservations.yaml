@@ -460,6 +460,19 @@ a job that fails to take its room back lends no more:
     - {add: {pods: {late: {gpus: 1}}}, says: {late: reserved for Pod default/big}}
     - {end: [low], started: {big: a}}
 
+a job has not failed to take its room back while a new node is tried first:
+  nodes: *one
+  quotas: {q: 8, r: 8}
+  pools: {default: {}}
+  types: {t: {}}
+  pods: {x: {gpus: 1, runs: a, priority: 5, queue: q, started: 0, limit: 60}, big: {gpus: 2, priority: 5, queue: q}}
+  steps:
+    - {wait: 16, reserved: {a: big}}
+    - {add: {pods: {low: {gpus: 1, limit: 600, queue: q}}}, started: {low: a}}
+    - {add: {pods: {late: {gpus: 1, queue: r}}}, wait: 1}
+    - {end: [x], add: {types: {u: {}}}, wait: 0.2, evicts: [low]}
+    - {end: [low], started: {big: a}}
+
 a job that may not evict lends nothing:
   nodes: *one
   pods: {x: {gpus: 1, runs: a, priority: 5}, big: {gpus: 2, priority: 5, spec: {preemptionPolicy: Never}}}

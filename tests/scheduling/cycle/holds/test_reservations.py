@@ -165,6 +165,24 @@ def test_a_raised_estimate_does_not_keep_the_room_that_the_old_one_has_won(resta
     assert world.victims == ["late"]
 
 
+def test_a_job_has_not_failed_to_take_its_room_back_while_its_searches_pause(monkeypatch):
+    monkeypatch.setattr("dra_scheduling.cycle.search_policy.STEPS_PER_SECOND", 0.1)
+    own = {"gpus": 1, "priority": 5, "queue": "q"}
+    running = {**own, "runs": "a", "started": 0, "limit": 60}
+    pods = {"x": running, "y": running, "big": {**own, "gpus": 3}}
+    world = Waiting({"nodes": {"a": {"gpus": 3}}, "quotas": {"q": 8}, "pods": pods})
+    world.wait(960)
+    world.take({"add": {"pods": {"low": {"gpus": 1, "queue": "q"}}}})
+    world.take({"add": {"pods": {"late": own}}, "wait": 1})
+    world.take({"end": ["x"]})
+    world.take({"end": ["y"]})
+    assert (world.started, world.victims) == ({}, [])
+
+    world.wait(120)
+
+    assert (world.started, set(world.victims)) == ({}, {"low"})
+
+
 def test_a_job_that_has_only_outlived_its_estimate_may_still_evict():
     case = CASES["a pod yields the room in its queue's limit"]
     spec = {"maxRunTime": "9h", "resources": {"gpu": {"quota": 0, "limit": 4}}}
