@@ -276,6 +276,7 @@ def second_turn(name, **how):
 
 UNNAMED = {"queue": "a", "names_priority": False}
 LOADING = [*service(), *replica(1, is_ready=False)]
+IN_OWN_QUEUE = [*running("v", gpus=2, queue="b"), *pending("p", queue="a")]
 SURGED = [B, *rolling(), ev.Bound("s2", "n")]
 BESIDE_SERVICE = [A, B, *service(priority=125, **UNNAMED), 5, *running("w", serves=True, **UNNAMED), ev.Ready("w0"), 10]
 SEMI_GANG = [A, *running("v", 3, minimum=2, queue="a", is_semi=True)]
@@ -309,6 +310,8 @@ SERVICE_CASES = {
     "room is kept for a surge": ("", behind_surge(2)),
     "it is kept for one that alone exceeds the quota": ("waste", behind_surge(3)),
     "a surge cannot reclaim the room that it would lend": ("", behind_surge(2, B._replace(quota=0))),
+    "nor can it preempt for that room": ("", behind_surge(2, others=IN_OWN_QUEUE)),
+    "a new replica within the quota can": ("waste", behind_surge(2, A._replace(quota=3), others=IN_OWN_QUEUE)),
     "a later revision overtakes the surge": ("", behind_surge(2, ev.Rolls("s", 2, 2))),
     "it overtakes one that exceeds the quota": ("waste", behind_surge(3, ev.Rolls("s", 2, 2))),
     "a child waits for a surge that fits beside its driver": ("", behind_surge(2, others=running("v") + driver("d"))),

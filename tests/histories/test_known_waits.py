@@ -300,6 +300,20 @@ def test_a_new_replica_reclaims_as_soon_as_its_rollout_is_within_the_quota(resta
     assert [(one.pod, time // 10) for time, one in history if isinstance(one, ev.Evicted)] == [("borrower", 21)]
 
 
+@pytest.mark.parametrize(("seconds", "start"), [(30, 10), (-1, 16)], ids=["reserves", "does not"])
+def test_a_lower_priority_would_delay_a_new_replica_above_the_quota(seconds, start):
+    wishes = (
+        Wish("web", "Deployment", "a", "build", gpus=2, surge=1),
+        Wish("old", "Pod", "a", run_time=1000),
+        Wish("late", "Pod", "a", run_time=1500),
+    )
+    steps = (Step(0, "submit", "web"), Step(10, "submit", "old"), Step(20, "roll", "web"), Step(100, "submit", "late"))
+    history, faults = judged(Plan(NODES, (ev.QueueSet("a", 2, 4),), wishes, steps, reservation_seconds=seconds))
+
+    assert faults == []
+    assert [time // 100 for time, one in history if isinstance(one, ev.Bound) and one.pod == "web-1"] == [start]
+
+
 @pytest.mark.parametrize("restarts", [(), (Step(305, "restart"),)], ids=["one leader", "restart"])
 @pytest.mark.parametrize("is_staged", [False, True])
 @pytest.mark.parametrize("rival", [Wish("rival", "Pod", "a", "high", 4), Wish("rival", "LWS", "a", "", 2, size=2)])

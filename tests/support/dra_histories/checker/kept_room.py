@@ -9,7 +9,7 @@ from dra_histories.checker.books import Books, Member, gpus
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas, has_models
 from dra_histories.checker.reclaim_delays import may_spare
 from dra_histories.checker.room import contested_nodes
-from dra_histories.checker.services import is_safe_in_quota, may_surge
+from dra_histories.checker.services import is_safe_in_quota, may_surge, safe_pods
 
 MARGIN_SECONDS = 300.0
 """A job that ends so long before the awaited pods surely delays nobody."""
@@ -47,7 +47,7 @@ class KeptRoom:
         if may_spare(books, holder.gang, sum(holder.sizes)):
             return True
         is_protected = job.budget or min_runtime(books, job, holder.job) or books.is_spared(job.workload)
-        is_protected = is_protected or is_safe_in_quota(books, job) or books.has_yielded(holder.job)
+        is_protected = is_protected or is_safe_in_quota(books, job) or self._evicts_nobody(holder)
         if (books.outranks(holder.job, job) or self._stays_reclaimable(holder)) and not is_protected:
             return False
         staying = [one for one in self._staying if one.runs and (books.is_endless(one) or self._outlasts(one))]
@@ -56,6 +56,12 @@ class KeptRoom:
         is_known = job.declared and not job.child_gpus
         opened_by = books.now + job.declared + MARGIN_SECONDS if is_known else inf
         return self._may_start(holder._replace(opened_by=opened_by), staying)
+
+    def _evicts_nobody(self, holder: Ask) -> bool:
+        """Whether it has lost that right, or only a rollout lets it exceed the quota, for which it takes idle room."""
+        books = self._books
+        is_surge = may_surge(books, holder.job) and not is_allowed(books, holder, safe_pods(books, self._staying))
+        return is_surge or books.has_yielded(holder.job)
 
     def _may_start(self, holder: Ask, staying: list[Member]) -> bool:
         """In a rollout any revision may be the one that stays. Each may borrow if it fits the quota by itself."""
