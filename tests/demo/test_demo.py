@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from dra_controlplane.build import is_at_least
+from dra_demo.show import what_went_wrong
 from dra_prometheus.server import find_prometheus
 
 SWITCHES = ("KEEP", "EMPTY", "JOBSET", "KUEUE")
@@ -26,7 +27,7 @@ def folder_in(output: str) -> Path:
 def test_everything_that_the_demo_shows_is_true() -> None:
     done = subprocess.run(COMMAND, env=ENVIRONMENT, capture_output=True, text=True, check=False)
 
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.returncode == 0, what_went_wrong(done.stdout, done.stderr)
     assert "✗" not in done.stdout
     assert "none of them twice" in done.stdout
     assert "fine-tune: bound to upgrading-1 in zone-c" in done.stdout

@@ -20,6 +20,7 @@ from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_demo import kubelets, objects
 from dra_demo.program import Ending, Operator
+from dra_demo.show import what_went_wrong
 from dra_demo.state import load, node_of
 from dra_operator.roles.kwok.behaviour import RUNS_FOR
 
@@ -57,7 +58,7 @@ def no_programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_the_whole_tour_is_true_on_the_released_server() -> None:
     done = subprocess.run(COMMAND, capture_output=True, text=True, check=False)
 
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.returncode == 0, what_went_wrong(done.stdout, done.stderr)
     assert [one for one in (f"Kubernetes v{RELEASED_VERSION}.", *ENDS, "✓ dra doctor") if one not in done.stdout] == []
 
 

@@ -6,19 +6,17 @@ from pathlib import Path
 
 from dra_builders.gpu_worlds import queue
 from dra_builders.shorthand import merged
-from dra_controlplane.client import STRATEGIC_PATCH, ApiClient, Json, path_of
-from dra_demo import objects
+from dra_controlplane.client import ApiClient, Json
+from dra_demo import kubelets, objects
 from dra_demo.check import Finding
 from dra_demo.play import show_when_true
 from dra_demo.program import Operator
 from dra_demo.show import Screen
-from dra_demo.state import load, node_of
-from dra_operator.rate_limiting import timestamp
+from dra_demo.state import node_of
 from dra_prometheus.exporter import Exporter, Gpu
 from dra_prometheus.server import Prometheus, find_prometheus
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import GPU_IDLE
-from dra_soak.kubelet import started
 
 NODE, QUEUE, NOTEBOOK, JOB = "desk-1", "notebooks", "forgotten-notebook", "evaluate"
 DESK = {"example.com/room": "desk"}
@@ -35,16 +33,16 @@ def start_prometheus(stack: ExitStack, folder: Path) -> dict[str, str]:
 
 
 def run(api: ApiClient, operator: Operator, screen: Screen) -> bool:
-    """Play the two scenes, and return whether the server confirms them. It starts the notebook, as kubelet would."""
+    """Play the two scenes, and return whether the server confirms them. It is the kubelet of their pods."""
 
     def pod(name: str) -> Json:
-        return load(api).pods.get(name) or {"metadata": {}, "spec": {}, "status": {}}
+        found = api.find("v1/pods", name, namespace=objects.NAMESPACE) or {"metadata": {}, "spec": {}, "status": {}}
+        if node_of(found):
+            kubelets.step(api, found)
+        return found
 
     def is_marked() -> list[Finding]:
         notebook = pod(NOTEBOOK)
-        if node_of(notebook) and notebook["status"].get("phase") == "Pending":
-            status = path_of("v1/pods", NOTEBOOK, namespace=objects.NAMESPACE, subresource="status")
-            api.patch(status, {"status": started(notebook, timestamp())}, content_type=STRATEGIC_PATCH)
         said = [one["status"] for one in notebook["status"].get("conditions", ()) if one["type"] == GPU_IDLE]
         runs = said == ["True"] and "deletionTimestamp" not in notebook["metadata"]
         return [_finding(f"{NOTEBOOK} has the condition {GPU_IDLE}, and runs on while nobody waits", is_true=runs)]
@@ -52,10 +50,9 @@ def run(api: ApiClient, operator: Operator, screen: Screen) -> bool:
     def gives_way() -> list[Finding]:
         events = api.items("v1/events", namespace=objects.NAMESPACE)
         said = [one.get("message", "") for one in events if one["involvedObject"].get("name") == NOTEBOOK]
+        is_evicted = not node_of(pod(NOTEBOOK)) and any("(reason: Idle)" in one for one in said)
         return [
-            _finding(
-                f"{NOTEBOOK} was evicted with the reason Idle", is_true=any("(reason: Idle)" in one for one in said)
-            ),
+            _finding(f"{NOTEBOOK} was evicted with the reason Idle", is_true=is_evicted),
             _finding(f"{JOB} has its GPU on {NODE}", is_true=node_of(pod(JOB)) == NODE),
         ]
 
@@ -76,7 +73,8 @@ def _desk() -> Iterator[Json]:
     yield queue(QUEUE, {"quota": 1, "spec": {"maxIdleTime": IDLE_TIME}})
     yield merged(objects.node(NODE), {"metadata": {"labels": DESK}})
     yield objects.gpu_slice(NODE, range(1))
-    yield _pod(NOTEBOOK, {"component": "singleuser-server"})
+    # Without a grace period it would be deleted while it runs, and its GPU would cool down for half a minute.
+    yield merged(_pod(NOTEBOOK, {"component": "singleuser-server"}), {"spec": {"terminationGracePeriodSeconds": 30}})
 
 
 def _pod(name: str, labels: dict[str, str]) -> Json:

@@ -38,9 +38,7 @@ def sync(api: ApiClient) -> None:
     nodes = {one["metadata"]["name"] for one in api.items("v1/nodes", selectors=NOT_LAUNCHED)}
     for pod in api.items(PODS):
         if pod["spec"].get("nodeName") in nodes:
-            # It has changed or gone meanwhile, which the next look shows.
-            with suppress(ApiError):
-                _step(api, pod)
+            step(api, pod)
         # The claim controller of 1.34 overlooks the end of a pod that has only extended resources.
         if is_finished(pod) and (extended := extended_status(pod)) and not is_at_least("1.35"):
             name, namespace = extended["resourceClaimName"], pod["metadata"]["namespace"]
@@ -48,14 +46,17 @@ def sync(api: ApiClient) -> None:
                 api.delete(f"{GROUP}/resourceclaims", name, namespace=namespace)
 
 
-def _step(api: ApiClient, pod: Json) -> None:
+def step(api: ApiClient, pod: Json) -> None:
+    """Start or end a bound pod, if that is due."""
     metadata, now = pod["metadata"], dt.datetime.now(dt.UTC)
     path = path_of(PODS, metadata["name"], namespace=metadata["namespace"])
-    if status := _next_status(pod, now):
-        same = {"resourceVersion": metadata["resourceVersion"]}
-        api.patch(f"{path}/status", {"metadata": same, "status": status}, content_type=STRATEGIC_PATCH)
-    if "deletionTimestamp" in metadata:
-        api.request("DELETE", path, {"gracePeriodSeconds": 0, "preconditions": {"uid": metadata["uid"]}})
+    # It has changed or gone meanwhile, which the next look shows.
+    with suppress(ApiError):
+        if status := _next_status(pod, now):
+            same = {"resourceVersion": metadata["resourceVersion"]}
+            api.patch(f"{path}/status", {"metadata": same, "status": status}, content_type=STRATEGIC_PATCH)
+        if "deletionTimestamp" in metadata:
+            api.request("DELETE", path, {"gracePeriodSeconds": 0, "preconditions": {"uid": metadata["uid"]}})
 
 
 def _next_status(pod: Json, now: dt.datetime) -> Json | None:

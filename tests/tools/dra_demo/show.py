@@ -124,3 +124,10 @@ def _line(row: Row) -> str:
     devices = f" with {', '.join(row.devices)}" if row.devices else ""
     claims = f" of claim {', '.join(row.claims)}" if row.claims else ""
     return f"{row.pod} ({row.asks}): bound to {row.node}{devices}{claims}"
+
+
+def what_went_wrong(output: str, errors: str) -> str:
+    """Return a tour's output from the scene of its first false finding on, else its end. Logs cut long messages."""
+    scenes = output.split("\n\n")
+    first = next((number for number, scene in enumerate(scenes) if "✗" in scene), -1)
+    return errors + "\n\n".join(scenes[first:])
