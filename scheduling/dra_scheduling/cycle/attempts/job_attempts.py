@@ -450,6 +450,9 @@ class JobAttempts:
 
     def _awaits_search(self, outcome: Unschedulable, now: float) -> bool:
         """Whether the job's search for victims is still to come: after a plan for new nodes, a delay or a pause."""
+        if outcome.delay and (outcome.delay.has_failed_binds or outcome.delay.lost_to):
+            # Its evictions have been in vain, and it would go on lending its room for up to an hour.
+            return False
         if not self._is_final(outcome) or self._prefers_node((outcome,), now):
             return True
         pods = outcome.pod, *other_members(self.cluster, outcome.pod)

@@ -22,6 +22,7 @@ from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.allocate import allocate_job, by_steps, other_members
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
@@ -181,6 +182,23 @@ def test_a_job_has_not_failed_to_take_its_room_back_while_its_searches_pause(mon
     world.wait(120)
 
     assert (world.started, set(world.victims)) == ({}, {"low"})
+
+
+def test_a_job_that_may_not_evict_after_failed_binds_lends_no_more(monkeypatch):
+    running = {"gpus": 1, "runs": "a", "priority": 5, "started": 0, "limit": 20}
+    world = Waiting({"nodes": {"a": {"gpus": 2}}, "pods": {"x": running, "big": {"gpus": 2, "priority": 5}}})
+    world.wait(960)
+    end = world.now + 3600
+    monkeypatch.setattr(PendingPods, "evicts_from", lambda _, pod: end if pod.metadata.name == "big" else 0.0)
+    world.take({"add": {"pods": {"low": {"gpus": 1}}}})
+    assert world.started == {"low": "a"}
+
+    world.take({"end": ["x"]})
+    world.take({"add": {"pods": {"late": {"gpus": 1}}}, "wait": 5})
+    assert world.started == {}
+
+    world.take({"end": ["low"]})
+    assert (world.started, world.victims) == ({"big": "a"}, [])
 
 
 def test_a_job_that_has_only_outlived_its_estimate_may_still_evict():
