@@ -2,9 +2,9 @@
 
 The Deployments are found by the label `app.kubernetes.io/part-of`. Their settings are read from variables, ConfigMaps
 and arguments, but not from Secrets. Without a Deployment the shell's `DRA_` variables apply, so another
-`DRA_SHARD_LABEL` in a shard that was started by hand is not noticed. An operator outside the cluster is seen only by
-its Leases, so one without leader election counts as absent. KAI is recognized by the names and images of its
-Deployments, and Karpenter by its Deployment or its Lease.
+`DRA_SHARD_LABEL` in a shard that was started by hand is not noticed. `DRA_GPU` comes from the Queues' status first.
+An operator outside the cluster is seen only by its Leases, so one without leader election counts as absent. KAI is
+recognized by the names and images of its Deployments, and Karpenter by its Deployment or its Lease.
 """
 
 from dra_deprecated.old_places import keep_old_modules

@@ -1,6 +1,7 @@
 """Admission beyond opting in: the webhooks that choose a scheduler, and the policy for tenants."""
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
+from dra_cli.commands.doctor.opt_in_checks import awaits_scheduler
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
@@ -39,7 +40,8 @@ async def check_webhooks(cluster: ExaminedCluster, installation: Installation) -
     )
     if not found:
         return []
-    is_on = (terms := terms_in_force(cluster.live)) is not None and terms.all_devices
+    terms = terms_in_force(cluster.live)
+    is_on = terms is not None and terms.all_devices and not await awaits_scheduler(cluster, terms)
     message = (
         f"may choose a pod's scheduler, but allDevices {'takes' if is_on else 'would take'} pods with devices first, "
         "which may then never start"

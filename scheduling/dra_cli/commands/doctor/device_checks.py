@@ -1,6 +1,6 @@
 """What DRA drivers publish, and whether pods can ask for it."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from dra_cli.commands.check.device_classes import uncounted_gpu_drivers
 from dra_cli.commands.check.offered_devices import OfferedDevices, selected
@@ -10,6 +10,7 @@ from dra_cli.commands.check.two_ways import ONE_WAY, announcers
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
+from dra_cli.sources.scheduler_flags import written_gpu
 from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
 from dra_scheduling.basics.features import Features
@@ -22,7 +23,7 @@ from dra_scheduling.fit.two_ways import REMEDY
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
-from dra_scheduling.queues.amounts import GPU
+from dra_scheduling.queues.amounts import GPU, DeviceResource
 from dra_scheduling.queues.queue_spec import terms_of
 from dra_scheduling.queues.queue_warnings import listing_advice, model_warnings, unlisted_warnings
 from dra_scheduling.wire import KubernetesObject
@@ -39,7 +40,7 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
     found = [*unread, *diagnoses_of(objects, settings.feature_gates)]
     queues = [one for one in cluster.objects(Queue) if isinstance(one, Queue)]
     defined = {resource.name for one in queues for resource in terms_of(one).defined}
-    state = Cluster(features=settings.feature_gates, gpu=gpu_named(settings.gpu))
+    state = Cluster(features=settings.feature_gates, gpu=counted_gpu(queues, installation))
     for value in (*objects, *cluster.objects(Node), *queues):
         state.apply(value)
     found += (*two_way_findings(state), *uncounted_gpu_findings(state))
@@ -59,6 +60,16 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
                 Diagnosis(Health.WARNING, f"Queue {name}: {one}", f"kubectl edit queue {name}") for one in problems
             )
     return found
+
+
+def counted_gpu(objects: Iterable[object], installation: Installation) -> DeviceResource:
+    """Return the `DRA_GPU` that the Queues state, as for every command; else that of the Deployment, or the shell."""
+    queues = [one for one in objects if isinstance(one, Queue)]
+    written = [one.status.gpus.setting for one in queues if one.status.gpus]
+    # An empty text stands for the default, but an older release, which `--pre` may meet, writes no other.
+    if any(written) or (written and not installation.of_role(Role.SCHEDULER)):
+        return written_gpu(queues)
+    return gpu_named(installation.settings_of(Role.SCHEDULER).gpu)
 
 
 def two_way_findings(state: Cluster) -> Iterator[Diagnosis]:

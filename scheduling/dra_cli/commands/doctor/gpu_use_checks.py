@@ -5,6 +5,7 @@ import time
 from dra_access.gpu_use.held_gpus import gpu_holders
 from dra_access.gpu_use.idle_spells import GpuActivity, read_use
 from dra_access.gpu_use.prometheus import DEFAULT_QUERY, PrometheusError, PrometheusServer
+from dra_cli.commands.doctor.device_checks import counted_gpu
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.reports.job_list.idle_runs import NO_DATA_ADVICE
 from dra_cli.sources.examined_cluster import ExaminedCluster
@@ -12,8 +13,8 @@ from dra_cli.sources.installation import Installation
 from dra_cli.terminal.output import counted
 from dra_operator.settings import Role
 from dra_scheduling.basics.refusals import in_short
-from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 
@@ -32,7 +33,7 @@ async def check_gpu_use(
     objects = cluster.objects(Pod, ResourceClaim, ResourceSlice)
     claims = {one.key: one for one in objects if isinstance(one, ResourceClaim)}
     slices = (one for one in objects if isinstance(one, ResourceSlice))
-    gpu = gpu_named(settings.gpu)
+    gpu = counted_gpu(cluster.objects(Queue), installation)
     holders = gpu_holders((one for one in objects if isinstance(one, Pod)), claims.get, slices, gpu)
     step = settings.prometheus_step_seconds
     try:

@@ -48,11 +48,20 @@ async def check_opt_in(cluster: ExaminedCluster, installation: Installation) -> 
 
 async def _of_mark(cluster: ExaminedCluster, terms: OptInTerms | None) -> list[Diagnosis]:
     """Return whether `allDevices` still waits for a scheduler."""
-    if terms is None or not terms.all_devices or (binding := await cluster.find(BINDING)) is None or is_marked(binding):
+    if terms is None or not await awaits_scheduler(cluster, terms):
         return []
     message = "allDevices is not in effect until a scheduler has been ready: new pods with devices go to kube-scheduler"
-    remedy = f"get a scheduler of this release ready, with DRA_OPT_IN='{setting_for(terms)}'"
-    return [Diagnosis(Health.WARNING, message, remedy)]
+    return [Diagnosis(Health.WARNING, message, readiness_remedy(terms))]
+
+
+async def awaits_scheduler(cluster: ExaminedCluster, terms: OptInTerms) -> bool:
+    """Whether the policy has `allDevices`, but takes no pod for it until a scheduler has been ready."""
+    return terms.all_devices and (binding := await cluster.find(BINDING)) is not None and not is_marked(binding)
+
+
+def readiness_remedy(terms: OptInTerms) -> str:
+    """Return what puts the `allDevices` of these terms into effect."""
+    return f"get a scheduler of this release ready, with DRA_OPT_IN='{setting_for(terms)}'"
 
 
 def _of_terms(terms: OptInTerms | None, installation: Installation) -> list[Diagnosis]:

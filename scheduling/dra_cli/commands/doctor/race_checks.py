@@ -3,7 +3,10 @@
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
+from dra_cli.commands.doctor.opt_in_checks import awaits_scheduler, readiness_remedy
 from dra_cli.commands.install.target_cluster import serves_mutating_policies
 from dra_cli.reports.explain.own_changes import NOT_TO_TOLERATE
 from dra_cli.sources.examined_cluster import ExaminedCluster
@@ -47,13 +50,24 @@ async def check_races(cluster: ExaminedCluster, installation: Installation) -> l
     settings = [one.settings for one in installation.of_role(Role.SCHEDULER)] or [installation.local]
     names = {name for one in settings for name in one.scheduler_name}
     terms, has_policies = terms_in_force(cluster.live) or BY_LABEL_ONLY, await serves_mutating_policies(cluster)
-    return races_in(cluster.objects(Node, Pod, Namespace), names, terms, has_policies=has_policies)
+    objects, is_early = cluster.objects(Node, Pod, Namespace), await awaits_scheduler(cluster, terms)
+    return races_in(objects, names, terms, has_policies=has_policies, is_early=is_early)
 
 
 def races_in(
-    objects: Iterable[object], names: Collection[str], terms: OptInTerms = BY_LABEL_ONLY, *, has_policies: bool = True
+    objects: Iterable[object],
+    names: Collection[str],
+    terms: OptInTerms = BY_LABEL_ONLY,
+    *,
+    has_policies: bool = True,
+    is_early: bool = False,
 ) -> list[Diagnosis]:
-    """Return a finding for each scheduler that competes with the one of these names, under a policy with `terms`."""
+    """Return a finding for each scheduler that competes with the one of these names, under a policy with `terms`.
+
+    With `is_early`, their `allDevices` still waits for a scheduler, and so protects nothing.
+    """
+    last_step = readiness_remedy(terms) if is_early else ""
+    terms = replace(terms, all_devices=False) if is_early else terms
     given = list(objects)
     nodes = {one.metadata.name: one for one in given if isinstance(one, Node)}
     pods = [one for one in given if isinstance(one, Pod) and _competes(one)]
@@ -69,7 +83,7 @@ def races_in(
     own = _open_nodes(new_pod, nodes.values()) if terms.node_selector else set()
     wanted = own.union((one.spec.node_name for one in ours), *(some for _, some in _waiting(ours, nodes.values())))
     used = {name: node for name, node in nodes.items() if name in wanted}
-    remedies = _Remedies(nodes, used, ours, terms, has_policies)
+    remedies = _Remedies(nodes, used, ours, terms, has_policies, last_step)
     found = [
         _race(scheduler, rivals, ours, terms, remedies)
         for scheduler, some in sorted(grouped_by(others, lambda one: one.spec.scheduler_name).items())
@@ -120,9 +134,13 @@ class _Remedies(NamedTuple):
     ours: Sequence[Pod]
     terms: OptInTerms
     has_policies: bool
+    last_step: str
+    """What an installed `allDevices` lacks to be in effect, if anything."""
 
     def both(self, rivals: Sequence[Pod]) -> str:
         own = self.own_nodes(rivals)
+        if self.last_step:
+            return f"{self.last_step}; or {own}"
         if self.terms.all_devices:
             return f"{NOT_COVERED}; or {own}"
         if not self.has_policies:

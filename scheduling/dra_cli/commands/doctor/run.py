@@ -11,6 +11,7 @@ from http import HTTPStatus
 import msgspec
 
 from dra_cli.commands.doctor.admission_checks import check_tenants, check_webhooks
+from dra_cli.commands.doctor.capacity_checks import check_capacity
 from dra_cli.commands.doctor.cluster_api_checks import check_cluster_api
 from dra_cli.commands.doctor.competitor_checks import check_rivals
 from dra_cli.commands.doctor.crd_checks import check_crds
@@ -55,6 +56,7 @@ CHECKS: Mapping[str, Check] = {
     "maintenance": check_maintenance,
     "resources": check_resources,
     "queues": check_queues,
+    "capacity": check_capacity,
     "quotas": check_quotas,
     "tenants": check_tenants,
     "gangs": check_gangs,

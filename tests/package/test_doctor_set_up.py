@@ -1,0 +1,173 @@
+"""What `dra doctor` says of a first set-up: the scheduler's DRA_GPU, quotas beyond the cluster, and `allDevices`."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from dra_builders import manifests
+from dra_builders.gpu_worlds import GPU_NAME, gpu_classes, gpu_manifests, queue
+from dra_cli.commands.doctor import gpu_use_checks
+from dra_cli.commands.doctor.run import CHECKS
+from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.installation import Installation, OperatorDeployment
+from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, POLICIES
+from dra_operator.settings import Role, Settings
+from dra_scheduling.charges.gpu_setting import gpu_named
+from dra_scheduling.model.metadata.ready_mark import BINDING, READY_ANNOTATION
+from dra_scheduling.model.shards import SHARD_LABEL
+from dra_scheduling.wire import read
+
+EXAMPLE = "gpu.example.com"
+
+
+def examined(objects, answers=None):
+    values, answers = list(map(read, objects)), answers or {}
+
+    def request(_method, path, *_, **__):
+        return (
+            (200, answers.get(path, {})) if path in answers or path.endswith(("deployments", "leases")) else (404, {})
+        )
+
+    return ExaminedCluster(
+        SimpleNamespace(objects=lambda kind: [one for one in values if type(one) is kind], request=request, skipped=())
+    )
+
+
+def installed(*deployed, **local):
+    same = {"namespace": "n", "name": "d", "account": "a", "image": "i", "wanted": 1, "ready": 1}
+    settings = (Settings(roles=frozenset({Role.SCHEDULER}), **one) for one in deployed)
+    deployments = tuple(OperatorDeployment(settings=one, **same) for one in settings)
+    return Installation(deployments=deployments, local=Settings(**local), is_expected=True)
+
+
+async def said(check, cluster, installation=None):
+    found = await CHECKS[check](cluster, installation or installed())
+    return "\n".join(f"{one.status}: {one.message} => {one.remedy}" for one in found)
+
+
+def with_example_gpus(setting, quota=1):
+    status = {} if setting is None else {"status": {"gpus": {"setting": setting}}}
+    devices = [{"name": "gpu-0"}, {"name": "gpu-1"}]
+    published = manifests.resource_slice("s", driver=EXAMPLE, pool=manifests.pool("n"), devices=devices, nodeName="n")
+    selecting = manifests.device_class(EXAMPLE)
+    selecting["spec"]["selectors"] = [{"cel": {"expression": f'device.driver == "{EXAMPLE}"'}}]
+    return examined([*gpu_manifests({"nodes": {"n": {}}}), published, selecting, queue("a", {"quota": quota}) | status])
+
+
+SOURCES = {
+    "the Queues state it": (EXAMPLE, installed(), True),
+    "they outrank a Deployment": (GPU_NAME, installed({"gpu": EXAMPLE}), False),
+    "their default outranks the shell": ("", installed(gpu=EXAMPLE), False),
+    "an older release states none": ("", installed({"gpu": EXAMPLE}), True),
+    "no status, but the shell": (None, installed(gpu=EXAMPLE), True),
+    "nobody states it": (None, installed(), False),
+}
+
+
+@pytest.mark.parametrize(("setting", "installation", "is_counted"), SOURCES.values(), ids=SOURCES)
+async def test_gpus_are_counted_by_the_setting_in_the_status_of_the_queues(setting, installation, is_counted) -> None:
+    cluster = with_example_gpus(setting, quota=3)
+
+    assert ("no queue counts the GPUs" not in await said("devices", cluster, installation)) == is_counted
+    assert ("the cluster has 2" in await said("capacity", cluster, installation)) == is_counted
+
+
+async def test_the_use_of_gpus_is_checked_by_that_setting_too(monkeypatch) -> None:
+    counted = []
+    monkeypatch.setattr(gpu_use_checks, "gpu_holders", lambda *given: counted.append(given[-1]) or [])
+
+    async def series(*_, **__):
+        return []
+
+    await gpu_use_checks.check_gpu_use(
+        SimpleNamespace(name="p", series=series), with_example_gpus(EXAMPLE), installed()
+    )
+
+    assert counted == [gpu_named(EXAMPLE)]
+
+
+def ten_gpus(quotas, answers=None, **more):
+    world = {"nodes": {"a": {"gpus": 8}, "b": {"has": {GPU_NAME: 2}}}, "quotas": quotas, "pools": {}, **more}
+    return examined([*gpu_classes(), *gpu_manifests(world)], answers)
+
+
+EIGHT_EACH, BELOW = {"a": 8, "b": 8}, {"quota": 8, "parent": "top"}
+EXCESS = "the gpu quotas add up to 16, but the cluster has 10"
+
+
+@pytest.mark.parametrize(
+    "quotas",
+    [EIGHT_EACH, EIGHT_EACH | {"default-queue": -1}, *({"top": top, "a": BELOW, "b": BELOW} for top in (16, -1))],
+    ids=["top queues", "beside the default queue", "below a parent", "below an unlimited parent"],
+)
+async def test_quotas_above_the_capacity_are_found_before_any_job_waits(quotas) -> None:
+    assert await said("capacity", ten_gpus(quotas)) == (
+        f"warning: {EXCESS}, so not all of them are guaranteed (QuotasExceedCluster)"
+        " => write quotas of that resource that fit the cluster, or add nodes"
+    )
+
+
+@pytest.mark.parametrize("quotas", [{}, {"a": 8, "b": 2}, {"top": 10, "a": BELOW}])
+async def test_quotas_that_fit_are_no_finding(quotas) -> None:
+    assert await said("capacity", ten_gpus(quotas)) == ""
+
+
+def autoscaler(replicas):
+    deployment = {"metadata": {"name": "aws-cluster-autoscaler"}, "spec": {"replicas": replicas}}
+    return {"answers": {"/apis/apps/v1/deployments": {"items": [deployment]}}}
+
+
+GROWTH = {
+    "a pool": ({"pools": {"gpus": {}}}, f"note: {EXCESS}; NodePool gpus may add nodes"),
+    "a pool of fixed size": ({"pools": {"gpus": {"spec": {"replicas": 2}}}}, "warning"),
+    "an autoscaler": (autoscaler(1), f"note: {EXCESS}; cluster-autoscaler may add nodes"),
+    "a stopped one": (autoscaler(0), "warning"),
+    "a cloud's": ({"answers": {"/api/v1/namespaces/kube-system/configmaps/cluster-autoscaler-status": {}}}, "note"),
+}
+
+
+@pytest.mark.parametrize(("more", "start"), GROWTH.values(), ids=GROWTH)
+async def test_where_nodes_can_be_added_that_is_only_noted(more, start) -> None:
+    assert (await said("capacity", ten_gpus(EIGHT_EACH, **more))).startswith(start)
+
+
+async def test_the_quotas_of_a_shard_must_fit_its_own_nodes() -> None:
+    east = {SHARD_LABEL: "east"}
+    world = {"nodes": {"a": {"gpus": 8}, "b": {"gpus": 2, "labels": east}}, "quotas": {"a": 4}, "pools": {}}
+    of_east = queue("b", {"quota": 4})
+    of_east["metadata"]["labels"] = east
+    cluster = examined([*gpu_classes(), *gpu_manifests(world), of_east])
+
+    (found,) = await CHECKS["capacity"](cluster, installed({"shard": "default"}, {"shard": "east"}))
+
+    assert found.message.startswith("the gpu quotas add up to 4, but shard east has 2")
+
+
+def with_all_devices(*objects, is_marked):
+    hook = {"name": "vgpu.hami.io", "rules": [{"operations": ["CREATE"], "resources": ["pods"]}]}
+    policy = {"spec": {"variables": [{"name": "allDevices", "expression": "true"}]}}
+    answers = {
+        f"{POLICIES}/mutatingadmissionpolicies/{OPT_IN_POLICY}": policy,
+        BINDING: {"metadata": {"annotations": {READY_ANNOTATION: ""} if is_marked else {}}, "spec": {"paramRef": {}}},
+        f"{POLICIES}/mutatingwebhookconfigurations": {"items": [{"metadata": {"name": "hami"}, "webhooks": [hook]}]},
+    }
+    return examined([manifests.node("n"), *objects], answers)
+
+
+@pytest.mark.parametrize("is_marked", [False, True])
+async def test_no_check_counts_on_all_devices_before_it_is_in_effect(is_marked) -> None:
+    cluster = with_all_devices(is_marked=is_marked)
+
+    assert ("one scheduler for the devices" in await said("races", cluster)) == is_marked
+    assert ("allDevices takes" in await said("webhooks", cluster)) == is_marked
+
+
+async def test_a_race_until_then_is_told_the_missing_step() -> None:
+    containers = [{"name": "main", "resources": {"requests": {GPU_NAME: "1"}}}]
+    names = ("dra-scheduler", "default-scheduler")
+    pods = (manifests.pod(one, schedulerName=one, nodeName="n", containers=containers) for one in names)
+
+    found = await said("races", with_all_devices(*pods, is_marked=False))
+
+    assert found.startswith("warning: default-scheduler competes for devices")
+    assert """=> get a scheduler of this release ready, with DRA_OPT_IN='{"allDevices":true}'; or""" in found
