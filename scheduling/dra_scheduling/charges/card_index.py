@@ -32,6 +32,7 @@ from dra_scheduling.devices.cel_views import DRIVER_ONLY, device_view, marks
 from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.free_devices import NO_PROFILE
 from dra_scheduling.extended_resources.resource_names import implicit_name
+from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm
 from dra_scheduling.model.slices import Device
 from dra_scheduling.queues.amounts import GPU, INFINITE, DeviceResource
@@ -196,6 +197,31 @@ class CardIndex:
         self._update()
         found = self._nodes.get(node)
         return 0 if found is None else found.all << found.offset
+
+    def suiting(self, node: str, criteria: Collection[DeviceCriteria], plugins: Iterable[str]) -> Cards:
+        """Return a node's cards that meet any of the criteria or are of these plugins, and all that nodes share."""
+
+        def chosen(pool: PoolOnNode) -> int:
+            return reduce(or_, (pool.verdict(one).usable for one in criteria), 0)
+
+        return self._chosen(node, chosen, plugins)
+
+    def taken(self, node: str, devices: Collection[DeviceID], plugins: Iterable[str]) -> Cards:
+        """Return a node's cards that a pod may hold, which has these devices and asks for these resources."""
+
+        def chosen(pool: PoolOnNode) -> int:
+            return mask_of(DeviceID(*pool.key, one.name) in devices for one in _devices_in(pool))
+
+        return self._chosen(node, chosen, plugins)
+
+    def _chosen(self, node: str, chosen: Callable[[PoolOnNode], int], plugins: Iterable[str]) -> Cards:
+        self._update()
+        if (found := self._nodes.get(node)) is None:
+            return 0
+        cards = reduce(or_, (found.of_plugin.get(name, 0) for name in plugins), found.of_network)
+        for pool, of_device in found.devices():
+            cards = reduce(or_, (of_device.get(number, 0) for number in members(chosen(pool))), cards)
+        return cards << found.offset
 
     def count(self, cards: Cards) -> int:
         """Return how many units the cards are, `INFINITE` if that is not known."""

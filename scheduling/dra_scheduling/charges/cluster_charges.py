@@ -313,6 +313,10 @@ class ClusterCharges:
         """Whether the pod asks for partitions, and for no other GPUs."""
         return self.book() is not None and self._is_partition(pod.key)
 
+    def cards(self) -> CardIndex | None:
+        """Return the cards of the ready nodes; None without Queues."""
+        return None if self.book() is None or self._requests is None else self._requests.index
+
     def nodes_with(self, resources: Collection[str], nodes: Iterable[str]) -> list[str]:
         """Return those of the nodes that have devices of one of these resources, or none that queues count."""
         if self.book() is None or self._requests is None:

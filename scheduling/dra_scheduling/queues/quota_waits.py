@@ -20,6 +20,7 @@ PATIENCE_SECONDS = 300.0
 LONGEST_DETAIL = 400
 EXPECTED_START = "expected to start by"
 IN_MAINTENANCE = "is in its maintenance"
+CAN_USE_ONLY = "the job can use only"
 NOT_WORTH_A_MOVE, SO_FAR = "would lose more work than it gains", " so far"
 _END = re.compile(r" until (\S+Z)$")
 _WAITS, _ON_POD = " waits within quota: ", "; waits within quota: "
@@ -86,6 +87,7 @@ _REMEDIES = {
 }
 _NARROWER_REMEDIES = {
     IN_MAINTENANCE: "wait for its end",
+    CAN_USE_ONLY: "lower the quotas to what it can use, set quotas by model, or add devices that suit it",
     NOT_WORTH_A_MOVE + SO_FAR: "wait, since a move gains more the longer the job waits beside idle devices",
     NOT_WORTH_A_MOVE: "wait for those pods to end, or set quotas by model or in whole nodes",
 }

@@ -30,6 +30,7 @@ from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.attempts.lost_room import written_loss
 from dra_scheduling.cycle.holds.lent_holds import passing_reservations, places_for
 from dra_scheduling.cycle.status.jobs_within_quota import JobWithinQuota, without_kept_answers
+from dra_scheduling.cycle.status.usable_devices import usable_devices
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets, budgets_left
 from dra_scheduling.fit.plugins.other_schedulers import YIELDING
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
@@ -44,6 +45,7 @@ from dra_scheduling.model.pods import CORDON_TAINT, Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, OWN_PODS, Amounts, figure
 from dra_scheduling.queues.quota_waits import (
+    CAN_USE_ONLY,
     IN_MAINTENANCE,
     LONGEST_DETAIL,
     NOT_WORTH_A_MOVE,
@@ -219,6 +221,8 @@ class _Trial:
             return found
         tainted = () if excess else self._free_behind_taints()
         too_dear = "" if excess else self._too_dear_move()
+        if not (excess or too_dear) and (excess := self._excess_of_usable()):
+            excess = excess._replace(detail=excess.detail + _behind_taints(tainted))
         if (refusal := (emptied := self._when_empty()).refusal) is not None:
             if not isinstance(refusal, OutOfBudget):
                 return _Obstacle(QuotaWaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
@@ -230,9 +234,7 @@ class _Trial:
         nodes = set() if too_dear else {one.node for one in emptied.assignments}
         if near := [one for one in self._evicted if one.node in nodes and not self._leaves(one)]:
             detail += f", such as {_named(one.pod for one in self._with_devices.intersection(near) or near)}"
-        if tainted:
-            detail += f"; node {in_short(tainted, SHOWN)} has room, but a taint that it does not tolerate"
-        return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail)
+        return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail + _behind_taints(tainted))
 
     def _too_dear_move(self) -> str:
         """Return the pods whose move would make room and why they stay, if that is only for the work they lose."""
@@ -501,6 +503,31 @@ class _Trial:
                     return _too_much(parent, name, sum(quotas.values()), bound)
         return None
 
+    def _excess_of_usable(self) -> _Obstacle | None:
+        """Return the quotas, if they count on devices that the job cannot use, and too few others are not kept."""
+        cluster, tree = self._cluster, self._cluster.queues
+        self._occupants.refresh(self._now)
+        leaves = {leaf for leaf in map(tree.leaf, tree.attached) if not self._lacks_quota(leaf)}
+        for name in sorted(self._demand.keys() - NODE_RESOURCES):
+            self._finder.steps += len(cluster.nodes)
+            usable = usable_devices(cluster, self._pods, name, self._occupants.by_uid.values())
+            if usable is None or usable.amount >= (capacity := self._capacity(name)):
+                continue
+            held = ((tree.leaf(queue), amount) for queue, amount in usable.held.items())
+            kept = sum(max(amount - self._borrowed(leaf, name), 0) for leaf, amount in held if leaf in leaves)
+            if kept + self._demand[name] > usable.amount:
+                quotas = _quotas_text(name, sum(self._table.deserved(one)[name] for one in leaves))
+                part = f"{figure(name, usable.amount)} of the cluster's {figure(name, capacity)}"
+                detail = f"the {name} quotas {quotas}, but {CAN_USE_ONLY} {part}"
+                return _Obstacle(QuotaWaitCause.QUOTAS_EXCEED_CLUSTER, detail)
+        return None
+
+    def _borrowed(self, leaf: str, resource: str) -> int:
+        """Return what the queue holds above its quota of a resource, or above those of models if that is more."""
+        held, quotas = self._table.charges.staying(leaf), self._table.deserved(leaf)
+        above = {name: max(amount - quotas.get(name, 0), 0) for name, amount in held.items()}
+        return max(above.get(resource, 0), sum(above.get(name, 0) for name in self._cluster.queues.models.with_quota))
+
     def _lacks_quota(self, queue: str) -> bool:
         """Whether it is that of guests, or the default queue while that is unlimited."""
         name = queue.removesuffix(OWN_PODS)
@@ -613,10 +640,17 @@ def _nearest(holds: Sequence[Hold], room: _Room) -> Hold:
     return min(holds, key=lambda one: (one.node not in room.nodes, one.key))
 
 
-def _too_much(parent: str, resource: str, quotas: int, bound: int) -> _Obstacle:
+def _behind_taints(nodes: Sequence[str]) -> str:
+    return f"; node {in_short(nodes, SHOWN)} has room, but a taint that it does not tolerate" if nodes else ""
+
+
+def _quotas_text(resource: str, quotas: int) -> str:
     unlimited = "an omitted or unlimited" if resource in NODE_RESOURCES else "an unlimited"
-    total = f"add up to {figure(resource, quotas)}" if quotas < INFINITE else f"include {unlimited} one"
-    has = figure(resource, bound)
+    return f"add up to {figure(resource, quotas)}" if quotas < INFINITE else f"include {unlimited} one"
+
+
+def _too_much(parent: str, resource: str, quotas: int, bound: int) -> _Obstacle:
+    total, has = _quotas_text(resource, quotas), figure(resource, bound)
     if parent == ROOT:
         return _Obstacle(
             QuotaWaitCause.QUOTAS_EXCEED_CLUSTER, f"the {resource} quotas {total}, but the cluster has {has}"

@@ -88,9 +88,51 @@
   detail: such as pods default/x-
 - name: an idle node with a taint, beside pods within quota
   world: {nodes: {n: {gpus: 4}, m: {gpus: 4, taints: ["repair:NoSchedule"]}}, pods: {x: {gpus: 4, queue: a, runs: n}}}
-  cause: Fragmentation
-  detail: node m has room, but a taint that it does not tolerate
+  cause: QuotasExceedCluster
+  detail: can use only 4 of the cluster's 8; node m has room, but a taint that it does not tolerate
   mended: {nodes: {m: {taints: null}}}
+- name: quotas that count on devices which the job does not select, on the same node
+  world:
+    nodes: {n: {gpus: null}}
+    slices: [{name: n, pool: n, node: n, devices: [{name: g0, is: &big {size: big}}, {name: g1, is: *big}, {name: g2, is: *big}, {name: g3, is: *big}, {name: g4, is: &small {size: small}}, {name: g5, is: *small}]}]
+    quotas: {a: 2}
+    pods:
+      x: {gpus: 1, queue: a, runs: {n: 3}}
+      job: {gpus: 0, wants: {requests: [{name: r, class: gpu.nvidia.com, count: 3, where: ['device.attributes["a"].size == "big"']}]}}
+  cause: QuotasExceedCluster
+  detail: the gpu quotas add up to 6, but the job can use only 4 of the cluster's 6
+  mended: {quotas: {a: 1}}
+- name: quotas that count on nodes which the job does not select
+  world:
+    nodes: &models {n: {labels: {model: h100}}, m: {gpus: 2}}
+    quotas: {a: 6}
+    pods: {x: *eight, job: &h100 {selector: {model: h100}}}
+  cause: QuotasExceedCluster
+  detail: the gpu quotas add up to 10, but the job can use only 8 of the cluster's 10
+  mended: {quotas: {a: 4}}
+- name: quotas that count on a device plugin's node with too few CPUs for the job
+  world:
+    nodes: {n: {gpus: null, has: {nvidia.com/gpu: 4}}, m: {cpu: 2, has: {nvidia.com/gpu: 4}}}
+    pods: {x: {gpus: 1, by: plugin, queue: a, runs: {n: 2}}, job: {by: plugin, cpu: 4}}
+  cause: QuotasExceedCluster
+  detail: can use only 4 of the cluster's 8
+  mended: {nodes: {m: {cpu: 32}}}
+- name: enough that suits the job is free in two places, beside devices that do not
+  world:
+    nodes: {n: {gpus: 4, labels: {model: h100}}, m: {gpus: 4, labels: {model: h100}}, o: {gpus: 4}}
+    quotas: {a: 8}
+    pods: {x: {gpus: 2, queue: a, runs: {n: 1, m: 1, o: 2}}, job: *h100}
+  cause: Fragmentation
+  mended: {pods: {x: {runs: {n: 2, m: 0}}}}
+- name: enough that suits the job is borrowed in two places, beside devices that do not
+  world:
+    nodes: {n: {gpus: 4, labels: {model: h100}}, m: {gpus: 4, labels: {model: h100}}, o: {gpus: 2}}
+    quotas: {c: 0}
+    pods: {x: {gpus: 2, queue: a, runs: {n: 1, m: 1}}, y: {gpus: 2, queue: c, runs: {n: 1, m: 1}}, job: *h100}
+  cause: Fragmentation
+- name: enough is free, on nodes that are each too small
+  world: {nodes: {n: {gpus: 4}, m: {gpus: 2}, o: {gpus: 2}}, pods: {x: {gpus: 4, queue: a, runs: n}}}
+  cause: Fragmentation
 - name: a taint on the only node
   world: {nodes: {n: {taints: ["repair:NoSchedule"]}}}
   cause: NoSuitableNode
