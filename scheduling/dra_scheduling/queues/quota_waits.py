@@ -12,6 +12,7 @@ from dra_scheduling.basics.short_texts import shortened
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
 from dra_scheduling.model.crds.queues import QueueStatus
+from dra_scheduling.model.ids import ObjectKey
 
 WAITING_WITHIN_QUOTA = "WaitingWithinQuota"
 """The condition of a Queue. It is absent unless it is true."""
@@ -20,9 +21,11 @@ PATIENCE_SECONDS = 300.0
 LONGEST_DETAIL = 400
 EXPECTED_START = "expected to start by"
 IN_MAINTENANCE = "is in its maintenance"
+SEARCH_CUT = "the search for room reached its limit"
 CAN_USE_ONLY = "the job can use only"
 NOT_WORTH_A_MOVE, SO_FAR = "would lose more work than it gains", " so far"
 _END = re.compile(r" until (\S+Z)$")
+_PODS = re.compile(r"\bpods? ((?:[a-z0-9-]+/[a-z0-9.-]*[a-z0-9](?:, | and )?)+)")
 _WAITS, _ON_POD = " waits within quota: ", "; waits within quota: "
 _CAUSE_ON_POD = re.compile(rf"{_ON_POD}(\w+)$")
 
@@ -106,6 +109,12 @@ class QuotaWait(Value, frozen=True, kw_only=True, omit_defaults=False):
     def remedy(self) -> str:
         """What removes the cause, as far as the detail allows it."""
         return next((one for phrase, one in _NARROWER_REMEDIES.items() if phrase in self.detail), self.cause.remedy)
+
+    @property
+    def pods(self) -> list[ObjectKey]:
+        """The pods that the detail names first, as being in the way."""
+        names = found[1].replace(",", " ").split() if (found := _PODS.search(self.detail)) else ()
+        return [ObjectKey(*one.split("/", 1)) for one in names if "/" in one]
 
     @property
     def protected_until(self) -> str:

@@ -32,6 +32,12 @@ BUDGET = {
     "detail": "pod default/x is protected by PodDisruptionBudget default/all",
 }
 OFF = {"job": "Pod default/job", "cause": "EvictionOff", "detail": "it needs an eviction, and DRA_EVICTION is off"}
+EXCESS = OFF | {"cause": "QuotasExceedCluster", "detail": "the gpu quotas add up to 16, but the cluster has 8"}
+REFUSED = OFF | {"cause": "EvictionRefused", "detail": "the eviction of pod default/x was refused: denied"}
+
+
+def of_gone_pod(wait):
+    return wait | {"detail": wait["detail"].replace("default/x", "default/gone")}
 
 
 def manifests(change=None, stored=None):
@@ -58,10 +64,19 @@ def output(found, *words):
         ({"budgets": {"all": 1}}, OFF, OFF),
         ({}, OFF | {"job": "Pod default/started"}, BUDGET),
         ({"quotas": {"b": 3}}, OFF, None),
+        ({}, EXCESS, BUDGET),
+        ({"budgets": {"all": 1}}, EXCESS, None),
+        ({}, of_gone_pod(BUDGET), BUDGET),
+        ({"budgets": {"all": 1}}, REFUSED, REFUSED),
+        ({"budgets": {"all": 1}}, of_gone_pod(REFUSED), None),
+        ({"budgets": {"all": 1}}, BUDGET | {"cause": "Fragmentation"}, None),
     ],
-    ids=["found", "about to evict", "stored", "stored for another job", "above quota by now"],
+    ids=[
+        *("found", "about to evict", "a setting", "stored for another job", "above quota by now", "other quotas"),
+        *("mended", "another pod", "refused", "refused and gone", "no longer in the way"),
+    ],
 )
-def test_queues_and_explain_agree_and_prefer_what_the_scheduler_wrote(change, stored, wait):
+def test_queues_and_explain_agree_on_what_holds_now_unless_only_the_scheduler_can_know(change, stored, wait):
     found = manifests(change, stored)
 
     queues = json.loads(output(found, "queues", "-o", "json"))
@@ -115,6 +130,12 @@ def test_the_page_of_a_large_cluster_shows_only_what_is_stored(monkeypatch):
     silent, stored = (site_of_objects(map(read, manifests(stored=one))).get("/queues").html for one in (None, OFF))
 
     assert ("within-quota" in silent, OFF["detail"] in stored) == (False, True)
+
+
+def test_the_page_of_a_large_cluster_names_no_pod_that_is_gone(monkeypatch):
+    monkeypatch.setattr(quota_waits, "MOST_PAGE_OBJECTS", 2)
+
+    assert "default/gone" not in site_of_objects(map(read, manifests(stored=of_gone_pod(BUDGET)))).get("/queues").html
 
 
 def test_the_doctor_warns_of_what_is_stored_and_only_notes_a_pause():

@@ -49,6 +49,7 @@ from dra_scheduling.queues.quota_waits import (
     IN_MAINTENANCE,
     LONGEST_DETAIL,
     NOT_WORTH_A_MOVE,
+    SEARCH_CUT,
     SO_FAR,
     QuotaWait,
     QuotaWaitCause,
@@ -228,7 +229,7 @@ class _Trial:
                 return _Obstacle(QuotaWaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
             self._is_cut = True
         if excess or self._is_cut:
-            return excess or _Obstacle(QuotaWaitCause.UNKNOWN, "the search for room reached its limit")
+            return excess or _Obstacle(QuotaWaitCause.UNKNOWN, SEARCH_CUT)
         detail = "wherever it could run, pods that are within their quotas are in the way"
         detail += f", and moving {too_dear}" if too_dear else ", and cannot be moved"
         nodes = set() if too_dear else {one.node for one in emptied.assignments}

@@ -67,7 +67,7 @@ def _suiting(cluster: Cluster, index: CardIndex, pods: Sequence[Pod]) -> Iterato
 def _is_open(state: NodeState, pod_class: PodClass, pod: Pod) -> bool:
     """Whether the node would take the pod if it were empty, devices aside."""
     asked = pod_requests(pod)
-    if any(asked.get(name) > state.allocatable.get(name) for name in NODE_RESOURCES):
+    if any(asked.get(name) > state.allocatable.get(name, 0) for name in NODE_RESOURCES):
         return False
     return not any(one.is_lasting for one in refusals((pod_class.local or pod_class).checks, state))
 
