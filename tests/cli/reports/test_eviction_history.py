@@ -180,3 +180,19 @@ def test_explain_answers_for_what_is_gone(name, is_known):
 
     line = "Evicted 7d ago, at 2025-12-25T12:00:00Z, for Job b/train (Reclaim). Pods: web-1."
     assert (line in ended.out, ended.code) == (is_known, 2)
+
+
+@pytest.mark.parametrize(("created", "is_earlier"), [("2025-12-24T00:00:00Z", False), ("2025-12-26T00:00:00Z", True)])
+def test_explain_says_which_evictions_were_those_of_a_deleted_job_of_the_same_name(created, is_earlier):
+    metadata = {"name": "web", "namespace": "a", "creationTimestamp": created}
+    template = {"spec": {"restartPolicy": "Never", "containers": [{"name": "main", "image": "web"}]}}
+    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": {"template": template}}
+    text = as_list([write(history(resumed_at="2025-12-27T00:00:00Z")), job])
+
+    table, record = (
+        dra("explain", "job/web", "-n", "a", "-f", "-", "--now", NOW, "-o", one, text=text).out
+        for one in ("table", "json")
+    )
+
+    said = "An earlier Job of the same name" in table, "It ran again" not in table, "ofEarlierWorkload" in record
+    assert said == (is_earlier,) * 3

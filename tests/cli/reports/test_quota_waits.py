@@ -92,7 +92,7 @@ def test_the_tables_have_the_cause_and_its_remedy():
     )
 
     assert f"b Pod default/job DisruptionBudget {BUDGET['detail']}; let the budget allow a disruption" in queues
-    assert f"Quota: within it, but {BUDGET['detail']} (DisruptionBudget: let the budget allow" in explained
+    assert f"Quota: within it; {BUDGET['detail']} (DisruptionBudget: let the budget allow" in explained
 
 
 @pytest.mark.parametrize(
@@ -212,3 +212,56 @@ def test_the_advice_is_to_wait_for_a_minimum_runtime_unless_the_pod_ends_first(p
 
     assert f"Would help: {advice}" in found
     assert found.count("wait for the end of") == (advice == "wait for the")
+
+
+def table(found, *words):
+    return " ".join(output(found, "explain", *words, "-o", "table").split())
+
+
+def test_quotas_that_count_on_unusable_devices_are_blamed_with_a_remedy():
+    nodes = {"m": {"has": {"nvidia.com/mig-1g.10gb": 2}}}
+    x = {"gpus": 2, "runs": {"n": 4}, "budget": "none"}
+
+    found = table(manifests({"nodes": nodes, "quotas": {"a": 6}, "pods": {"x": x}}), "pod", "job")
+
+    assert "within it; the gpu quotas add up to 10, but the job can use only 8 of the cluster's 10 (QuotasEx" in found
+    assert "First step: lower the quotas to what it can use" in found
+
+
+@pytest.mark.parametrize(
+    ("quotas", "text"),
+    [
+        ({}, "6 gpu, with a quota of 4 and a fair share of 4, so the job reclaims nothing from other queues"),
+        ({"a": 0}, "with a quota of 4 and a fair share of 6, so the job reclaims only from queues above their fair"),
+        ({"a": 8}, ""),
+        ({"a": 2, "b": 6}, ""),
+    ],
+    ids=["above its share", "within its share", "nobody borrows", "within quota"],
+)
+def test_a_job_that_waits_beside_borrowers_is_told_that_it_is_above_its_quota(quotas, text):
+    found = table(manifests({"quotas": quotas, "pods": {"job": {"gpus": 6}}}), "pod", "job")
+
+    assert ("Quota: above it; queue b would hold" in found, text in found) == (bool(text), True)
+
+
+def test_a_budget_whose_status_is_behind_is_among_the_remedies():
+    found = manifests()
+    budget = next(one for one in found if one["kind"] == "PodDisruptionBudget")
+    budget["metadata"]["generation"], budget["status"]["observedGeneration"] = 2, 1
+
+    # Not as files, whose budgets get a new status.
+    page = site_of_objects(map(read, found)).get("/pods/default/job").html
+
+    assert "let PodDisruptionBudget default/all allow more disruptions" in page
+
+
+def test_several_pods_behind_a_budget_are_offered_more_than_to_wait():
+    found = manifests({"pods": {"job": {"gpus": 2, "count": 2, "labels": {"app": "job"}}}})
+
+    assert "First step: let the budget allow a disruption" in table(found, "pods", "-l", "app=job")
+
+
+def test_explain_points_to_the_command_for_queues():
+    ended = dra("explain", "queue", "b", "-f", "-", text=as_list(manifests()))
+
+    assert (ended.code, "see `dra queues b`" in ended.err) == (2, True)

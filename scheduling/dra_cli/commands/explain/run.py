@@ -32,6 +32,7 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.evictions.past_evictions import workload_of
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, PastEviction
 from dra_scheduling.model.ids import ObjectKey
@@ -42,6 +43,24 @@ from dra_scheduling.wire import write_value
 
 UNSEEN = "The verdict of each node needs the right to list nodes, devices and the pods of all namespaces."
 SHOWN_EVICTIONS = 3
+OTHER_COMMANDS = {"Queue": "queues", "NodeClaim": "nodeclaims", "ResourceClaim": "claims"}
+
+
+class _History(NamedTuple):
+    """The evictions under the name of a workload of some `kind`. Those before it was `created` are a namesake's."""
+
+    evictions: Sequence[PastEviction] = ()
+    kind: str = ""
+    created: str = ""
+
+    def is_earlier(self, entry: PastEviction) -> bool:
+        return entry.until < self.created
+
+    def text(self, entry: PastEviction, now: str) -> str:
+        if not self.is_earlier(entry):
+            return eviction_text(entry, now)
+        own = entry if entry.resumed_at < self.created else replace(entry, resumed_at="")
+        return f"An earlier {self.kind} of the same name, since deleted: {eviction_text(own, now)}"
 
 
 class _Workload(NamedTuple):
@@ -77,7 +96,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     ((key, history),) = found.items()
     title = f"{arguments.what} {key}"
     gone = _single(title, {"workload": title, "summary": "gone", "pods": []}, [f"Nothing is left of {title}."])
-    return _with_history(snapshot, gone, history)._replace(failure=failure)
+    return _with_history(snapshot, gone, _History(history))._replace(failure=failure)
 
 
 def _exists(snapshot: Snapshot, name: str, namespace: str | None) -> bool:
@@ -86,28 +105,34 @@ def _exists(snapshot: Snapshot, name: str, namespace: str | None) -> bool:
     return any(one.key.name == name and namespace in {None, one.key.namespace} for one in subjects)
 
 
-def _with_history(snapshot: Snapshot, listing: Listing, history: Sequence[PastEviction]) -> Listing:
-    if not history:
+def _with_history(snapshot: Snapshot, listing: Listing, past: _History) -> Listing:
+    if not (history := past.evictions):
         return listing
     ((name, item),) = listing.items.items()
     shown = history if snapshot.arguments.output == "wide" else history[:SHOWN_EVICTIONS]
-    lines = [eviction_text(one, snapshot.now) for one in shown]
+    lines = [past.text(one, snapshot.now) for one in shown]
     if rest := len(history) - len(shown):
         lines.append(f"{counted(rest, 'earlier eviction')} not shown (use -o wide).")
-    return _single(name, {**item, "evictionHistory": list(map(write_value, history))}, [*listing.blocks, *lines])
+    records = [write_value(one) | ({"ofEarlierWorkload": True} if past.is_earlier(one) else {}) for one in history]
+    return _single(name, {**item, "evictionHistory": records}, [*listing.blocks, *lines])
 
 
-def _of_existing(snapshot: Snapshot, name: str, namespace: str | None) -> tuple[Listing, Sequence[PastEviction]]:
+def _of_existing(snapshot: Snapshot, name: str, namespace: str | None) -> tuple[Listing, _History]:
     """Return the present state of what was asked about, and its evictions. Raises `UnusableInputError`."""
     arguments, cluster = snapshot.arguments, snapshot.cluster
     if not means(arguments.what, "Pod"):
+        if command := next((one for kind, one in OTHER_COMMANDS.items() if means(arguments.what, kind)), None):
+            message = f"dra explain is for pods and workloads; see `{f'dra {command} {name}'.strip()}`"
+            raise UnusableInputError(InputProblem("", "", "", message))
         if not name:
             raise UnusableInputError(InputProblem("explain", arguments.what, "-", "expected a name, or pods -l"))
-        subject, pods = WorkloadIndex(snapshot, cluster).named(arguments.what, name, namespace)
+        index = WorkloadIndex(snapshot, cluster)
+        subject, pods = index.named(arguments.what, name, namespace)
         pods = [pod for pod in pods if arguments.selector.matches(pod.metadata.labels)]
-        history = history_of(snapshot, partial(means, subject.kind), subject.key)
-        if not history and pods and means(subject.kind, "PodGroup"):
-            history = list(history_around(snapshot, pods[0]))
+        evictions = history_of(snapshot, partial(means, subject.kind), subject.key)
+        history = _History(evictions, subject.kind, index.created(subject))
+        if not evictions and pods and means(subject.kind, "PodGroup"):
+            history = _history_around(snapshot, pods[0])
         back = returning_jobs(snapshot).get(subject.key) if subject.kind == "Job" else None
         if back and not arguments.selector.terms and all(pod.is_finished for pod in pods):
             return _of_pods(snapshot, cluster, str(subject), (), f", because it was {back.text}"), history
@@ -115,10 +140,18 @@ def _of_existing(snapshot: Snapshot, name: str, namespace: str | None) -> tuple[
     pods = [pod for pod in snapshot.of(Pod) if arguments.selector.matches(pod.metadata.labels)]
     if not name:
         pods = [pod for pod in pods if namespace in {None, pod.key.namespace}]
-        return _of_pods(snapshot, cluster, f"Selector {arguments.selector.text}", pods, ""), ()
+        return _of_pods(snapshot, cluster, f"Selector {arguments.selector.text}", pods, ""), _History()
     homes = [pod.key.namespace for pod in pods if pod.key.name == name]
     pod = pod_called(name, pods, namespace or (homes[0] if len(homes) == 1 else snapshot.namespace), "")
-    return _single(f"Pod {pod.key}", *_explained(snapshot, pod)), history_around(snapshot, pod)
+    return _single(f"Pod {pod.key}", *_explained(snapshot, pod)), _history_around(snapshot, pod)
+
+
+def _history_around(snapshot: Snapshot, pod: Pod) -> _History:
+    if not (evictions := history_around(snapshot, pod)):
+        return _History()
+    workload = workload_of(pod, lambda kind, key: snapshot.by_key(kind).get(key))
+    subject = ManifestSubject(workload.kind, ObjectKey(pod.key.namespace, workload.name))
+    return _History(evictions, workload.kind, WorkloadIndex(snapshot, snapshot.cluster).created(subject))
 
 
 def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Pod], why_none: str) -> Listing:

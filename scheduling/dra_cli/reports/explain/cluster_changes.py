@@ -87,7 +87,9 @@ def looser_budgets(trial: JobTrial) -> Iterator[Proposal]:
 
 
 def _allowing_all(budget: PodDisruptionBudget, pods: int) -> PodDisruptionBudget:
-    return replace(budget, status=replace(budget.status, disruptions_allowed=pods))
+    # A status that is behind its spec allows nothing.
+    status = replace(budget.status, disruptions_allowed=pods, observed_generation=budget.metadata.generation)
+    return replace(budget, status=status)
 
 
 def own_excess(trial: JobTrial) -> str:

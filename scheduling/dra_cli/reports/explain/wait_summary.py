@@ -38,7 +38,7 @@ from dra_cli.reports.explain.plain_causes import (
     unserved_resources,
 )
 from dra_cli.reports.explain.position_rows import PositionRow
-from dra_cli.reports.explain.quota_waits import quota_wait_of
+from dra_cli.reports.explain.quota_waits import above_quota_text, quota_wait_of
 from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
 from dra_cli.reports.explain.workload_pods import ignored_keys
 from dra_cli.reports.instance_type_tables import reasons_text
@@ -122,6 +122,7 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
     note: str = ""
     warnings: tuple[str, ...] = ()
     within_quota: QuotaWait | None = None
+    above_quota: str = ""
 
     @property
     def may_wait(self) -> bool:
@@ -133,7 +134,9 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
         """The labels and their texts, in the order in which they are shown."""
         yield "Why", self.cause
         if wait := self.within_quota:
-            yield "Quota", f"within it, but {wait.detail} ({wait.cause.value}: {wait.remedy})"
+            yield "Quota", f"within it; {wait.detail} ({wait.cause.value}: {wait.remedy})"
+        elif self.above_quota:
+            yield "Quota", f"above it; {self.above_quota}"
         yield "Start", self.start
         step, label = ("Would help", "To start sooner") if self.may_wait else ("First step", "Would help")
         if self.first_step:
@@ -164,7 +167,7 @@ def summary_in(
     # A node that a NodePool offers is not planned yet in files.
     may_search = effort > 0 and not (found.supply and not found.supply.refusals)
     summary = replace(summary, within_quota=quota_wait_of(snapshot, pod, may_search=may_search))
-    summary = _until_unprotected(summary, found.line)
+    summary = _with_quota_remedy(_until_unprotected(summary, found.line))
     if snapshot.shard and (mistake := in_other_shard(cluster, pod, snapshot.shard.scope.other_shard_of)):
         return replace(summary, cause=mistake.cause, start=UNTIL_MENDED, first_step=mistake.remedy)
     ignored = ignored_keys(snapshot, pod)
@@ -182,6 +185,14 @@ def _until_unprotected(summary: WaitSummary, line: PositionRow | None) -> WaitSu
     remedies = tuple(one for one in summary.remedies if one.kind is not RemedyKind.JOBS_END)
     step = f"{WAIT}from {end} on, the pods in its way may be evicted for it"
     return replace(summary, first_step=step, remedies=remedies, no_remedy="")
+
+
+def _with_quota_remedy(summary: WaitSummary) -> WaitSummary:
+    """Return the summary with the remedy for its wait within quota, if the trials have found none but to wait."""
+    wait, kinds = summary.within_quota, {one.kind for one in summary.remedies}
+    if wait is None or wait.remedy.startswith("wait") or summary.first_step or kinds != {RemedyKind.JOBS_END}:
+        return summary
+    return replace(summary, first_step=wait.remedy)
 
 
 def without_scheduler(summary: WaitSummary, absence: str) -> WaitSummary:
@@ -316,6 +327,8 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
         )
         summary = WaitSummary(subject="", cause=cause, start=start, first_step=step)
         summary = summary if is_hopeless else _with_excess(summary, trial)
+        if not (will_evict or found.reasons or summary.start in {UNTIL_MENDED, NOT_ON_THESE_NODES}):
+            summary = replace(summary, above_quota=above_quota_text(cluster, found.pod))
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort, found.line)
 
 

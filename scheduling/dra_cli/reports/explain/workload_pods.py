@@ -62,6 +62,10 @@ class WorkloadIndex:
         around = (subject_of(pod), *sorted(self.above(pod)))
         return {one: self._metadata[one] for one in around if one in self._metadata}
 
+    def created(self, subject: ManifestSubject) -> str:
+        """Return when a workload, group or pod was created (RFC 3339); empty if that is not known."""
+        return found.creation_timestamp if (found := self._metadata.get(subject)) else ""
+
     def named(self, word: str, name: str, namespace: str | None) -> tuple[ManifestSubject, list[Pod]]:
         """Return the workload of this type and name, with its pods. Raises `UnusableInputError`."""
         of_type = sorted(one for one in self._pods if means(word, one.kind))
