@@ -472,6 +472,24 @@ WORLDS = {
         rest_seconds=300,
     ),
 }
+RETURNING = {
+    "a foreign launcher": Wish("large", "MPI", "b", gpus=2, size=3, leaves_launcher=True),
+    "a head": Wish("large", "RayService", "b", gpus=2, copies=3),
+    "a head with a GPU": Wish("large", "RayService", "b", gpus=2, copies=3, surplus=1, head_gpus=1),
+}
+for staying, large in RETURNING.items():
+    WORLDS[f"workers pass no eviction on because {staying} has stayed"] = world(
+        TWO_NODES,
+        (QueueSet("a", 1), QueueSet("b", 2)),
+        *[Wish("firm", "Pod", "b", priority="build")] * (not large.head_gpus),
+        large,
+        Wish("cpu", "Job", "b", gpus=0, size=2, cpus=60),
+        Wish("low", "Job", "b", priority="low", cpus=30),
+        Wish("one", "Job", "a", cpus=30),
+        Wish("two", "Job", "a", cpus=30),
+        rival=Rival((0.03,)),
+        has_brake=True,
+    )
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))
 
