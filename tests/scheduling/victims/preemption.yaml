@@ -60,7 +60,7 @@
 - name: with affinity no proof is claimed
   nodes: {a: {cpu: 1, labels: {zone: z}}}
   pods: {l: {runs: a, labels: *web}, h: *near}
-  says: "preemption: no victims found within the search limit"
+  says: "preemption: no victims found"
 - name: nodes that would refuse the pod anyway lose nobody
   nodes: {a: {cpu: 2, taints: ["k=v:NoSchedule"]}, b: {cpu: 2}}
   pods: {l1: {runs: a, cpu: 2}, l2: {runs: b}, x: {runs: b, priority: 9}, h: {priority: 9, cpu: 2}}

@@ -34,6 +34,7 @@ def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
     world.run()
     assert sorted(world.victims) == case.get("victims", []), world.says
     assert case.get("says", "") in world.says.get("h", "")
+    assert "search limit" not in world.says.get("h", "")
     listed = [
         one for request in world.requests.values() if request.spec.promise for one in request.spec.promise.victims
     ]

@@ -55,6 +55,7 @@ SUBSET_TRIALS = 24
 LONE_STEPS = 20_000
 """What the search for one pod in place of a gang may spend, even if no other steps are left."""
 UNIT_STEPS = 10
+NONE_FOUND = "no victims found"
 ALL_GONE, STAYING = "no room even with every allowed victim gone", "pods that stay on"
 SHOWN = 4
 OF_MINIMUM = "needed for the minimum of their gang"
@@ -133,7 +134,8 @@ class VictimSearch:
         """That of a single pod that makes room, once a gang has called for the search of one."""
         self._without_lone = FREE
         """Up to this tier there is none."""
-        self._is_proof = preemptor.is_monotone and not preemptor.is_undecided and self._candidates.is_complete
+        self._is_proof = preemptor.is_monotone
+        self._is_limited = preemptor.is_undecided or not self._candidates.is_complete
 
     @property
     def steps(self) -> int:
@@ -148,14 +150,14 @@ class VictimSearch:
         found: list[Victims] = []
         different: set[frozenset[Occupant]] = set()
         read: list[Domain] = []
-        self._is_proof &= not skip
+        self._is_limited |= bool(skip)
         for least, nodes in islice(self._candidates.domains(), skip, None):
             if found:
                 is_enough = len(different) >= COMPARED_DOMAINS or self._trials.is_spent
                 if is_enough or min(one.cost for one in found) <= least:
                     break
             elif self._trials.is_spent or self._trials.steps >= share:
-                self._is_proof = False
+                self._is_limited = True
                 return msgspec.structs.replace(self._failure(skip + len(read)), is_cut=bool(skip or read))
             read.append(nodes)
             result = self._among_cheapest(nodes, least) or self._in_domain(nodes, least)
@@ -559,13 +561,15 @@ class VictimSearch:
 
     def _failure(self, searched: int) -> NoVictims:
         refused, trials = self._candidates.refused, self._trials
-        if self._is_proof and not trials.undecided and not trials.is_spent:
+        if self._is_limited or trials.undecided or trials.is_spent:
+            forms = [f"{NONE_FOUND} {AT_THE_LIMIT}"]
+        elif self._is_proof:
             folded = fold(refusal for _, refusal in refused)
             texts = [f"on {one.nodes}: {one.message}" if len(refused) > 1 else one.message for one in folded]
             lacking = in_short(texts, SHOWN, "; ") or "there is no eligible node"
             forms = [ALL_GONE, f"{ALL_GONE}: {lacking}"]
         else:
-            forms = [f"no victims found {AT_THE_LIMIT}"]
+            forms = [NONE_FOUND]
         helpful = [(nodes, refusal) for nodes, refusal in refused if refusal is not NOT_HELPFUL]
         if helpful:
             # Domains that counting could not rule out were the closest.

@@ -85,7 +85,7 @@ def verdict_on(seed: int, features: Counter[str]) -> str:
     if world.placed:
         return "fits"
     if not victims:
-        assert not allowed or "within the search limit" in world.says["h-00"], (seed, allowed, world.says["h-00"])
+        assert not allowed or "no victims found" in world.says["h-00"], (seed, allowed, world.says["h-00"])
         return "missed" if allowed else "impossible"
     assert oracle.solutions_within(victims) == [victims], seed
     assert not any(spares_gang(cluster, one, victims) for one in allowed), seed
