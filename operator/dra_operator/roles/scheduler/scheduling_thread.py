@@ -16,6 +16,7 @@ from dra_operator.roles.scheduler.cycle_reporter import measure
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import DecideDuration, Event, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.scheduler import SchedulingLoop
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
 # Seconds. With the default of 5 ms the event loop waits that long for the interpreter at every step of a cycle.
@@ -98,7 +99,8 @@ class SchedulingThread(threading.Thread):
             if isinstance(message, CaughtUp):
                 is_caught_up = True
             else:
-                now = now or self._clock()
+                # A batch shares one time, which costs less. But a pod's time of arrival is its place in line.
+                now = now if now and not _is_unbound_pod(message) else self._clock()
                 self._scheduler.observe(message, now)
         if is_caught_up:
             self._has_asked = False
@@ -135,6 +137,10 @@ class SchedulingThread(threading.Thread):
                 yield self.inbox.get_nowait()
         except queue.Empty:
             return
+
+
+def _is_unbound_pod(event: Event) -> bool:
+    return isinstance(event, ObjectChanged) and isinstance(event.value, Pod) and not event.value.spec.node_name
 
 
 keep_old_names(__name__)

@@ -2,6 +2,7 @@
 
 import queue
 import threading
+from itertools import count
 from typing import Self
 
 from dra_builders.values import (
@@ -64,6 +65,21 @@ def test_the_thread_takes_in_and_decides() -> None:
 
     assert isinstance(outcome, Assignment)
     assert (outcome.node, scheduling.failures) == ("n1", [])
+
+
+def test_pods_that_are_taken_in_together_keep_their_order_of_arrival() -> None:
+    decided = []
+    calls = Calls(ask_caught_up=lambda: None, deliver=decided.append, failed=decided.append)
+    thread = SchedulingThread(Scheduler(SchedulerSettings()), clock=count(100.0, 1e-6).__next__, calls=calls)
+    thread.inbox.put(LeadershipChanged(is_leading=True))
+    for name in "zya":
+        thread.changed(pod(name))
+    thread.changed(node("n1"))
+    thread.inbox.put(CaughtUp())
+
+    thread.turn()
+
+    assert [one.pod.metadata.name for some in decided for one in some.outcomes] == ["z", "y", "a"]
 
 
 def test_nothing_is_decided_before_the_rest_of_the_news_was_read() -> None:
