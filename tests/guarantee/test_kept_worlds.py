@@ -471,6 +471,16 @@ WORLDS = {
         ),
         rest_seconds=300,
     ),
+    "a raised minimum does not hide that a gang is idle": world(
+        (NodeSet("n0", 2), NodeSet("n1", 2), NodeSet("n2", 4)),
+        (QueueSet("a", 6, max_idle_time=40),),
+        Wish("semi", "Gang", "a", priority="high", size=3, surplus=2, is_semi=True),
+        Wish("guest", "Pod", "default-queue", gpus=3),
+        ("raise", "semi"),
+        ("idle", "semi"),
+        *[("restart", "")] * 6,
+        Wish("new", "Job", "a", gpus=2),
+    ),
 }
 RETURNING = {
     "a foreign launcher": Wish("large", "MPI", "b", gpus=2, size=3, leaves_launcher=True),

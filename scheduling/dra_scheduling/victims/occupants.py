@@ -102,16 +102,17 @@ class Occupant:
         """A held place counts as the running member that it stands for. Its `pod` is in no cluster."""
         self._cluster = cluster
         self.pod, self.node, self.hold = pod, node, hold
-        job = cluster.jobs.job_of(pod) if hold is None else _job_of(cluster, hold)
+        # Run times and idleness are kept for the job as it is written, which may be a gang where the granted is none.
+        written = cluster.jobs.job_of(pod) if hold is None else _job_of(cluster, hold)
         # The places of members that are not created yet are no surplus.
-        self.job = job = _as_running(cluster, job) if hold is None else job
+        self.job = job = _as_running(cluster, written) if hold is None else written
         state = _state_of(cluster, pod) if hold is None else OccupantState.RUNNING
         is_running = state is OccupantState.RUNNING and hold is None
         key, protected = pod.key, cluster.charges.protection
-        is_overrun, protection = cluster.run_limits.is_over(pod, job), protected.reason(pod, job)
+        is_overrun, protection = cluster.run_limits.is_over(pod, written), protected.reason(pod, job)
         late, is_idle = (
             cluster.reservations.overruns,
-            state is OccupantState.RUNNING and cluster.idle_jobs.is_over(pod, job),
+            state is OccupantState.RUNNING and cluster.idle_jobs.is_over(pod, written),
         )
         self.attributes = VictimAttributes(
             state,
@@ -550,7 +551,8 @@ def _used(tables: dict[Hashable, Table], key: Hashable, new: Callable[[], Table]
 
 
 def _harm(cluster: Cluster, pod: Pod, job: Job) -> Harm:
-    return Harm.IDLE if cluster.idle_jobs.of(pod, job) else harm_of(cluster.jobs, pod, job)
+    is_idle = cluster.idle_jobs.pods and cluster.idle_jobs.of(pod, cluster.jobs.job_of(pod))
+    return Harm.IDLE if is_idle else harm_of(cluster.jobs, pod, job)
 
 
 def _as_pod(hold: Hold, pod: Pod) -> Pod:
