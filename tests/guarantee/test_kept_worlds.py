@@ -481,6 +481,22 @@ WORLDS = {
         *[("restart", "")] * 6,
         Wish("new", "Job", "a", gpus=2),
     ),
+    "of two victims of one size, that with a surplus counts as taken first": world(
+        (NodeSet("n0", 2), NodeSet("n1", 4)),
+        (QueueSet("a", 4), QueueSet("b", 2)),
+        Wish("elastic", "Gang", "b", size=2, surplus=1),
+        Wish("gang", "Gang", "b", size=2),
+        Wish("web", "Deployment", "b", is_semi=True),
+        Wish("new", "Gang", "a", gpus=2, size=2),
+    ),
+    "a larger victim counts as taken first if most of it is surplus": world(
+        (NodeSet("n0", 3), NodeSet("n1", 5)),
+        (QueueSet("a", 6), QueueSet("b", 2)),
+        Wish("elastic", "Gang", "b", size=3, surplus=2),
+        Wish("gang", "Gang", "b", size=2),
+        Wish("web", "Deployment", "b", is_semi=True),
+        Wish("new", "Gang", "a", gpus=3, size=2),
+    ),
 }
 RETURNING = {
     "a foreign launcher": Wish("large", "MPI", "b", gpus=2, size=3, leaves_launcher=True),

@@ -152,7 +152,7 @@ class ReclaimRights:
         if self.refusal is not None:
             return self.refusal
         own, other = self._pairs[victim.queue]
-        last = _last_part(victim)
+        last = last_part(victim)
         rests = plus(plus(other.held, taken, -1) if taken else other.held, victim.amounts, -1)
         left = {name: rests.get(name, 0) + last.get(name, 0) for name in self._at_stake(victim)}
         over = [name for name, amount in left.items() if amount > other.deserved[name]]
@@ -189,7 +189,7 @@ class ReclaimRights:
         if not (victim.is_cpu_job and self.outranks_cpu_jobs(victim.queue)):
             return False
         names = [name for name, amount in victim.amounts.items() if amount]
-        earlier = plus(victim.amounts, _last_part(victim), -1)
+        earlier = plus(victim.amounts, last_part(victim), -1)
         for queue in self.losers(victim):
             held = self._held_below.get(queue, self._pairs[victim.queue][1].held)
             if self._table.guarantees(queue, names, plus(held, plus(earlier, taken.get(queue, NO_AMOUNTS)), -1)):
@@ -203,7 +203,7 @@ class ReclaimRights:
         """
         if not self._held_below or self._table.tree.leaf(victim.queue) not in self._held_below:
             return None
-        at_stake, last = self._at_stake(victim), _last_part(victim)
+        at_stake, last = self._at_stake(victim), last_part(victim)
         for parent, queue in pairwise(reversed(self.losers(victim))):
             if not self._guaranteed_by(parent).issuperset(at_stake):
                 return None
@@ -218,7 +218,7 @@ class ReclaimRights:
 
         That queue would reclaim in turn, and one more job would be evicted. `taken` is by queue, ancestors included.
         """
-        at_stake, last = self._at_stake(victim), _last_part(victim)
+        at_stake, last = self._at_stake(victim), last_part(victim)
         # Work beyond the remainder goes after all other borrowers, even those within their fair share.
         by_quota = any(
             self.protection(VictimCharge(queue=one, amounts=victim.amounts)) is None for one in self._unwritten
@@ -430,7 +430,7 @@ def _demands(table: ShareTable, job: Reclaimer) -> list[Amounts]:
     return [*({name: amount, **others} for name, amount in job.optional.items()), asked]
 
 
-def _last_part(victim: VictimCharge) -> Amounts:
+def last_part(victim: VictimCharge) -> Amounts:
     """Return the part that needs the strongest justification: a job's minimum goes after its surplus."""
     is_mixed = victim.surplus and victim.surplus != victim.amounts
     return plus(victim.amounts, victim.surplus, -1) if is_mixed else victim.amounts

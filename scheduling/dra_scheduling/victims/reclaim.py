@@ -22,7 +22,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import in_victim_order
-from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
+from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally, last_part
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import has_idle_devices
 from dra_scheduling.victims.eviction_units import FREE, Unit, occupants_of, units_of
@@ -323,7 +323,7 @@ class Reclaim(Rights):
     def _charges(self, units: Sequence[Unit]) -> list[tuple[VictimCharge, list[Unit]]]:
         charges = [(self._charge(chunk, occupants_of(chunk)), chunk) for chunk in self._chunks(units)]
         if charges[1:]:
-            charges.sort(key=lambda pair: sorted(pair[0].amounts.items(), key=lambda item: item[0] in NODE_RESOURCES))
+            charges.sort(key=lambda pair: _indivisible_size(pair[0]))
         return charges
 
     def _exemption(self, attributes: VictimAttributes) -> str:
@@ -407,6 +407,11 @@ class SparingReclaim(BranchReclaim):
 
     def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
         return tally.take_sparingly(charge)
+
+
+def _indivisible_size(victim: VictimCharge) -> list[tuple[str, int]]:
+    """Return what orders a set of victims: only the last may take its queue below a share, and never by its surplus."""
+    return sorted(last_part(victim).items(), key=lambda item: item[0] in NODE_RESOURCES)
 
 
 def _rank_class(table: ShareTable, queue: str) -> object:
