@@ -14,7 +14,7 @@ from dra_workloads.isolation import check_allowed
 
 HISTORIES = 20_000
 HISTORIES_PER_PART = 2_500
-"""Half an hour of CPU time, so that a run that is stopped loses no more."""
+"""An hour of CPU time, so that a run that is stopped loses no more."""
 
 
 def _check_kubernetes(version: str) -> None:
