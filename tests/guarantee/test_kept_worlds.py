@@ -497,6 +497,27 @@ WORLDS = {
         Wish("web", "Deployment", "b", is_semi=True),
         Wish("new", "Gang", "a", gpus=3, size=2),
     ),
+    "a job that has displaced a nominee starts beside one that waits for a slow pod": Plan(
+        (*TWO_NODES, NodeSet("n2", 4)),
+        (QueueSet("a", 3), QueueSet("b", 0)),
+        (
+            Wish("small", "Job", "b"),
+            Wish("whole", "Job", "b", gpus=4, budget=1),
+            Wish("pod", "Pod", "b", gpus=2),
+            Wish("spare", "Deployment", "a", priority="placeholder", gpus=2, linger=5000),
+            Wish("high", "Job", "b", priority="high", gpus=3),
+            Wish("late", "Job", "b"),
+            Wish("new", "Job", "a", gpus=2),
+            Wish("next", "Job", "a"),
+        ),
+        (
+            *(Step(5 * at, "submit", name) for at, name in enumerate(("small", "whole", "pod", "spare", "high"), 1)),
+            *(Step(160, "submit", name) for name in ("late", "new")),
+            Step(260, "submit", "next"),
+        ),
+        optional_classes=("train", "inference", "placeholder"),
+        rest_seconds=300,
+    ),
 }
 RETURNING = {
     "a foreign launcher": Wish("large", "MPI", "b", gpus=2, size=3, leaves_launcher=True),

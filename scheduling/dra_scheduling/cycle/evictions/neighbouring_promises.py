@@ -23,8 +23,9 @@ def beside_promises(cluster: Cluster, held: Sequence[Promise], search: PlaceSear
     """Return the search for a job that has the `held` promises."""
     at = cluster.placements
     victims = [each.uid for one in held if one.assignment.promise for each in one.assignment.promise.victims]
-    # With queues, their order gives away a place for which nobody was evicted.
-    if any(map(at.takes_room, victims)) or (cluster.queues and not victims):
+    # With queues, their order gives away a place that the job has only waited for.
+    has_only_waited = not victims and any(one.victims for one in held)
+    if any(map(at.takes_room, victims)) or (cluster.queues and has_only_waited):
         return search
     own, others = {one.assignment.pod.metadata.uid for one in held}, dict[JobKey, list[Promise]]()
     for node in sorted({one.assignment.node for one in held} & cluster.nodes.keys()):
