@@ -518,6 +518,15 @@ WORLDS = {
         optional_classes=("train", "inference", "placeholder"),
         rest_seconds=300,
     ),
+    "a leader waits for the pod that is leaving its worker's place": world(
+        TWO_NODES,
+        (QueueSet("a", 5), QueueSet("b", 0)),
+        Wish("first", "LWS", "b", size=2),
+        Wish("slow", "Deployment", "default-queue", gpus=3, linger=150, source="guest"),
+        Wish("second", "LWS", "b", size=2),
+        ("delete", "slow"),
+        Wish("new", "LWS", "a", size=2, is_staged=True),
+    ),
 }
 RETURNING = {
     "a foreign launcher": Wish("large", "MPI", "b", gpus=2, size=3, leaves_launcher=True),

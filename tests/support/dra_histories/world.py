@@ -274,7 +274,9 @@ class World:
         self._announce(value)
         self._note_object(value)
         if isinstance(value, BindRequest) and value.spec.promise:
-            self._nominate(value.pod_key.name, "" if value.status.phase == FAILED else value.spec.selected_node)
+            node, uids = "" if value.status.phase == FAILED else value.spec.selected_node, value.spec.promise.awaited
+            awaited = (one for one in self.stage.api.of(Pod) if one.metadata.uid in uids) if uids else ()
+            self._nominate(value.pod_key.name, node, tuple(one.metadata.name for one in awaited))
         pod = self.pods.get(value.metadata.name) if isinstance(value, Pod) else None
         if pod is None:
             return value
@@ -301,11 +303,11 @@ class World:
             pod.owner.wake()
         return value
 
-    def _nominate(self, name: str, node: str) -> None:
+    def _nominate(self, name: str, node: str, awaits: tuple[str, ...] = ()) -> None:
         pod = self.pods.get(name)
         if pod is not None and not pod.node and pod.nominated != node:
             pod.nominated = node
-            self.note(ev.Nominated(name, node))
+            self.note(ev.Nominated(name, node, awaits=awaits))
 
     def get_ready(self, pod: LivePod) -> None:
         if pod.is_active and not pod.made.is_broken:

@@ -26,6 +26,7 @@ class Member:
     is_nominated: bool = False
     nomination: tuple[float, str] = (-inf, "")
     """When it was last nominated or that was withdrawn, and to which node."""
+    awaits: tuple[str, ...] = ()
     is_leaving: bool = False
     leaving_since: float = inf
     created_at: float = 0.0
@@ -222,6 +223,7 @@ class Books:
             case ev.Nominated():
                 pod = self.pods[event.pod]
                 pod.is_nominated, pod.nomination = bool(event.node), (self.now, event.node or pod.nomination[1])
+                pod.awaits = event.awaits
             case ev.Evicted():
                 if event.reason == ev.OVERRUN and self.is_over_maximum(self.pods[event.pod]):
                     self.yielded.setdefault(self.pods[event.pod].gang, self.now)

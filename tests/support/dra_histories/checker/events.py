@@ -256,6 +256,8 @@ class Nominated(NamedTuple):
     node: str = ""
     is_promise: bool = True
     """False for a bind that is merely under way, which only the soak shows."""
+    awaits: tuple[str, ...] = ()
+    """The pods that were leaving already, and whose room the promise counts on. The soak does not tell them."""
 
 
 class Evicted(NamedTuple):

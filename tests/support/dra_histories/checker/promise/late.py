@@ -155,6 +155,9 @@ class Lateness:
         if not (nodes := {one.nomination[1] for one in gang.members if one.is_nominated and not one.node}):
             return False
         victims = {one for one, by in books.evictions if by and by.gang is gang}
+        if later_sizes(gang):
+            # Only the pods that it awaits show where its later members are promised their places.
+            victims.update(books.pods.get(name) for one in gang.members if one.is_nominated for name in one.awaits)
         return any(
             one in victims or one.node in nodes or books.share_a_queue(gang.workload, one.gang.workload)
             for one in books.pods.values()
