@@ -272,8 +272,7 @@ class _Searches(msgspec.Struct):
 
     def among_leaving(self) -> Victims | NoVictims | None:
         """Search the places of terminating pods and their volumes, if the job is a running gang below its minimum."""
-        job, jobs = self.preemptor.job, self.occupants.cluster.jobs
-        if not job.is_gang or not (tally := jobs.tally(job)).bound or job.root.is_satisfied(tally.counts):
+        if not self.occupants.cluster.jobs.runs_below_minimum(self.preemptor.job):
             return None
         return self.once_detached() or self.of_terminating()
 

@@ -61,7 +61,7 @@ def reclaim_delay(
 def _keeps_room_idle(cluster: Cluster, preemptor: Preemptor) -> bool:
     """Whether running members, or nodes that were launched for the job, wait for these pods."""
     job, pods = preemptor.job, preemptor.pods
-    if job.is_gang and (tally := cluster.jobs.tally(job)).bound and not job.root.is_satisfied(tally.counts):
+    if cluster.jobs.runs_below_minimum(job):
         return True
     is_repair = cluster.repairs.is_under_repair(job) or all(map(is_stand_in, pods))
     return is_repair or any(any(cluster.nodes_made_for(pod)) for pod in pods)

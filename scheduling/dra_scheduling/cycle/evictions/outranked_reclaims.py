@@ -138,7 +138,7 @@ class OutrankedReclaims:
     def _is_awaited(self, preemptor: Preemptor) -> bool:
         """Whether running members cannot work without these pods. A launcher or head leaves no device idle."""
         jobs, job = self._cluster.jobs, preemptor.job
-        if not job.is_gang or not (tally := jobs.tally(job)).bound or job.root.is_satisfied(tally.counts):
+        if not jobs.runs_below_minimum(job):
             return False
         return all(map(is_cpu_pod, preemptor.pods)) or not all(is_cpu_pod(pod) for pod, _ in jobs.places(job))
 

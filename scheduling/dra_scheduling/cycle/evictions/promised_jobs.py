@@ -215,8 +215,8 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             return False
         if any(one.assignment.pod.metadata.uid in self._awaiting_others for one in held):
             return False
-        job = self._cluster.jobs.job_of(held[0].assignment.pod)
-        if job.is_gang and (tally := self._cluster.jobs.tally(job)).bound and not job.root.is_satisfied(tally.counts):
+        jobs = self._cluster.jobs
+        if jobs.runs_below_minimum(jobs.job_of(held[0].assignment.pod)):
             # Its running members would be stranded.
             return False
         if any(self._placements.awaits_detach(one.assignment.pod.key) for one in held):

@@ -106,8 +106,7 @@ def _keeping_quota(cluster: Cluster, places: Mapping[str, Hold]) -> AbstractCont
 def passing_reservations(cluster: Cluster, pods: Sequence[Pod], lent: Collection[Hold]) -> AbstractContextManager[None]:
     """Waive reservations for a job that has a place already, or whose running members wait for these pods."""
     job = cluster.jobs.job_of(pods[0])
-    tally = cluster.jobs.tally(job) if job.is_gang else None
-    is_stranded = tally is not None and tally.bound and not job.root.is_satisfied(tally.counts)
+    is_stranded = cluster.jobs.runs_below_minimum(job)
     is_owed = (is_stranded or lent) and not (cluster.reservations.terms and has_grown(cluster, job, lent))
     is_promised = any(cluster.placements.promise_of(pod.metadata.uid) is not None for pod in pods)
     has_place = is_promised or any(cluster.nodes_made_for(pods[0]))

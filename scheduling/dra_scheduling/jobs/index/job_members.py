@@ -70,6 +70,10 @@ class JobMembers(JobLookup):
         tally.set_gone(self._lifecycles.members_of(job.key).gone)
         return tally
 
+    def runs_below_minimum(self, job: Job) -> bool:
+        """Whether the job is a gang below its minimum, some of whose members are bound."""
+        return job.is_gang and bool((tally := self.tally(job)).bound) and not job.root.is_satisfied(tally.counts)
+
     def completed(self, job: Job) -> Counter[str]:
         """Return, by leaf, how many members have done their work, whether or not their pods still exist."""
         pods = filter(None, map(self._placements.pods.get, self._keys(job)))
