@@ -527,6 +527,17 @@ WORLDS = {
         ("delete", "slow"),
         Wish("new", "LWS", "a", size=2, is_staged=True),
     ),
+    "a later member within quota starts at once in the place of a moved borrower": world(
+        (*TWO_NODES, NodeSet("n2", 4)),
+        (QueueSet("a", 4), QueueSet("b", 7)),
+        Wish("cpu", "Job", "b", gpus=0, cpus=40),
+        Wish("elastic", "Gang", "b", size=4, surplus=3, is_semi=True),
+        Wish("web", "Deployment", "b", priority="", gpus=2, size=3),
+        Wish("own", "Deployment", "a", gpus=0, cpus=40),
+        Wish("wide", "Deployment", "b", size=2, cpus=60),
+        Wish("new", "Gang", "a", size=4, surplus=3, cpus=30, is_semi=True),
+        has_brake=True,
+    ),
 }
 RETURNING = {
     "a foreign launcher": Wish("large", "MPI", "b", gpus=2, size=3, leaves_launcher=True),
