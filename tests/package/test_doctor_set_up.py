@@ -1,6 +1,7 @@
 """What `dra doctor` says of a first set-up: the scheduler's DRA_GPU, quotas beyond the cluster, and `allDevices`."""
 
 from types import SimpleNamespace
+from unittest.mock import Mock, create_autospec
 
 import pytest
 
@@ -13,6 +14,7 @@ from dra_cli.sources.installation import Installation, OperatorDeployment
 from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, POLICIES
 from dra_operator.settings import Role, Settings
 from dra_scheduling.charges.gpu_setting import gpu_named
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.metadata.ready_mark import BINDING, READY_ANNOTATION
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_scheduling.wire import read
@@ -141,6 +143,25 @@ async def test_the_quotas_of_a_shard_must_fit_its_own_nodes() -> None:
     (found,) = await CHECKS["capacity"](cluster, installed({"shard": "default"}, {"shard": "east"}))
 
     assert found.message.startswith("the gpu quotas add up to 4, but shard east has 2")
+
+
+async def test_devices_and_capacity_build_one_state(monkeypatch) -> None:
+    built = create_autospec(Cluster.__init__, side_effect=Cluster.__init__)
+    monkeypatch.setattr(Cluster, "__init__", built)
+    cluster = ten_gpus(EIGHT_EACH)
+
+    assert EXCESS in await said("devices", cluster) + await said("capacity", cluster)
+    assert built.call_count == 1
+
+
+async def test_deployments_are_listed_once_for_all_excesses() -> None:
+    both = queue("a", {"quota": 16})
+    both["spec"]["resources"]["cpu"] = {"quota": 900_000}
+    cluster = examined([*gpu_classes(), *gpu_manifests({"nodes": {"n": {"gpus": 8}}, "pools": {}}), both])
+    cluster.live.request = request = Mock(wraps=cluster.live.request)
+
+    assert (await said("capacity", cluster)).count("quotas add up to") == 2
+    assert sum(one.args[1].endswith("deployments") for one in request.call_args_list) == 1
 
 
 def with_all_devices(*objects, is_marked):

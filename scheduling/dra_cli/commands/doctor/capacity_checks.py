@@ -4,29 +4,25 @@ Both figures are the scheduler's: what the written quotas take, as for the remai
 the cause `QuotasExceedCluster` for a job that waits. An unlimited quota is no amount, and shows only in that cause.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
-from dra_cli.commands.doctor.device_checks import counted_gpu
+from dra_cli.commands.doctor.device_checks import state_of
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.shard_checks import shards_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.terminal.output import some_of
-from dra_operator.settings import Role
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.pods import Node
-from dra_scheduling.model.shards import Shard
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.queues.amounts import figure
 from dra_scheduling.queues.quota_waits import QuotaWaitCause
-from dra_scheduling.wire import KubernetesObject
 
 CAUSE = QuotaWaitCause.QUOTAS_EXCEED_CLUSTER
-KINDS = (DeviceClass, DeviceTaintRule, ResourceSlice, Node, NodePool, Queue)
+KINDS: tuple[type, ...] = (DeviceClass, DeviceTaintRule, ResourceSlice, Node, NodePool, Queue)
 AUTOSCALER = "cluster-autoscaler"
 AUTOSCALER_STATUS = f"/api/v1/namespaces/kube-system/configmaps/{AUTOSCALER}-status"
 """It shows an autoscaler that a cloud runs out of sight."""
@@ -38,26 +34,19 @@ async def check_capacity(cluster: ExaminedCluster, installation: Installation) -
     if not installation.is_expected or not cluster.objects(Queue):
         return []
     found: list[Diagnosis] = []
-    shards: list[Shard | None] = [*await shards_of(cluster, installation)]
-    for shard in shards or [None]:
-        state = _state_of(cluster.objects(*KINDS), installation, shard)
+    autoscaler: str | None = None
+    for shard in await shards_of(cluster, installation) or (None,):
+        state = cluster.derived(state_of, (installation, shard, tuple(filter(cluster.objects, KINDS))))
         for excess in _excesses(state, f"shard {shard.name}" if shard else "the cluster"):
-            if source := await _source_of_nodes(cluster, state):
+            pools = sorted(one.name for one in state.inventory.templates())
+            if not pools and autoscaler is None:
+                autoscaler = await _autoscaler(cluster)
+            if source := f"NodePool {some_of(pools)}" if pools else autoscaler:
                 found.append(Diagnosis(Health.NOTE, f"{excess}; {source} may add nodes", IF_IT_GROWS))
             else:
                 message = f"{excess}, so not all of them are guaranteed ({CAUSE.value})"
                 found.append(Diagnosis(Health.WARNING, message, CAUSE.remedy))
     return found
-
-
-def _state_of(objects: Iterable[KubernetesObject], installation: Installation, shard: Shard | None) -> Cluster:
-    settings = installation.settings_of(Role.SCHEDULER)
-    scope = ShardScope(shard, settings.scheduler_name) if shard else None
-    seen = [one for one in objects if scope is None or scope.seen(one) is not None]
-    state = Cluster(features=settings.feature_gates, gpu=counted_gpu(seen, installation))
-    for value in seen:
-        state.apply(value)
-    return state
 
 
 def _excesses(state: Cluster, whole: str) -> Iterator[str]:
@@ -68,10 +57,8 @@ def _excesses(state: Cluster, whole: str) -> Iterator[str]:
             yield f"the {name} quotas add up to {figure(name, written)}, but {whole} has {figure(name, present)}"
 
 
-async def _source_of_nodes(cluster: ExaminedCluster, state: Cluster) -> str:
-    """Return what adds nodes for pods that wait; empty if nothing is seen to."""
-    if pools := sorted(one.name for one in state.inventory.templates()):
-        return f"NodePool {some_of(pools)}"
+async def _autoscaler(cluster: ExaminedCluster) -> str:
+    """Return the name of the autoscaler; empty if none is seen to run."""
     running = (one for one in await cluster.items("/apis/apps/v1/deployments") if one["spec"].get("replicas", 1))
     is_deployed = any(AUTOSCALER in one["metadata"]["name"] for one in running)
     return AUTOSCALER if is_deployed or await cluster.find(AUTOSCALER_STATUS) is not None else ""

@@ -20,29 +20,30 @@ from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import INCOMPLETE, PoolIndex
 from dra_scheduling.fit.two_ways import REMEDY
+from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node
+from dra_scheduling.model.shards import Shard
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.queues.amounts import GPU, DeviceResource
 from dra_scheduling.queues.queue_spec import terms_of
 from dra_scheduling.queues.queue_warnings import listing_advice, model_warnings, unlisted_warnings
 from dra_scheduling.wire import KubernetesObject
 
+KINDS: tuple[type, ...] = (DeviceClass, ResourceSlice, Node, Queue)
+
 
 async def check_devices(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
     """Return the drivers, the pools that hand out nothing, and the classes and drivers that do not meet."""
-    settings = installation.settings_of(Role.SCHEDULER)
     objects = cluster.objects(ResourceSlice, DeviceClass)
     unread = [
         Diagnosis(Health.WARNING, f"cannot be read: {problem}", "correct the object, or upgrade dra-scheduler")
         for problem in cluster.live.skipped
     ]
-    found = [*unread, *diagnoses_of(objects, settings.feature_gates)]
+    found = [*unread, *diagnoses_of(objects, installation.settings_of(Role.SCHEDULER).feature_gates)]
     queues = [one for one in cluster.objects(Queue) if isinstance(one, Queue)]
     defined = {resource.name for one in queues for resource in terms_of(one).defined}
-    state = Cluster(features=settings.feature_gates, gpu=counted_gpu(queues, installation))
-    for value in (*objects, *cluster.objects(Node), *queues):
-        state.apply(value)
+    state = cluster.derived(state_of, (installation, None, tuple(filter(cluster.objects, KINDS))))
     found += (*two_way_findings(state), *uncounted_gpu_findings(state))
     if defined or any(isinstance(one, ResourceSlice) and one.spec.shared_counters for one in objects):
         if advice := counter_advice(state):
@@ -60,6 +61,18 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
                 Diagnosis(Health.WARNING, f"Queue {name}: {one}", f"kubectl edit queue {name}") for one in problems
             )
     return found
+
+
+def state_of(cluster: ExaminedCluster, key: tuple[Installation, Shard | None, tuple[type, ...]]) -> Cluster:
+    """Return what a shard, or None for all, sees of some kinds. Checks share it if they name only kinds that occur."""
+    installation, shard, kinds = key
+    settings = installation.settings_of(Role.SCHEDULER)
+    scope = ShardScope(shard, settings.scheduler_name) if shard else None
+    seen = [one for one in cluster.objects(*kinds) if scope is None or scope.seen(one) is not None]
+    state = Cluster(features=settings.feature_gates, gpu=counted_gpu(seen, installation))
+    for value in seen:
+        state.apply(value)
+    return state
 
 
 def counted_gpu(objects: Iterable[object], installation: Installation) -> DeviceResource:

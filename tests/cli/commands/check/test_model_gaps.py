@@ -10,6 +10,7 @@ from dra_builders.worlds import made
 from dra_cases.command import as_list, dra
 from dra_cases.model_worlds import is_model, model_world
 from dra_cli.commands.doctor.device_checks import check_devices
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_operator.settings import Settings
 from dra_scheduling.wire import read
@@ -44,8 +45,8 @@ def limited_by_class():
 )
 async def test_doctor_warns_of_a_limit_that_misses_devices(objects, warnings):
     values = list(map(read, objects))
-    cluster = SimpleNamespace(
-        objects=lambda *kinds: [one for one in values if isinstance(one, kinds)], live=SimpleNamespace(skipped=())
+    cluster = ExaminedCluster(
+        SimpleNamespace(objects=lambda kind: [one for one in values if type(one) is kind], skipped=())
     )
 
     found = await check_devices(cluster, Installation(deployments=(), local=Settings(), is_expected=True))

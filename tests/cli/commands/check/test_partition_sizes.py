@@ -9,6 +9,7 @@ from dra_builders import manifests
 from dra_cases.command import as_list, dra
 from dra_cases.replays import GPU, gpu_class, gpu_node, objects_of, team
 from dra_cli.commands.doctor.device_checks import check_devices
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_operator.settings import Settings
 
@@ -45,8 +46,8 @@ CASES = {
 @pytest.mark.parametrize(("count", "objects"), CASES.values(), ids=CASES)
 async def test_both_commands_advise_the_counter_where_sizes_differ(count, objects):
     values = objects_of([gpu_class(), *objects])
-    cluster = SimpleNamespace(
-        objects=lambda *kinds: [one for one in values if isinstance(one, kinds)], live=SimpleNamespace(skipped=())
+    cluster = ExaminedCluster(
+        SimpleNamespace(objects=lambda kind: [one for one in values if type(one) is kind], skipped=())
     )
 
     found = await check_devices(cluster, Installation(deployments=(), local=Settings(), is_expected=True))

@@ -9,6 +9,7 @@ from dra_builders import manifests
 from dra_cases.command import as_list, dra
 from dra_cases.replays import GPU, gpu_class, gpu_node, objects_of, team
 from dra_cli.commands.doctor.device_checks import check_devices
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_operator.settings import Settings
 from dra_scheduling.state.node_state import SEPARATE_DEVICES
@@ -36,8 +37,8 @@ def checked(objects, *flags):
 
 async def diagnosed(objects):
     values = objects_of(objects)
-    cluster = SimpleNamespace(
-        objects=lambda *kinds: [one for one in values if isinstance(one, kinds)], live=SimpleNamespace(skipped=())
+    cluster = ExaminedCluster(
+        SimpleNamespace(objects=lambda kind: [one for one in values if type(one) is kind], skipped=())
     )
     found = await check_devices(cluster, Installation(deployments=(), local=Settings(), is_expected=True))
     return [f"{one.message}: {one.remedy}" for one in found]
