@@ -31,6 +31,7 @@ spec:
         - {name: Requested, type: string, jsonPath: .status.gpus.requested}
         - {name: Stop-Policy, type: string, jsonPath: .spec.stopPolicy}
         - {name: Valid, type: string, jsonPath: '.status.conditions[?(@.type=="Valid")].status'}
+        - {name: Waiting-Within-Quota, type: string, jsonPath: '.status.conditions[?(@.type=="WaitingWithinQuota")].reason'}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         - {name: Children, type: string, jsonPath: .status.childQueues, priority: 1}
         - {name: DisplayName, type: string, jsonPath: .spec.displayName, priority: 1}

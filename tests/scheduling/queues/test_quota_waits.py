@@ -1,6 +1,9 @@
 """How Queues and pods store the cause of a wait within quota."""
 
+from pathlib import Path
+
 import pytest
+import yaml
 from msgspec.structs import replace
 
 from dra_scheduling.model.conditions import Condition
@@ -13,7 +16,9 @@ from dra_scheduling.queues.quota_waits import (
     with_cause,
     with_wait,
 )
+from dra_scheduling.wire import write_value
 
+QUEUE_CRD = Path(__file__).parents[3] / "crds/scheduling.run.ai_queues.yaml"
 WAIT = QuotaWait(job="Job b/train", cause=QuotaWaitCause.MIN_RUNTIME, detail="pod a/x: it is young")
 END = "; waits within quota: MinRuntime"
 START = "expected to start by 2026-05-04T15:00:00Z"
@@ -27,6 +32,16 @@ def test_a_status_gives_its_wait_back_and_keeps_its_time_while_any_job_waits():
 
     assert (stored_wait(status), status.conditions[1].last_transition_time) == (other, "first")
     assert with_wait(status, None, "last") == valid
+
+
+def test_a_column_of_kubectl_shows_the_cause():
+    (version,) = yaml.safe_load(QUEUE_CRD.read_text())["spec"]["versions"]
+    (written,) = write_value(with_wait(QueueStatus(), WAIT, "now"))["conditions"]
+
+    shown = {one["name"]: one["jsonPath"] for one in version["additionalPrinterColumns"] if not one.get("priority")}
+
+    assert shown["Waiting-Within-Quota"] == f'.status.conditions[?(@.type=="{written["type"]}")].reason'
+    assert written["reason"] == "MinRuntime"
 
 
 def test_the_cause_of_a_later_release_is_unknown():
