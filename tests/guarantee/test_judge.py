@@ -42,15 +42,6 @@ def reserved(pod):
     return ev.Held((("n", (pod,)),))
 
 
-def later_member(on="m", ours=5, theirs=3):
-    """Return how a pod of queue b is moved to node m for a gang, whose second member then starts."""
-    nodes = [SECOND, ev.NodeSet("o", 1), A._replace(quota=ours), B._replace(quota=theirs)]
-    before = [*running("x", "b", 1), *running("y", "b", 3, on="m")]
-    first = [ev.Nominated("new0", "n"), ev.Evicted("x0", ev.MOVED, "new0"), ev.Held(places=(ev.Place("m", "b", 1),))]
-    start = [1, ev.Gone("x0"), ev.Bound("new0", "n"), ev.Held(), ev.Bound("new1", on)]
-    return [*nodes, *before, *waiting("new", "a", 4, 1, minimum=1), *first, *start]
-
-
 NEW = waiting("new", "a", 2)
 LENT = running("old", "b", 1, 1, 1, 1)
 LARGE_AND_SMALL = [B._replace(quota=3), A._replace(quota=1), *running("big", "b", 3), *running("small", "b", 1)]
@@ -140,9 +131,6 @@ PLANTED = {
     ),
     "half a gang goes": ("part", [*running("old", "b", 2, 2, minimum=2), *NEW, *evicting("old0")]),
     "a moved pod loses its place": ("moved", [*MOVE, *waiting("z", "b", 3), ev.Bound("z0", "m")]),
-    "a later member above its quota takes that place": ("moved", later_member(ours=4)),
-    "a later member takes it from a queue within its quota": ("moved", later_member(theirs=4)),
-    "the place is lost although the later member starts elsewhere": ("moved", later_member(on="o")),
     "a pod is evicted again and again": (
         "endless",
         [*waiting("p", "b", 8, priority=1), ev.Submitted("v", "b"), *AGAIN * 3],
@@ -182,7 +170,6 @@ RIGHT = {
         *evicting("old0"),
     ],
     "a moved pod runs again": [*MOVE, ev.Bound("x1", "m")],
-    "a later member within its quota takes the place of a moved borrower": later_member(),
     "the idle room is for a pod that another job moves": [
         SECOND,
         A._replace(quota=5),

@@ -3,7 +3,8 @@
 import pytest
 
 from dra_guarantee.judge import judge
-from dra_histories.checker.events import NodeSet, QueueSet
+from dra_histories.checker.events import MOVED as MOVE
+from dra_histories.checker.events import Bound, Evicted, NodeSet, QueueSet
 from dra_histories.plans import RIVAL, Plan, Rival, Step, Wish
 
 TWO_NODES = NodeSet("n0", 4), NodeSet("n1", 4)
@@ -527,7 +528,7 @@ WORLDS = {
         ("delete", "slow"),
         Wish("new", "LWS", "a", size=2, is_staged=True),
     ),
-    "a later member within quota starts at once in the place of a moved borrower": world(
+    "no borrower is moved to a GPU that the job's queue is owed": world(
         (*TWO_NODES, NodeSet("n2", 4)),
         (QueueSet("a", 4), QueueSet("b", 7)),
         Wish("cpu", "Job", "b", gpus=0, cpus=40),
@@ -557,6 +558,24 @@ for staying, large in RETURNING.items():
         rival=Rival((0.03,)),
         has_brake=True,
     )
+WITH_RUNNING_MEMBERS = {
+    "a foreign launcher": Wish("new", "MPI", "a", gpus=4, size=3, leaves_launcher=True),
+    "its minimum": Wish("new", "Gang", "a", gpus=4, size=3, surplus=1),
+    "a head and two workers": Wish("new", "RayService", "a", gpus=4, size=3),
+}
+for running, new in WITH_RUNNING_MEMBERS.items():
+    WORLDS[f"replicas move in turn for a job with {running}"] = world(
+        (*TWO_NODES, NodeSet("n2", 4), NodeSet("n3", 4)),
+        (QueueSet("a", 12), QueueSet("b", 4)),
+        Wish("filler", "Pod", "a", gpus=2),
+        Wish("web", "Deployment", "b", size=2),
+        Wish("other", "Pod", "a", gpus=2),
+        Wish("api", "Deployment", "b", size=2),
+        new,
+        ("delete", "filler"),
+        ("delete", "other"),
+        rival=Rival((0.03,)),
+    )
 MOVED = WORLDS["a moved gang keeps the place that a terminating pod is leaving"]
 WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.steps, Step(125, "restart")))
 
@@ -564,3 +583,30 @@ WORLDS["it keeps that place under a new leader"] = MOVED._replace(steps=(*MOVED.
 @pytest.mark.parametrize("name", WORLDS)
 def test_the_promise_holds(name):
     assert judge(WORLDS[name])[1] == []
+
+
+def evictions(history):
+    return [one for _, one in history if isinstance(one, Evicted)]
+
+
+@pytest.mark.parametrize("kind", ["Gang", "Job", "Deployment"])
+@pytest.mark.parametrize(("size", "quota", "moves"), [(4, 4, 0), (4, 3, 0), (3, 4, 1)])
+def test_a_borrower_is_moved_unless_the_queue_is_owed_the_idle_gpu(kind, size, quota, moves):
+    plan = WORLDS["no borrower is moved to a GPU that the job's queue is owed"]
+    new = Wish("new", kind, "a", size=size, surplus=(size - 1) * (kind == "Gang"), cpus=30)
+    queues = QueueSet("a", quota), QueueSet("b", 11 - quota)
+
+    history, found = judge(plan._replace(queues=queues, wishes=(*plan.wishes[:-1], new)))
+
+    assert (found, [one.reason for one in evictions(history)].count(MOVE)) == ([], moves)
+
+
+@pytest.mark.parametrize("is_staged", [False, True])
+def test_a_job_within_quota_gets_the_room_that_it_has_long_waited_for(is_staged):
+    plan = WORLDS["a leader waits for the pod that is leaving its worker's place"]
+    new = plan.wishes[-1]._replace(is_staged=is_staged)
+
+    history, _ = judge(plan._replace(wishes=(*plan.wishes[:-1], new)))
+
+    starts = [time for time, one in history if isinstance(one, Bound) and one.pod.startswith("new")]
+    assert (starts, evictions(history)) == ([210, 210], [])

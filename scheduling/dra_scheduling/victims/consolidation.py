@@ -60,6 +60,11 @@ class SpareDevices:
         self.most = max(self._on.values(), default=0)
         self.total = sum(self._on.values())
 
+    @property
+    def whole(self) -> float:
+        """The `total` of the nodes whose devices can be counted."""
+        return sum(one for one in self._on.values() if one < inf)
+
     def may_take(self, one: Occupant, displaced_by: int) -> bool:
         """Whether there may be devices for the pod's replacement, once a pod with so many has taken its place."""
         return one.size <= self.most or self._on[one.node] >= displaced_by or not one.is_size_fixed
@@ -275,8 +280,7 @@ class ConsolidateInTurn(Consolidate):
     @property
     def is_relevant(self) -> bool:
         """Whether the job can wait: no running member idles meanwhile."""
-        is_running = self._job.is_gang and self._cluster.jobs.tally(self._job).bound
-        return not (is_running or any(map(is_stand_in, self._preemptor.pods)))
+        return not (self._preemptor.is_awaited(self._cluster) or any(map(is_stand_in, self._preemptor.pods)))
 
     def as_taken(self, units: list[Unit]) -> list[Unit]:
         """Return each replica as a unit of its own. In turn, a service can spare even its last."""

@@ -17,6 +17,7 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, LONE_POD, Job, MemberGroup
+from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -91,6 +92,12 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         queue, demand = self.job.queue, cluster.charges.preferred_demand(self.needed_pods)
         placeholders = placeholder_charges(cluster.charges, self.job.priority).get(queue)
         return cluster.shares.current().is_within_quota(queue, demand, plus(placeholders or {}, self.displaces))
+
+    def is_awaited(self, cluster: Cluster) -> bool:
+        """Whether running members cannot work without these pods. A launcher or head leaves no device idle."""
+        if not cluster.jobs.runs_below_minimum(self.job):
+            return False
+        return all(map(is_cpu_pod, self.pods)) or not all(is_cpu_pod(pod) for pod, _ in cluster.jobs.places(self.job))
 
     @property
     def uid(self) -> str:

@@ -19,7 +19,6 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.fit.backfill import ShareRank
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
@@ -133,14 +132,7 @@ class OutrankedReclaims:
     def _may_yield(self, preemptor: Preemptor, found: Victims) -> bool:
         """Whether running pods would go for a job that can be a victim itself, and has no members that wait for it."""
         may_be_victim = preemptor.is_preemptible and not preemptor.job.manager
-        return bool(found.cost.pods) and may_be_victim and not self._is_awaited(preemptor)
-
-    def _is_awaited(self, preemptor: Preemptor) -> bool:
-        """Whether running members cannot work without these pods. A launcher or head leaves no device idle."""
-        jobs, job = self._cluster.jobs, preemptor.job
-        if not jobs.runs_below_minimum(job):
-            return False
-        return all(map(is_cpu_pod, preemptor.pods)) or not all(is_cpu_pod(pod) for pod, _ in jobs.places(job))
+        return bool(found.cost.pods) and may_be_victim and not preemptor.is_awaited(self._cluster)
 
     def _has_no_place(self, pod: Pod) -> bool:
         return self._cluster.is_pending(pod) and self._cluster.placements.promise_of(pod.metadata.uid) is None

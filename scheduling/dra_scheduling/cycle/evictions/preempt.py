@@ -23,13 +23,14 @@ from dra_scheduling.cycle.background.search_results import FoundVictims
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions, DecidedState
 from dra_scheduling.cycle.evictions.outranked_reclaims import RETRY_SECONDS, OutrankedReclaims
 from dra_scheduling.cycle.evictions.promised_jobs import NEW_RIGHTS, SHOWN_VICTIMS, PromisedJobs
+from dra_scheduling.cycle.evictions.vain_moves import without_vain_moves
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.search_policy import SearchBackoff, SearchBackoffs
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import DEFAULT_GRACE_SECONDS, Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import (
     Outcome,
@@ -60,6 +61,7 @@ from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_pr
 from dra_scheduling.victims.promises import staying_pods
 from dra_scheduling.victims.reclaim_delay import delay_end
 from dra_scheduling.victims.rights import BEING_BOUND, Preempt
+from dra_scheduling.victims.search.better_victims import seconds_to_leave
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
@@ -206,7 +208,9 @@ class Preemption(LoopPart):
         if not found.pods:
             # Nothing else would wake a gang for which the search found a place that is free already.
             self._cluster.holds.wake()
-        waiting = self.promises.make(job.pods, found, now, refused)
+        # If it lost the place after a long wait, it would have to evict after all.
+        keeps_place = seconds_to_leave(found, now) > DEFAULT_GRACE_SECONDS and job.is_within_quota(self._cluster)
+        waiting = self.promises.make(job.pods, found, now, refused, keeps_place=keeps_place)
         self.follow(found, now)
         return waiting
 
@@ -239,8 +243,9 @@ class Preemption(LoopPart):
             return replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
         if message := self._outranked.objection(occupants, preemptor, found, self.settings, now):
             return replace(result, victims=None, message=message, retry_at=now + RETRY_SECONDS)
+        found = without_vain_moves(occupants, preemptor, found, self.settings, now)
         if self.settings.mode is EvictionMode.ON:
-            return result
+            return replace(result, victims=found)
         report = _report(found)
         return replace(result, victims=None, message=report.forms[-1], parts=(report,))
 

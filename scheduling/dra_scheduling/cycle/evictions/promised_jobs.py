@@ -81,7 +81,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self._touched = {one.assignment.pod.metadata.uid for one in cluster.placements.promised()}
         """The pods whose promises may have nothing left to wait for."""
         self._awaiting_others = set(heirs)
-        """The pods that await the victims of another job, or the place that they were moved to. They keep it."""
+        """The pods that keep their place: they await another job's victims, were moved, or wait long within quota."""
         self._are_moves_checked = False
         self._room = PromisedRoom(cluster)
         pods.queue.lacking_room = self._room.lacking_room
@@ -270,9 +270,21 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self.withdraw(held)
         return found
 
-    def make(self, pods: Sequence[Pod], found: Victims, now: float, refused: Sequence[Outcome] = ()) -> list[Outcome]:
-        """Promise the victims' place to the job that was `refused` so, and return what its pods wait for."""
+    def make(
+        self,
+        pods: Sequence[Pod],
+        found: Victims,
+        now: float,
+        refused: Sequence[Outcome] = (),
+        *,
+        keeps_place: bool = False,
+    ) -> list[Outcome]:
+        """Promise the victims' place to the job that was `refused` so, and return what its pods wait for.
+
+        With `keeps_place`, `end_without_victims` leaves it the promise.
+        """
         self._note_awaiting_others(replace(found, pods=[one for one in found.pods if one.hold is None]))
+        self._awaiting_others.update(one.pod.metadata.uid for one in found.assignments if keeps_place)
         found = self.clear_way(found, now)
         for assignment in promised(self._cluster, found, expiry(found, now) + detach_seconds(self._cluster, found)):
             self._wasted.promised((assignment,))

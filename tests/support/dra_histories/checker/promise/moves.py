@@ -1,6 +1,6 @@
 """Follows each moved pod until its workload runs again."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
@@ -15,7 +15,6 @@ class Move(NamedTuple):
     running: int
     """The pods of its workload that are to run again."""
     since: float
-    destinations: Collection[str]
 
 
 class Moves:
@@ -25,7 +24,7 @@ class Moves:
         self._books = books
         self._moves: list[Move] = []
 
-    def evicting(self, evicted: list[ev.Evicted], destinations: Collection[str]) -> None:
+    def evicting(self, evicted: list[ev.Evicted]) -> None:
         books = self._books
         lost = {books.pods[one.pod] for one in evicted if one.reason != ev.MOVED}
         gone = {one.pod for one in evicted}
@@ -38,7 +37,7 @@ class Moves:
                     other for other in self._running(pod) if other.bound_at < books.now or other.made.pod in gone
                 }
                 running = len(earlier - lost)
-                self._moves.append(Move(pod, books.known[one.preemptor], running, books.now, destinations))
+                self._moves.append(Move(pod, books.known[one.preemptor], running, books.now))
 
     def see(self, event: ev.Event) -> None:
         """Take in an event that the books have."""
@@ -66,16 +65,14 @@ class Moves:
     def _may_displace(self, pod: Member, move: Move) -> bool:
         books, job, moved = self._books, pod.gang.workload, move.pod.gang.workload
         quotas, running = Quotas(books), [one for one in books.pods.values() if one.runs]
-        pools, its = quotas.pools(job), quotas.pools(moved)
-        # A member above the minimum is a job of its own: to its queue's priorities, and to the promise.
+        # A member above the minimum is a job of its own to its queue's priorities.
         is_later_member = pod is not move.by and has(
             [one for one in pod.gang.running if one is not pod], pod.gang.floor
         )
-        is_owed = quotas.has_own(job) and quotas.used(job.queue, running) <= quotas.least[job.queue]
-        may_evict = pools and its and (pools == its or (is_owed and pod.node in move.destinations))
-        if job is moved or (pod.gang is move.by.gang and not (is_later_member and may_evict)):
+        may_preempt = is_later_member and quotas.pools(job) and quotas.pools(job) == quotas.pools(moved)
+        if job is moved or (pod.gang is move.by.gang and not may_preempt):
             return False
-        if not (pools and its):
+        if not (pools := quotas.pools(job)) or not (its := quotas.pools(moved)):
             return True
         if pools == its:
             return job.priority > moved.priority

@@ -72,7 +72,7 @@ class Promise:
             wrongs = Wrongs(self.books, self._grants, evicted, self._held_at.get(self.books.now, ()), self._deleted)
             yield from wrongs.faults()
             self.owed.update(one.gang for one in wrongs.decisions if one.is_within_quota)
-            self._moves.evicting(evicted, wrongs.destinations)
+            self._moves.evicting(evicted)
         for event in events:
             self.books.add(event)
             self._has_changed |= isinstance(event, ev.Bound | ev.Gone | ev.Needs | ev.QueueSet | ev.Rolled | ev.Held)

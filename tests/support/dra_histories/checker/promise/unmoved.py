@@ -5,7 +5,7 @@ from itertools import combinations
 from math import inf
 
 from dra_histories.checker.asks import min_runtime
-from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus
+from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus, has
 from dra_histories.checker.promise.borrowed import Pods
 from dra_histories.checker.promise.grants import Grants
 from dra_histories.checker.promise.late import Lateness, may_evict
@@ -43,7 +43,8 @@ class Unmoved(Lateness):
     def _moves_for(self, gang: Gang, quotas: Quotas) -> Pods | None:
         """Return a few pods that fit beside the job if all are placed anew; None if there are none."""
         books, job = self._books, gang.workload
-        if gang.running or any(one.is_nominated for one in gang.members) or not may_evict(books, job):
+        is_stranded = gpus(gang.running) and not has(gang.running, gang.floor)
+        if is_stranded or any(one.is_nominated for one in gang.members) or not may_evict(books, job):
             return None
         # Neither the moved pods nor the job are owed room that is reserved for another.
         if set(books.reserving.values()) - {gang} or _has_run_time(books, gang) or job.child_gpus or gang.needs.later:
