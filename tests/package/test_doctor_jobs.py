@@ -246,6 +246,7 @@ def test_a_queue_without_our_scheduler_is_found_unless_the_namespace_has_opted_i
         ({"cpu": {"limit": 128}}, "only 128 millicores: for 128 CPUs, write 128000"),
         ({"memory": {"limit": 1024}}, "only 1024 MB: for 1024 GB, write 1024000"),
         ({"gpu": {"quota": 5, "limit": -1}}, "add up to 9, but the nodes of the input have 8"),
+        ({"gpu": {"quota": -1, "limit": 5}}, "add up to 9, but the nodes of the input have 8"),
         ({"cpu": {"quota": -1, "limit": 4000}, "memory": {"limit": 16000}}, "0 errors, 0 warnings"),
     ],
 )
@@ -254,6 +255,18 @@ def test_check_warns_of_unlikely_amounts(resources, said) -> None:
     queues = queue("a", resources=half | resources), queue("b", resources=half)
 
     assert said in said_by("check -", PLUGIN, *queues, queue("c", parentQueue="b", resources=half))
+
+
+def test_check_counts_the_quotas_below_an_unlimited_parent() -> None:
+    def gpus(quota):
+        return {"gpu": {"quota": quota, "limit": -1}}
+
+    queues = queue("dept", resources=gpus(-1)), queue("a", parentQueue="dept", resources=gpus(8))
+
+    said = said_by("check -", PLUGIN, *queues, queue("b", resources=gpus(4)))
+
+    assert "Queue a" in said
+    assert "add up to 12, but the nodes of the input have 8" in said
 
 
 def test_simulate_points_to_explain_which_raises_a_limit_of_0_to_the_quota() -> None:

@@ -121,6 +121,14 @@ class Remainder:
         self._kept = kept = kept or {}
         self.left = {name: max(one - kept.get((ROOT, name), 0), 0) for name, one in left.items()}
 
+    def overbooked(self, capacity: Amounts) -> list[tuple[str, int, int]]:
+        """Return each resource of which more is `written` than there is, with both amounts.
+
+        One that no node has is a matter of drivers, or of a pool without nodes.
+        """
+        amounts = ((name, written, capacity.get(name, 0)) for name, written in sorted(self.written.items()))
+        return [(name, written, present) for name, written, present in amounts if 0 < present < written]
+
     def kept_by_unnamed(self, kept: Callable[[str], Amounts]) -> dict[Pool, int]:
         """Return what the `unnamed` hold of each pool, given what a queue's non-preemptible pods hold."""
         return {pool: sum(kept(one).get(pool[1], 0) for one in some) for pool, some in self._sharing.items()}

@@ -13,11 +13,11 @@ from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
-from dra_scheduling.queues.amounts import GPU, INFINITE, figure
+from dra_scheduling.queues.amounts import INFINITE, NODE_RESOURCES, figure
 from dra_scheduling.queues.models import ModelGap
+from dra_scheduling.queues.queue_spec import guaranteed
 from dra_scheduling.queues.queue_tree import NO_QUEUE, QueueTree
 from dra_scheduling.queues.queue_warnings import model_warnings, parent_warning, queue_warnings
-from dra_scheduling.queues.tree_repair import ROOT
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -68,16 +68,14 @@ class QueueChecks:
 
 
 def overbooking_remarks(cluster: Cluster) -> Iterator[tuple[Queue, Remark]]:
-    """Yield the devices of which the top queues are promised more than the nodes have, at the largest quota."""
+    """Yield the devices of which the queues are promised more than the nodes have, at the largest quota."""
     tree = cluster.queues
-    for resource in (GPU, *tree.device_resources) if tree else ():
-        terms = {name: tree.terms(name).allowance(resource) for name in tree.children(ROOT) if name in tree.objects}
-        quotas = {name: min(one.quota, one.limit) for name, one in terms.items() if one.quota < INFINITE}
-        promised, present = sum(quotas.values()), cluster.charges.total().get(resource, 0)
-        if 0 < present < promised:
-            largest = max(sorted(quotas), key=quotas.__getitem__)
+    for resource, promised, present in tree.remainder.overbooked(cluster.charges.total()):
+        if resource not in NODE_RESOURCES:
+            quotas = {name: guaranteed(tree.stated_terms(name).allowance(resource)) for name in sorted(tree.objects)}
+            largest = max((name for name in quotas if quotas[name] < INFINITE), key=quotas.__getitem__)
             message = (
-                f"the {resource} quotas of the top queues add up to {figure(resource, promised)}, but the nodes "
+                f"the {resource} quotas add up to {figure(resource, promised)}, but the nodes "
                 f"of the input have {figure(resource, present)}, so not all of them can be guaranteed"
             )
             yield tree.objects[largest], warning(tree.terms(largest).paths.get(resource, "$.spec"), message)

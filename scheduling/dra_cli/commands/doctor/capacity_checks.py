@@ -50,11 +50,8 @@ async def check_capacity(cluster: ExaminedCluster, installation: Installation) -
 
 
 def _excesses(state: Cluster, whole: str) -> Iterator[str]:
-    """Yield what is overbooked. A resource that no node has is a matter of drivers, or of a pool without nodes."""
-    capacity = state.charges.total()
-    for name, written in sorted(state.queues.remainder.written.items()):
-        if 0 < (present := capacity.get(name, 0)) < written:
-            yield f"the {name} quotas add up to {figure(name, written)}, but {whole} has {figure(name, present)}"
+    for name, written, present in state.queues.remainder.overbooked(state.charges.total()):
+        yield f"the {name} quotas add up to {figure(name, written)}, but {whole} has {figure(name, present)}"
 
 
 async def _autoscaler(cluster: ExaminedCluster) -> str:
