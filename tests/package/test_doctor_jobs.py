@@ -257,16 +257,28 @@ def test_check_warns_of_unlikely_amounts(resources, said) -> None:
     assert said in said_by("check -", PLUGIN, *queues, queue("c", parentQueue="b", resources=half))
 
 
-def test_check_counts_the_quotas_below_an_unlimited_parent() -> None:
+@pytest.mark.parametrize(("parent", "child", "blamed"), [(-1, 8, "a"), (8, 100, "dept")])
+def test_check_counts_a_childs_quota_only_below_an_unlimited_parent(parent, child, blamed) -> None:
     def gpus(quota):
         return {"gpu": {"quota": quota, "limit": -1}}
 
-    queues = queue("dept", resources=gpus(-1)), queue("a", parentQueue="dept", resources=gpus(8))
+    queues = queue("dept", resources=gpus(parent)), queue("a", parentQueue="dept", resources=gpus(child))
 
     said = said_by("check -", PLUGIN, *queues, queue("b", resources=gpus(4)))
 
-    assert "Queue a" in said
-    assert "add up to 12, but the nodes of the input have 8" in said
+    assert (
+        f"Queue {blamed}: $.spec.resources.gpu: the gpu quotas add up to 12, but the nodes of the input have 8" in said
+    )
+
+
+def test_check_does_not_take_the_limits_of_a_model_for_quotas() -> None:
+    node = manifests.node("n", resources={GPU: "8"}, labels={"model": "h100"})
+    model, half = {"name": "h100", "limit": 6}, {"gpu": {"quota": 4}}
+    first = queue("a", resources=half, deviceResources=[model | {"nodeSelector": {"model": "h100"}}])
+
+    assert "0 errors, 0 warnings" in said_by(
+        "check -", node, first, queue("b", resources=half, deviceResources=[model])
+    )
 
 
 def test_simulate_points_to_explain_which_raises_a_limit_of_0_to_the_quota() -> None:

@@ -78,6 +78,7 @@ class Remainder:
         """Without `terms` nobody has the remainder."""
         self._terms, self._children, self._resources = terms, children, resources
         self._by_model = [name for name in models.of_gpu if name in models.with_quota]
+        self._only_limited = models.only_limited
         self.default = default = terms.get(DEFAULT_QUEUE, QueueTerms(name=DEFAULT_QUEUE))
         """The terms of the default queue without the remainder."""
         # Below a parent that has only the sum of its children's quotas, one more would void these.
@@ -124,9 +125,10 @@ class Remainder:
     def overbooked(self, capacity: Amounts) -> list[tuple[str, int, int]]:
         """Return each resource of which more is `written` than there is, with both amounts.
 
-        One that no node has is a matter of drivers, or of a pool without nodes.
+        One that no node has is a matter of drivers, or of a pool without nodes. Limits of a model are no quotas.
         """
-        amounts = ((name, written, capacity.get(name, 0)) for name, written in sorted(self.written.items()))
+        names = sorted(self.written.keys() - self._only_limited)
+        amounts = ((name, self.written[name], capacity.get(name, 0)) for name in names)
         return [(name, written, present) for name, written, present in amounts if 0 < present < written]
 
     def kept_by_unnamed(self, kept: Callable[[str], Amounts]) -> dict[Pool, int]:
@@ -179,12 +181,17 @@ class Remainder:
         return {name: self.left[name] + more.get(name, 0) - held.get(name, 0) for name in self.shared}
 
     def _written_below(self, parent: str, resource: str) -> int:
-        """Return what the children's quotas take. An unlimited one takes what its own children do."""
-        found = 0
+        return sum(self.quotas_below(parent, resource).values())
+
+    def quotas_below(self, parent: str, resource: str) -> dict[str, int]:
+        """Return the children's quotas. In place of an unlimited one stand those of its own children."""
+        found: dict[str, int] = {}
         for name in self._children.get(parent, ()) if self._terms else ():
             quota = guaranteed(self._terms[name].allowance(resource))
-            is_amount = quota < INFINITE and resource not in self.takers.get(name, ())
-            found += quota if is_amount else self._written_below(name, resource)
+            if quota < INFINITE and resource not in self.takers.get(name, ()):
+                found[name] = quota
+            else:
+                found |= self.quotas_below(name, resource)
         return found
 
     def _left_by_ancestor(self, resource: str) -> int | None:

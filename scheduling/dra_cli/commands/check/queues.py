@@ -13,11 +13,11 @@ from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
-from dra_scheduling.queues.amounts import INFINITE, NODE_RESOURCES, figure
+from dra_scheduling.queues.amounts import NODE_RESOURCES, figure
 from dra_scheduling.queues.models import ModelGap
-from dra_scheduling.queues.queue_spec import guaranteed
 from dra_scheduling.queues.queue_tree import NO_QUEUE, QueueTree
 from dra_scheduling.queues.queue_warnings import model_warnings, parent_warning, queue_warnings
+from dra_scheduling.queues.tree_repair import ROOT
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -72,8 +72,8 @@ def overbooking_remarks(cluster: Cluster) -> Iterator[tuple[Queue, Remark]]:
     tree = cluster.queues
     for resource, promised, present in tree.remainder.overbooked(cluster.charges.total()):
         if resource not in NODE_RESOURCES:
-            quotas = {name: guaranteed(tree.stated_terms(name).allowance(resource)) for name in sorted(tree.objects)}
-            largest = max((name for name in quotas if quotas[name] < INFINITE), key=quotas.__getitem__)
+            quotas = tree.remainder.quotas_below(ROOT, resource)
+            largest = max(sorted(quotas), key=quotas.__getitem__)
             message = (
                 f"the {resource} quotas add up to {figure(resource, promised)}, but the nodes "
                 f"of the input have {figure(resource, present)}, so not all of them can be guaranteed"
