@@ -170,6 +170,13 @@ RIGHT = {
         *evicting("old0"),
     ],
     "a moved pod runs again": [*MOVE, ev.Bound("x1", "m")],
+    "an earlier job's promise and its victim leave no CPU": [
+        *running("cpu", "b", 0, cpus=60),
+        *waiting("new", "a", 1, cpus=30),
+        ev.Nominated("new0", "n"),
+        ev.Evicted("cpu0", "Reclaim", "new0"),
+        *waiting("late", "b", 1),
+    ],
     "the idle room is for a pod that another job moves": [
         SECOND,
         A._replace(quota=5),

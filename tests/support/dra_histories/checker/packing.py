@@ -17,6 +17,8 @@ def usable_room(
     """
     if any(sizes):
         free = {node: 0 if books.other_way(node, job, staying) else room for node, room in free.items()}
+    # Every pod asks for some CPU, and promises can take a node beyond its size.
+    free = {node: room if _free_cpus(node, staying) > 0 else 0 for node, room in free.items()}
     if job.cpus:
         slots = {node: _free_cpus(node, staying) // job.cpus for node in free}
         if not any(sizes):
