@@ -528,7 +528,7 @@ WORLDS = {
         ("delete", "slow"),
         Wish("new", "LWS", "a", size=2, is_staged=True),
     ),
-    "no borrower is moved to a GPU that the job's queue is owed": world(
+    "no borrower is moved to a GPU that a later member needs": world(
         (*TWO_NODES, NodeSet("n2", 4)),
         (QueueSet("a", 4), QueueSet("b", 7)),
         Wish("cpu", "Job", "b", gpus=0, cpus=40),
@@ -538,6 +538,37 @@ WORLDS = {
         Wish("wide", "Deployment", "b", size=2, cpus=60),
         Wish("new", "Gang", "a", size=4, surplus=3, cpus=30, is_semi=True),
         has_brake=True,
+    ),
+    "idle GPUs of another model do not make a move safe": world(
+        (NodeSet("n0", 4, model="y"), NodeSet("n1", 4, model="x"), NodeSet("n2", 4, model="x")),
+        (QueueSet("a", 5), QueueSet("b", 0), QueueSet("c", 0)),
+        Wish("small", "Gang", "b"),
+        Wish("filler", "Pod", "c", gpus=2),
+        Wish("first", "Job", "b", priority="low", gpus=2),
+        Wish("other", "Pod", "c", gpus=2),
+        Wish("second", "Gang", "b", priority="low", gpus=2),
+        ("delete", "filler"),
+        ("delete", "other"),
+        Wish("new", "Job", "a", gpus=3, size=2, model="x"),
+    ),
+    "a gang that has its quota by displacing a nominee reclaims before it preempts": world(
+        (*TWO_NODES, NodeSet("n2", 4)),
+        (QueueSet("a", 10), QueueSet("b", 0), QueueSet("c", 0)),
+        Wish("slow", "Gang", "b", linger=100),
+        Wish("filler", "Pod", "c", gpus=2),
+        Wish("lent", "Job", "b", gpus=2),
+        ("delete", "filler"),
+        Wish("own", "Deployment", "a", gpus=4, size=2),
+        Wish("new", "Gang", "a", priority="high", gpus=3, size=2),
+    ),
+    "a nominee that completes a raised minimum needs its quota only once": world(
+        (*TWO_NODES, NodeSet("n2", 4)),
+        (QueueSet("a", 7, max_idle_time=200), QueueSet("b", 5)),
+        Wish("semi", "Gang", "b", gpus=2, size=4, surplus=3, is_semi=True),
+        Wish("set", "StatefulSet", "b"),
+        Wish("elastic", "Gang", "a", size=4, surplus=1),
+        ("raise", "semi"),
+        ("idle", "elastic"),
     ),
 }
 RETURNING = {
@@ -585,14 +616,18 @@ def test_the_promise_holds(name):
     assert judge(WORLDS[name])[1] == []
 
 
+def starts(history, name):
+    return [time for time, one in history if isinstance(one, Bound) and one.pod.startswith(name)]
+
+
 def evictions(history):
     return [one for _, one in history if isinstance(one, Evicted)]
 
 
 @pytest.mark.parametrize("kind", ["Gang", "Job", "Deployment"])
 @pytest.mark.parametrize(("size", "quota", "moves"), [(4, 4, 0), (4, 3, 0), (3, 4, 1)])
-def test_a_borrower_is_moved_unless_the_queue_is_owed_the_idle_gpu(kind, size, quota, moves):
-    plan = WORLDS["no borrower is moved to a GPU that the job's queue is owed"]
+def test_a_borrower_is_moved_unless_further_pods_need_the_idle_gpu(kind, size, quota, moves):
+    plan = WORLDS["no borrower is moved to a GPU that a later member needs"]
     new = Wish("new", kind, "a", size=size, surplus=(size - 1) * (kind == "Gang"), cpus=30)
     queues = QueueSet("a", quota), QueueSet("b", 11 - quota)
 
@@ -608,5 +643,46 @@ def test_a_job_within_quota_gets_the_room_that_it_has_long_waited_for(is_staged)
 
     history, _ = judge(plan._replace(wishes=(*plan.wishes[:-1], new)))
 
-    starts = [time for time, one in history if isinstance(one, Bound) and one.pod.startswith("new")]
-    assert (starts, evictions(history)) == ([210, 210], [])
+    assert (starts(history, "new"), evictions(history)) == ([210, 210], [])
+
+
+@pytest.mark.parametrize(
+    ("limit", "before", "size"),
+    [(7, (), 2), (8, (Wish("never", "Pod", "a", gpus=4, may_evict=False),), 1)],
+    ids=["above the limit", "of a job that may not evict"],
+)
+def test_a_borrower_is_moved_if_the_further_pod_could_not_take_its_place(limit, before, size):
+    plan = world(
+        TWO_NODES,
+        (QueueSet("a", limit, limit=limit), QueueSet("b", 0)),
+        *(Wish("filler", "Pod", "b", gpus=3), Wish("first", "Job", "b")),
+        *(Wish("other", "Pod", "b", gpus=3), Wish("second", "Job", "b")),
+        *(("delete", "filler"), ("delete", "other")),
+        *before,
+        Wish("new", "Job", "a", gpus=4, size=size),
+    )
+
+    assert [one.reason for one in evictions(judge(plan)[0])] == [MOVE]
+
+
+def test_an_earlier_job_within_quota_gets_the_room_that_a_later_one_has_waited_for():
+    plan = world(
+        TWO_NODES,
+        (QueueSet("a", 8), QueueSet("c", 0, reclaim_after=100)),
+        Wish("lent", "Pod", "c", gpus=4),
+        Wish("slow", "Pod", "c", gpus=4, linger=200),
+        Wish("early", "Gang", "a", gpus=4, size=2),
+        ("delete", "slow"),
+        Wish("later", "Pod", "a", gpus=2),
+    )
+
+    assert starts(judge(plan)[0], "early") == [261, 261]
+
+
+def test_a_gang_that_loses_a_member_does_not_idle_while_replicas_move_in_turn():
+    plan = WORLDS["replicas move in turn for a job with its minimum"]
+    wishes = tuple(one._replace(warm_up=1500) if one.kind == "Deployment" else one for one in plan.wishes)
+
+    history, _ = judge(plan._replace(wishes=wishes, steps=(*plan.steps, Step(1550, "lose", "n3"))))
+
+    assert [round(time) for time, one in history if isinstance(one, Evicted) and one.pod.startswith("new")] == [1620]

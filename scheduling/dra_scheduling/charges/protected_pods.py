@@ -257,7 +257,9 @@ class ProtectedPods:
         def stays(key: ObjectKey) -> bool:
             return key in pods and self._stays(pods[key])
 
-        gone = (key for key in self.exchangeable.keys() & self._touched if not stays(key))
+        # A nominee whose promise is lifted for its own attempt gives up nothing.
+        bound = (key for key in self.exchangeable.keys() & self._touched if key not in pods or pods[key].spec.node_name)
+        gone = (key for key in bound if not stays(key))
         passed = (key for key in gone if any(map(stays, self.readings[self._subjects[key]].pods)))
         return sum(self.exchangeable[key].get(quota, 0) for key in passed)
 

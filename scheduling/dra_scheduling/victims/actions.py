@@ -131,17 +131,32 @@ def _find_victims(
         return _Searches(occupants, job, settings, now, budget, turn).result()
 
     results = [search(preemptor)]
+    if (found := results[0].victims) and (within := _within_quota_by_displacing(cluster, preemptor, found)):
+        other = search(within)
+        results.insert(bool(other.victims), other)
     # The victims of a nominee count as leaving only if it keeps its promise, so the job needs its own right to them.
     while (displaced := _displaced(cluster, results[-1])) > ended and (found := results[-1].victims):
         with victims_staying(cluster, ended := displaced):
-            # One member of a gang may list the victims of all.
-            nominees = (one.pod for one in found.pods if not (one.hold or one.pod.spec.node_name))
-            freed = cluster.charges.freed_by(nominees).get(preemptor.job.queue, {})
-            results.append(search(msgspec.structs.replace(preemptor, displaces=freed)))
+            results.append(search(_displacing(cluster, preemptor, found)))
     if displaced != ended:
         results.append(search(msgspec.structs.replace(preemptor, takes_over=False)))
     steps, placements = sum(one.steps for one in results), sum(one.placements for one in results)
     return msgspec.structs.replace(results[-1], steps=steps, placements=placements)
+
+
+def _displacing(cluster: Cluster, job: Preemptor, found: Victims) -> Preemptor:
+    """Return the job with what it frees by the nominees among its victims. One member may list the victims of all."""
+    nominees = (one.pod for one in found.pods if not (one.hold or one.pod.spec.node_name))
+    return msgspec.structs.replace(job, displaces=cluster.charges.freed_by(nominees).get(job.job.queue, {}))
+
+
+def _within_quota_by_displacing(cluster: Cluster, job: Preemptor, found: Victims) -> Preemptor | None:
+    """Return the job with more rights, if it would preempt running pods although nominees alone give it the quota."""
+    states = {one.attributes.state for one in found.pods}
+    if found.reason != PREEMPT or not states >= {OccupantState.NOMINATED, OccupantState.RUNNING}:
+        return None
+    other = _displacing(cluster, job, found)
+    return other if other.is_within_quota(cluster) and not job.is_within_quota(cluster) else None
 
 
 def find_leaving(

@@ -209,10 +209,28 @@ class Preemption(LoopPart):
             # Nothing else would wake a gang for which the search found a place that is free already.
             self._cluster.holds.wake()
         # If it lost the place after a long wait, it would have to evict after all.
-        keeps_place = seconds_to_leave(found, now) > DEFAULT_GRACE_SECONDS and job.is_within_quota(self._cluster)
+        is_long = not found.cost.pods and seconds_to_leave(found, now) > DEFAULT_GRACE_SECONDS
+        keeps_place = is_long and job.is_within_quota(self._cluster) and not self._has_earlier_within_quota(job)
         waiting = self.promises.make(job.pods, found, now, refused, keeps_place=keeps_place)
         self.follow(found, now)
         return waiting
+
+    def _has_earlier_within_quota(self, job: Preemptor) -> bool:
+        """Whether a pod of another job has waited as long, has no place, and fits into its queue's quota."""
+        cluster, jobs = self._cluster, self._cluster.jobs
+        since, table = min(map(jobs.queued_at, job.pods)), cluster.shares.current()
+        for pod in self._waiting(inf):
+            other = jobs.job_of(pod)
+            if (
+                other.key == job.job.key
+                or other.manager
+                or jobs.queued_at(pod) > since
+                or self.promises.held_by((pod,))
+            ):
+                continue
+            if table.is_within_quota(other.queue, cluster.charges.preferred_demand((pod,))):
+                return True
+        return False
 
     def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
         """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
