@@ -133,7 +133,7 @@ def _find_victims(
     results = [search(preemptor)]
     if (found := results[0].victims) and (within := _within_quota_by_displacing(cluster, preemptor, found)):
         other = search(within)
-        results.insert(bool(other.victims), other)
+        results = [*results, other] if other.victims else [other, *results]
     # The victims of a nominee count as leaving only if it keeps its promise, so the job needs its own right to them.
     while (displaced := _displaced(cluster, results[-1])) > ended and (found := results[-1].victims):
         with victims_staying(cluster, ended := displaced):

@@ -23,6 +23,7 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter
 from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.members.cpu_jobs import has_idle_members
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.jobs.services import Replica, ServiceKey
@@ -279,7 +280,7 @@ class ConsolidateInTurn(Consolidate):
     @property
     def is_relevant(self) -> bool:
         """Whether the job can wait: no running member idles meanwhile."""
-        return not (self._preemptor.is_awaited(self._cluster) or any(map(is_stand_in, self._preemptor.pods)))
+        return not (has_idle_members(self._cluster.jobs, self._job) or any(map(is_stand_in, self._preemptor.pods)))
 
     def as_taken(self, units: list[Unit]) -> list[Unit]:
         """Return each replica as a unit of its own. In turn, a service can spare even its last."""

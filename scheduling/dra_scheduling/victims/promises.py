@@ -12,8 +12,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.disruption.service_outages import START_SECONDS, ServiceOutages
-from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
+from dra_scheduling.jobs.members.cpu_jobs import has_idle_members
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, BindPromise, Victim
 from dra_scheduling.model.pods import Pod
@@ -109,7 +108,7 @@ def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
         or any(has_lost_node(cluster, one) for one in promises)
         or any(seconds_of(one.expires) <= now for one in terms)
         or bool(staying and not (terms[0].reason == CONSOLIDATE and _awaits_turn(cluster, staying)))
-        or bool(staying and _has_idle_members(cluster, job))
+        or bool(staying and has_idle_members(cluster.jobs, job))
         or moves_last_replica(cluster, promises)
         or has_woken_victim(cluster, promises, now)
         or not all(cluster.blocked.keeps_promise(one.assignment.pod) for one in promises)
@@ -121,13 +120,6 @@ def staying_pods(cluster: Cluster, promises: Sequence[Promise]) -> list[Pod]:
     at = cluster.placements
     awaited = (uid for one in promises if one.assignment.promise for uid in one.assignment.promise.awaited)
     return [pod for uid in awaited if at.takes_room(uid) and not is_leaving(cluster, uid) and (pod := at.pod_with(uid))]
-
-
-def _has_idle_members(cluster: Cluster, job: Job) -> bool:
-    """Whether members with devices are bound, but too few to work."""
-    if not job.is_gang or job.root.is_satisfied(cluster.jobs.tally(job).bound_by_leaf):
-        return False
-    return any(pod.spec.node_name and not is_cpu_pod(pod) for pod, _ in cluster.jobs.places(job))
 
 
 def _awaits_turn(cluster: Cluster, pods: Sequence[Pod]) -> bool:
