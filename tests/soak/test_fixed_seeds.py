@@ -14,7 +14,7 @@ from dra_histories.node_fault_plans import FIRST_NODE_FAULTS
 from dra_histories.service_plans import FIRST_SERVICES
 from dra_histories.two_way_plans import FIRST_TWO_WAYS
 from dra_soak.__main__ import main
-from dra_soak.plans import FIRST_MEASURED, FIRST_MIXED, FIRST_SHARDED
+from dra_soak.plans import FIRST_MEASURED, FIRST_MIXED, FIRST_SHARDED, FIRST_WITH_GUESTS
 from dra_soak.planted import PLANTED
 
 COMMAND = [sys.executable, "-m", "dra_soak", "--workers", "1"]
@@ -49,6 +49,8 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
         FIRST_DAY_TWO + 5,
         FIRST_TWO_WAYS + 1,
         FIRST_NODE_FAULTS,
+        FIRST_MODELS + 54,
+        FIRST_WITH_GUESTS + 50,
     ],
     ids=[
         "shards",
@@ -59,6 +61,8 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
         "a user without a queue",
         "two ways",
         "node faults",
+        "volumes beside a node with MIG",
+        "a drained leader's workers",
     ],
 )
 def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:

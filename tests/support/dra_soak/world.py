@@ -266,13 +266,21 @@ class SoakWorld:
         self._run(pod, is_ready=True)
 
     def _leaves(self, pod: LivePod, raw: dict) -> None:
-        pod.is_disrupted |= not self.stored.is_ours
-        self.note(ev.Deleted(pod.made.pod) if self.stored.is_ours else self.evicted(raw))
+        is_evicted = not (self.stored.is_ours or self._has_lost_leader(pod, raw))
+        pod.is_disrupted |= is_evicted
+        self.note(self.evicted(raw) if is_evicted else ev.Deleted(pod.made.pod))
         pod.left_at, pod.is_ready = self.now, False
         # On a machine of the NodePool, the role `kwok` is the kubelet.
         if pod.node in self._nodes:
             self.after(pod.owner.wish.linger, lambda: self._is_dead(pod.node) or self.end(pod, "Failed"))
         pod.owner.wake()
+
+    def _has_lost_leader(self, pod: LivePod, raw: dict) -> bool:
+        """Whether the garbage collector takes a worker. It runs within the request that removes the leader."""
+        if pod.owner.wish.kind != "LWS" or pod.made.part != "worker":
+            return False
+        namespace, leader = raw["metadata"]["namespace"], raw["metadata"]["ownerReferences"][0]["name"]
+        return not (self.stored.get("Pod", namespace, leader) or self.stored.get("StatefulSet", namespace, leader))
 
     def _gone(self, pod: LivePod, phase: str) -> None:
         pod.phase, pod.left_at, pod.is_ready = phase, min(pod.left_at, self.now), False

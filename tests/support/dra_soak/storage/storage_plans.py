@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from random import Random
+from string import ascii_lowercase
 from typing import NamedTuple
 
 from dra_builders.manifests import HOSTNAME
@@ -53,7 +54,7 @@ class StoragePlan(NamedTuple):
 
 def zone_of(node: str) -> str:
     """Return the zone of a node that is no machine. Zones cut across racks."""
-    return ZONES[int(node[1:]) % len(ZONES)]
+    return ZONES[int(node.lstrip(ascii_lowercase) or 0) % len(ZONES)]
 
 
 def random_storage(dice: Random, nodes: Sequence[NodeSet], wishes: Sequence[Wish]) -> StoragePlan:
