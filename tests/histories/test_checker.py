@@ -168,6 +168,13 @@ def sharing(*others, gpus=2, weight=1):
     return [*queues, *pods, *pending("p", gpus=gpus, queue="b"), *others, 400, LATER]
 
 
+def after_lowered_quota(queues, gpus):
+    """A pod of each of these queues runs, a capital one safely. Then both have no quota, and a job of `b` waits."""
+    terms = ({"queue": one.lower(), "priority": 100 * one.isupper()} for one in queues)
+    pods = (event for name, its in zip("vwxy", terms, strict=True) for event in running(name, **its))
+    return [A, B, *pods, A._replace(quota=0), B._replace(quota=0), *pending("p", gpus=gpus, queue="b"), 400, LATER]
+
+
 def reserving_beside_service(**terms):
     """A service has a GPU of n, and four pods that need one each reserve it."""
     service = [*pending("v", is_service=True), ev.Bound("v0", "n", ("gpu-0",))]
@@ -584,6 +591,8 @@ CASES = SERVICE_CASES | {
     ),
     "a job waits within its fair share": ("share", sharing()),
     "it is larger than that": ("", sharing(gpus=3)),
+    "the other queue's safe pod is part of that queue's share": ("share", after_lowered_quota("Aaaa", 2)),
+    "its own queue's safe pods are its whole share": ("", after_lowered_quota("BBaa", 1)),
     "the other queue weighs more": ("", sharing(weight=3)),
     "a third queue asks for its share": ("", sharing(*pending("q", gpus=4, queue="c"))),
     "its pod fits no node": ("phantom", sharing(*pending("q", gpus=5, queue="c"))),

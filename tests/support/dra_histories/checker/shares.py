@@ -143,19 +143,27 @@ class _Division(NamedTuple):
         safe = [one for one in safe if may_be_safe(books, one.gang)]
         # What comes with a rollout is safe only within the quota.
         safe = [one for one in safe if not is_new_replica(books, one.gang)]
-        # A quota may have been lowered beneath pods that nobody can evict.
-        parts = {
-            one: max(min(books.quota(one, self.account), amount), gpus(books.below(one, safe)))
-            for one, amount in asked.items()
-        }
-        left, weights = max(total - sum(parts.values()), 0), sum(one.weight for one in asked)
+        # A quota may have been lowered beneath pods that nobody can evict. They are a floor, and no head start.
+        kept, floors = {one: gpus(books.below(one, safe)) for one in asked}, {}
+        while True:
+            others = {one: amount for one, amount in asked.items() if one not in floors}
+            parts = self._by_weight(others, total - sum(floors.values()))
+            if not (short := {one: kept[one] for one in parts if parts[one] < kept[one]}):
+                break
+            floors |= short
         shares = {}
-        for queue in sorted(asked, key=lambda one: (asked[one] - parts[one]) / one.weight):
-            more = min(max(asked[queue] - parts[queue], 0), left * queue.weight / weights)
-            left, weights = left - more, weights - queue.weight
-            shares[queue.name] = round(parts[queue] + more, 6)
+        for queue, share in (parts | floors).items():
+            shares[queue.name] = round(share, 6)
             shares |= self.below(queue.name, shares[queue.name])
         return shares
+
+    def _by_weight(self, asked: dict[ev.QueueSet, float], total: float) -> dict[ev.QueueSet, float]:
+        parts = {one: min(self.books.quota(one, self.account), amount) for one, amount in asked.items()}
+        left, weights = max(total - sum(parts.values()), 0), sum(one.weight for one in asked)
+        for queue in sorted(asked, key=lambda one: (asked[one] - parts[one]) / one.weight):
+            more = min(asked[queue] - parts[queue], left * queue.weight / weights)
+            left, weights, parts[queue] = left - more, weights - queue.weight, parts[queue] + more
+        return parts
 
     def _request(self, queue: ev.QueueSet) -> float:
         of_children = sum(map(self._request, self.books.children(queue.name)))
