@@ -1,12 +1,14 @@
 """The terms of a waiting job: the one value from which every key for equal jobs is built.
 
 A new term goes here. The keys add only what their own question reads of the pods, such as classes or run times.
+Run times are no term, because nearly every job has another one, and few answers depend on it.
 """
 
 from msgspec import Struct
 
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.priority_classes import has_default_class
 from dra_scheduling.model.pods import Pod
 
 
@@ -24,11 +26,14 @@ class JobTerms(Struct, frozen=True, array_like=True):
     priority: int
     preemptibility: str
     manager: str
+    has_default_class: bool
+    """Without Queues, such a job spares pods that name no priority either."""
 
 
 def job_terms(job: Job, *, is_preemptible: bool) -> JobTerms:
     """Return the terms of those of a job's pods that need no quota, or of the others."""
-    return JobTerms(QuotaTerms(job.queue, is_preemptible), job.priority, job.preemptibility, job.manager)
+    quota = QuotaTerms(job.queue, is_preemptible)
+    return JobTerms(quota, job.priority, job.preemptibility, job.manager, has_default_class(job))
 
 
 def waiting_terms(cluster: Cluster, job: Job, pod: Pod) -> JobTerms:

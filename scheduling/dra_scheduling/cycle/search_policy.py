@@ -135,7 +135,7 @@ class SearchBackoffs:
         self._recent, self._checked_at = set(state), -inf
         """The jobs whose back-offs were not over at the last check, and when that was."""
         # No part of the state: a signature holds pod classes, which are forgotten when a recording begins.
-        self._by_signature: dict[Hashable, SearchBackoff] = {}
+        self._by_signature: dict[Hashable, tuple[SearchBackoff, float]] = {}
 
     @property
     def state(self) -> dict[str, SearchBackoff]:
@@ -184,8 +184,10 @@ class SearchBackoffs:
             # Whatever has woken it is looked at after the back-off.
             self._by_job[preemptor.uid] = replace(own, restart_at=own.until)
             return SearchResult(message=own.message, parts=own.parts, retry_at=own.until)
-        shared = self._by_signature.get(preemptor.signature) if self._by_signature else None
-        if shared is None or shared.until <= now or shared.searcher not in self._by_job:
+        if not self._by_signature or (known := self._by_signature.get(preemptor.signature)) is None:
+            return None
+        shared, gains_for = known
+        if shared.until <= now or shared.searcher not in self._by_job or gains_for < preemptor.gains_for:
             return None
         # The searcher may have been woken since, by a change that this job came too late for.
         shared = self._by_job[preemptor.uid] = replace(shared, restart_at=self._by_job[shared.searcher].restart_at)
@@ -218,9 +220,9 @@ class SearchBackoffs:
         )
         self._recent.add(preemptor.uid)
         if backoff.is_enforced and is_shared:
-            for signature in [key for key, one in self._by_signature.items() if one.until <= now]:
+            for signature in [key for key, (one, _) in self._by_signature.items() if one.until <= now]:
                 del self._by_signature[signature]
-            self._by_signature[preemptor.signature] = backoff
+            self._by_signature[preemptor.signature] = backoff, preemptor.gains_for
         return replace(result, retry_at=backoff.retry_at)
 
 

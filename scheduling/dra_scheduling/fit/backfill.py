@@ -6,7 +6,6 @@ and so does the forecast. Jobs that are owed a place are not asked at all (`cycl
 
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from enum import IntEnum
 from functools import partial
 from math import inf
 from typing import NamedTuple
@@ -14,7 +13,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.mappings import exchange, grouped_by, plus
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.cluster_charges import ClusterCharges
-from dra_scheduling.charges.placeholders import placeholder_charges
+from dra_scheduling.charges.quota_position import ShareRank, own_placeholders, position_of_demand
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.old_methods import OldReservedNodes
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
@@ -38,25 +37,14 @@ HELD_BACK_SECONDS = 3 * 86_400.0
 """A job of this age is held back no longer."""
 
 
-class ShareRank(IntEnum):
-    """Where a queue would be with a job. As in the order of the queues, the lowest rank comes first."""
-
-    WITHIN_QUOTA = 0
-    WITHIN_SHARE = 1
-    ABOVE_SHARE = 2
-
-
-def share_rank(table: ShareTable, queue: str, demand: Amounts) -> ShareRank:
-    """Return where a queue would be with this demand added to its charges."""
+def share_rank(table: ShareTable, queue: str, demand: Amounts, without: Amounts = NO_AMOUNTS) -> ShareRank:
+    """Return the rank of `position_of_demand`, also for a job that has no open Queue."""
     if queue in {"", GUEST_QUEUE}:
         # Its manager has admitted the job, or it needs no quota.
         return ShareRank.WITHIN_QUOTA
     if table.tree.refusal(queue) is not None:
         return ShareRank.ABOVE_SHARE
-    queue = table.tree.leaf(queue)
-    if not table.above_share(queue, demand, table.deserved(queue)):
-        return ShareRank.WITHIN_QUOTA
-    return ShareRank.ABOVE_SHARE if table.above_share(queue, demand, table.entitled(queue)) else ShareRank.WITHIN_SHARE
+    return position_of_demand(table, queue, demand, without).rank
 
 
 class JobRank(NamedTuple):
@@ -112,14 +100,7 @@ def job_rank(
     table: ShareTable, queue: str, demand: Amounts, *, gives_way: bool, placeholders: Amounts | None = None
 ) -> JobRank:
     """Return the rank of a job with this demand. `gives_way` counts only if it asks for no devices."""
-    share, path = share_rank(table, queue, demand), table.tree.path(queue)
-    if (
-        share
-        and placeholders
-        and table.tree.refusal(queue) is None
-        and table.is_within_quota(queue, demand, placeholders)
-    ):
-        share = ShareRank.WITHIN_QUOTA
+    share, path = share_rank(table, queue, demand, placeholders or NO_AMOUNTS), table.tree.path(queue)
     rank = JobRank(share, takes_remainder=table.tree.takes_remainder(queue))
     if queue in {"", GUEST_QUEUE}:
         return rank
@@ -607,7 +588,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         return self._ranks[key]
 
     def _rank(self, job: Job | ReservationTerms, demand: Amounts, *, gives_way: bool) -> JobRank:
-        placeholders = placeholder_charges(self._charges, job.priority).get(job.queue)
+        placeholders = own_placeholders(self._charges, job.queue, job.priority)
         return job_rank(self._shares.current(), job.queue, demand, gives_way=gives_way, placeholders=placeholders)
 
     def rank_of(self, job: Job, pod: Pod) -> ShareRank:

@@ -56,11 +56,10 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
                 self._entitled[queue] = found
         return found
 
-    def is_within_quota(self, queue: str, demand: Amounts, without: Amounts | None = None) -> bool:
-        """Whether the queue's own pods stay within what it has `deserved`, with this demand and `without` so much."""
+    def is_within_quota(self, queue: str, demand: Amounts) -> bool:
+        """Whether the queue's own pods stay within what it has `deserved`. For a job's rights, ask `quota_position`."""
         leaf = self.tree.leaf(queue)
-        held = plus(self.charges.staying(leaf), without, -1) if without else None
-        return not self.above_share(leaf, demand, self.deserved(leaf), held)
+        return not self.above_share(leaf, demand, self.deserved(leaf))
 
     def uncounted(self, demand: Amounts) -> Container[str]:
         """Return all resources that `counts` leaves out."""

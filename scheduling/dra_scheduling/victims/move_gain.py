@@ -10,10 +10,12 @@ that a move has set back lately.
 from collections.abc import Sequence
 from math import floor, inf
 
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.pool_shares import ONE
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.idle_waits import UNSEEN_SECONDS
 from dra_scheduling.victims.eviction_backoff import is_set_back
 from dra_scheduling.victims.eviction_units import Cost
 from dra_scheduling.victims.lost_work import ON_TIME, RESTART_SECONDS, STOP_WORK
@@ -21,6 +23,15 @@ from dra_scheduling.victims.occupants import Occupant, Occupants
 
 GAINED_SECONDS = 3_600.0
 """How much earlier a job that has not waited is taken to start by a move."""
+
+
+def limiting_run_time(cluster: Cluster, pods: Sequence[Pod]) -> float:
+    """Return for how long pending pods run; infinity if that limits no gain before their next search."""
+    now = cluster.clock.now
+    if (end := last_end(cluster.jobs, pods, now)) is None:
+        return inf
+    waited = cluster.idle_waits.shortest((pod.metadata.uid for pod in pods), now)
+    return end.time - now if end.time - now < GAINED_SECONDS + waited + UNSEEN_SECONDS else inf
 
 
 class MoveGain:

@@ -6,10 +6,9 @@ from math import inf
 
 import msgspec
 
-from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.charges.placeholders import placeholder_charges
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
+from dra_scheduling.charges.quota_position import quota_position
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.job_terms import job_terms
 from dra_scheduling.cluster.pod_prechecks import usable_claims
@@ -24,7 +23,8 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 from dra_scheduling.state.assignments import Outcome, OutOfBudget, Refused, Unschedulable
 from dra_scheduling.state.kubelet_rejections import SUSPECT
-from dra_scheduling.victims.eviction_backoff import has_yielded, was_idle
+from dra_scheduling.victims.eviction_backoff import has_yielded, record_key, was_idle
+from dra_scheduling.victims.move_gain import limiting_run_time
 from dra_scheduling.victims.search.bounds import PodDemand
 
 NEVER = "Never"
@@ -70,6 +70,10 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """What its queue is charged for the nominees whose promises it ends in any case."""
     gain_factor: float = 1.0
     """Multiplies what it gains by a move. Only a search that explains a wait raises it."""
+    ties: tuple[Hashable, ...] = ()
+    """Its `_ties` to nodes and to possible victims."""
+    gains_for: float = inf
+    """The run time that limits its gain by a move. Where it finds no victims, a shorter equal job finds none."""
 
     @property
     def is_preemptible(self) -> bool:
@@ -87,11 +91,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
 
     def is_within_quota(self, cluster: Cluster) -> bool:
         """Whether its queue stays within its quota with it, once the placeholders and what it `displaces` are gone."""
-        if not cluster.queues or self.job.manager:
-            return False
-        queue, demand = self.job.queue, cluster.charges.preferred_demand(self.needed_pods)
-        placeholders = placeholder_charges(cluster.charges, self.job.priority).get(queue)
-        return cluster.shares.current().is_within_quota(queue, demand, plus(placeholders or {}, self.displaces))
+        has_quota = bool(cluster.queues) and not self.job.manager
+        return has_quota and quota_position(cluster, self.job, self.needed_pods, self.displaces).is_within_quota
 
     def is_awaited(self, cluster: Cluster) -> bool:
         """Whether running members cannot work without these pods. A launcher or head leaves no device idle."""
@@ -106,11 +107,11 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def signature(self) -> Hashable:
-        """A value that is equal for jobs whose searches give the same result."""
+        """A value that is equal for jobs whose searches give the same result, if they have the same `gains_for`."""
         job, pod = self.job, self.pods[0]
         is_special = job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage or self.has_overruns
         own = job.key if is_special else None
-        policy = self.outranks_equals, self.prohibition, self.is_system
+        policy = self.outranks_equals, self.prohibition, self.is_system, self.ties
         return own, self.classes, self.count, job_terms(job, is_preemptible=self.is_preemptible), policy
 
     @property
@@ -204,6 +205,8 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         has_yielded=has_yielded(cluster, pods[0]),
         was_idle=was_idle(cluster, pods[0]),
         has_overruns=job.key in cluster.reservations.overruns,
+        ties=tuple(_ties(cluster, pods[0])),
+        gains_for=limiting_run_time(cluster, pods),
     )
     return with_present_quota(cluster, preemptor)
 
@@ -223,6 +226,24 @@ def waiting_preemptor(cluster: Cluster, pods: Sequence[Pod]) -> Preemptor | None
     return preemptor_of(
         cluster, [Unschedulable(pod=p, message="", reasons=(), wake=ClusterEvent.NOTHING) for p in pods]
     )
+
+
+def _ties(cluster: Cluster, pod: Pod) -> Iterator[Hashable]:
+    """Yield what else a search reads of a lone pod. Each term counts only while it can matter, so backlogs share."""
+    jobs, records = cluster.jobs, cluster.eviction_records
+    if cluster.depends_on_start:
+        yield cluster.run_terms_of(pod)
+    if cluster.run_limits.pods or cluster.idle_jobs.over:
+        # It spares an overrun that it works for.
+        yield from jobs.drivers.possible_drivers(pod)
+        yield from (pod.metadata.namespace,) if jobs.serves_running_job(pod) else ()
+    if (owner := pod.metadata.controller) and (cluster.idle_jobs.over or jobs.rollouts.of(pod)):
+        # It spares the idle pods of its own controller, and the old replicas of its own service.
+        yield owner.uid
+    if records and (own := record_key(cluster, pod)) in records:
+        # It spares a job with which it has evicted in turn.
+        causes = (each for one in records.values() if one.spec.is_limited for each in one.spec.evicted_for)
+        yield from (own,) if any(one.is_in_turn and one.record == str(own) for one in causes) else ()
 
 
 def _cheapest_minimum(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> list[Pod]:

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import Refusal
-from dra_scheduling.charges.placeholders import placeholder_charges
 from dra_scheduling.charges.protection import Protection
+from dra_scheduling.charges.quota_position import placeholder_charges
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job

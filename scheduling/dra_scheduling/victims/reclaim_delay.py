@@ -7,9 +7,9 @@ the bound: a longer one would otherwise spare fewer victims.
 from math import floor, inf
 
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.charges.quota_position import ShareRank
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.pool_shares import ONE
-from dra_scheduling.fit.backfill import ShareRank
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.model.crds.bindrequests import RECLAIM

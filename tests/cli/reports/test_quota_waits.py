@@ -244,6 +244,23 @@ def test_a_job_that_waits_beside_borrowers_is_told_that_it_is_above_its_quota(qu
     assert ("Quota: above it; queue b would hold" in found, text in found) == (bool(text), True)
 
 
+def test_a_placeholder_of_its_own_queue_does_not_put_a_job_above_its_quota():
+    pods = {"x": {"gpus": 6}, "spare": {"gpus": 2, "by": "plugin", "queue": "b", "runs": "n", "priority": -10}}
+
+    found = table(manifests({"pods": pods}), "pod", "job")
+
+    assert "Quota: within it; pod default/x is protected by PodDisruptionBudget" in found
+
+
+def test_a_queue_whose_quota_is_full_of_placeholders_has_its_waiting_job_named():
+    spare = {"gpus": 4, "by": "plugin", "queue": "b", "runs": "n", "priority": -10}
+    pods = {"x": {"gpus": 6}, "spare": spare | {"budget": "all"}}
+
+    found = output(manifests({"nodes": {"n": {"has": {GPU_NAME: 10}}}, "pods": pods}), "queues", "-o", "table")
+
+    assert "DisruptionBudget" in found
+
+
 def test_a_budget_whose_status_is_behind_is_among_the_remedies():
     found = manifests()
     budget = next(one for one in found if one["kind"] == "PodDisruptionBudget")

@@ -19,6 +19,7 @@ from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.wire import KubernetesObject, key_of
 
 PAGE_EFFORT, COMMAND_EFFORT = 500, 20_000
@@ -128,12 +129,8 @@ class JobTrial:
         return [pod.key for pod in pods if pod.key not in own and cluster.jobs.job_of(pod).key != mine][:MOST_RIVALS]
 
     def _is_within_quota(self, pod: Pod) -> bool:
-        cluster = self.cluster
-        job = cluster.jobs.job_of(pod)
-        if not cluster.queues or job.manager:
-            return False
-        demand = cluster.charges.preferred_demand((pod, *other_members(cluster, pod)))
-        return cluster.shares.current().is_within_quota(job.queue, demand)
+        waiting = waiting_preemptor(self.cluster, (pod, *other_members(self.cluster, pod)))
+        return waiting is not None and waiting.is_within_quota(self.cluster)
 
     def _borrows_elsewhere(self, rival: Pod) -> bool:
         """Whether it would take another queue above its quota, and so comes after a job within quota."""

@@ -12,6 +12,7 @@ from dra_cli.reports.explain.explain_pod import as_the_loop_has_it
 from dra_cli.reports.queue_positions import FORECAST_SECONDS
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.charges.quota_position import quota_position
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.status.jobs_within_quota import JobWithinQuota, jobs_within_quota, within_quota, workload_name
@@ -82,15 +83,15 @@ def above_quota_text(cluster: Cluster, pod: Pod) -> str:
     if (waiting := waiting_preemptor(cluster, (pod, *other_members(cluster, pod)))) is None:
         return ""
     table, leaf = cluster.shares.current(), tree.leaf(job.queue)
-    demand, staying = cluster.charges.preferred_demand(waiting.needed_pods), table.charges.staying
-    if not (name := table.above_share(leaf, demand, table.deserved(leaf))):
+    position, staying = quota_position(cluster, job, waiting.needed_pods), table.charges.staying
+    if not (name := position.resource):
         return ""
     others = {tree.leaf(one) for one in tree.attached} - {leaf}
     if not any(staying(one).get(name, 0) > table.deserved(one)[name] for one in others):
         return ""
-    wanted, share = staying(leaf).get(name, 0) + demand[name], table.fair_share(leaf)[name]
+    wanted, share = position.held.get(name, 0) + position.demand[name], table.fair_share(leaf)[name]
     text = f"queue {job.queue} would hold {figure(name, wanted)} {name}, with a quota of "
-    text += f"{figure(name, table.deserved(leaf)[name])} and a fair share of {figure(name, share)}"
+    text += f"{figure(name, position.quota[name])} and a fair share of {figure(name, share)}"
     if wanted > share:
         return f"{text}, so the job reclaims nothing from other queues"
     return f"{text}, so the job reclaims only from queues above their fair share"

@@ -13,6 +13,7 @@ import msgspec
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.charges.quota_position import ShareRank
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.background.early_checks import EarlyChecks
 from dra_scheduling.cycle.background.search_results import BackgroundResult
@@ -22,7 +23,6 @@ from dra_scheduling.cycle.pending.queue_state import EntryState
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
 from dra_scheduling.cycle.search_policy import MOST_ATTEMPTS, TWINS, foreground_part, is_hard_gang
-from dra_scheduling.fit.backfill import ShareRank
 from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod

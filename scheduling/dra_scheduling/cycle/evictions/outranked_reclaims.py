@@ -15,9 +15,9 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import plus
+from dra_scheduling.charges.quota_position import ShareRank
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import other_members
-from dra_scheduling.fit.backfill import ShareRank
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.model.pods import Pod

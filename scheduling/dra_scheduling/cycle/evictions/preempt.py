@@ -16,6 +16,7 @@ from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.basics.refusals import ClusterEvent, in_short
 from dra_scheduling.basics.short_texts import LONGEST_CLAUSE, shortened
 from dra_scheduling.charges.queue_limits import FREES_QUOTA
+from dra_scheduling.charges.quota_position import quota_position
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.background.result_checks import as_victims
@@ -93,7 +94,8 @@ class Preemption(LoopPart):
         self._evictions = evictions or DecidedEvictions(cluster, settings, DecidedState())
         self._waiting, self._outranked = waiting, OutrankedReclaims(cluster, waiting)
         self.backoffs = SearchBackoffs(paused)
-        self._results: dict[Hashable, SearchResult] = {}
+        self._results: dict[Hashable, tuple[SearchResult, float]] = {}
+        """The searches without victims, each with the `gains_for` of the job that made it."""
         cluster.blocked.watchers.append(self._stop_blocked)
 
     @cached_property
@@ -178,7 +180,7 @@ class Preemption(LoopPart):
         with self._timed_step("preempt"):
             result = self.checked(preemptor, now, is_late, find=find_placeholders)
         if result.victims is None:
-            self._results[key] = result
+            self._results[key] = result, inf
             return refused, result.steps
         return self._promised(preemptor, result.victims, refused, now), result.steps + PROMISE_STEPS
 
@@ -216,20 +218,17 @@ class Preemption(LoopPart):
         return waiting
 
     def _has_earlier_within_quota(self, job: Preemptor) -> bool:
-        """Whether a pod of another job has waited as long, has no place, and fits into its queue's quota."""
+        """Whether another job has waited as long, has no place, and fits into its queue's quota."""
         cluster, jobs = self._cluster, self._cluster.jobs
-        since, table = min(map(jobs.queued_at, job.pods)), cluster.shares.current()
+        since, judged = min(map(jobs.queued_at, job.pods)), {job.job.key}
         for pod in self._waiting(inf):
             other = jobs.job_of(pod)
-            if (
-                other.key == job.job.key
-                or other.manager
-                or jobs.queued_at(pod) > since
-                or self.promises.held_by((pod,))
-            ):
+            if other.key in judged or other.manager or jobs.queued_at(pod) > since or self.promises.held_by((pod,)):
                 continue
-            if table.is_within_quota(other.queue, cluster.charges.preferred_demand((pod,))):
+            if quota_position(cluster, other, cluster.reservations.attempt_of(other, pod)).is_within_quota:
                 return True
+            if other.is_gang:
+                judged.add(other.key)
         return False
 
     def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
@@ -337,17 +336,19 @@ class Preemption(LoopPart):
         if (last := self.backoffs.last_result(preemptor, now)) is not None:
             return last
         key = (preemptor.signature, self._cluster.changes.end)
-        if key in self._results and (may_wait or not self._results[key].is_delayed):
+        known, gains_for = self._results.get(key, (None, inf))
+        if known is not None and preemptor.gains_for <= gains_for and (may_wait or not known.is_delayed):
             self.backoffs.forget(preemptor.uid)
-            return replace(self._results[key], steps=0)
+            return replace(known, steps=0)
         attempt = self.backoffs.next_attempt(preemptor, now)
         with self._timed_step("preempt"):
             result = self.checked(preemptor, now, is_late, attempt, find)
         if result.victims is not None:
             self.backoffs.forget(preemptor.uid)
             return result
-        self._results[key] = result if result.is_delayed else self.backoffs.back_off(preemptor, attempt, result, now)
-        return self._results[key]
+        result = result if result.is_delayed else self.backoffs.back_off(preemptor, attempt, result, now)
+        self._results[key] = result, preemptor.gains_for
+        return result
 
 
 def _explained(refused: Iterable[Refused], why: str, parts: tuple[RemarkPart, ...] = ()) -> list[Refused]:

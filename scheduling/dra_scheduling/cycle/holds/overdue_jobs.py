@@ -16,11 +16,12 @@ from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.charges.device_measure import alternatives_of
+from dra_scheduling.charges.quota_position import ShareRank
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import JobPositions, JobSortKey
 from dra_scheduling.cycle.pending.user_turns import gathers_room, turn_of, with_pod
 from dra_scheduling.extended_resources.resource_names import is_extended_name
-from dra_scheduling.fit.backfill import JobRank, ShareRank
+from dra_scheduling.fit.backfill import JobRank
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import ReservationTerms, whole_amounts

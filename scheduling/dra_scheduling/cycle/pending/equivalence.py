@@ -17,7 +17,6 @@ from dra_scheduling.cycle.pending.queue_state import EquivalenceKey
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.membership import member_rank
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.jobs.priority_classes import has_default_class
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Unschedulable
@@ -42,7 +41,7 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
         return None
     # Its other pods are no victims for it, and decide its queue position.
     own = job.key if holds or (not job.is_gang and jobs.size(job) > 1) else None
-    policies = job.preemption_policy, has_default_class(job), sorted({pod.spec.preemption_policy for pod in pods})
+    policies = job.preemption_policy, sorted({pod.spec.preemption_policy for pod in pods})
     # A pod's class does not show whether others use the same claim, and so need no further devices.
     users = Counter(key for pod in pods for key in claim_keys(pod).values())
     shared = sorted(key for key, count in users.items() if count > 1)

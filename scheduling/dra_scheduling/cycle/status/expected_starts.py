@@ -22,6 +22,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.charges.quota_position import own_placeholders
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.job_terms import waiting_terms
 from dra_scheduling.cluster.pod_prechecks import present_class, usable_claims
@@ -156,7 +157,7 @@ class _Forecaster:
         """Those for which there is a node, since the last pod ended or started."""
         self._kept_others_out: set[ForecastAttempt] = set()
         """Those whose reserved nodes were closed to another job in this round of attempts."""
-        self._ranks: dict[int, JobRank] = {}
+        self._ranks: dict[tuple[int, int], JobRank] = {}
         self._starts: dict[ObjectKey, float] = {}
         self._ends_overruns = False
 
@@ -317,10 +318,12 @@ class _Forecaster:
         return reserved.is_owed_at(self._time, attempt.job, attempt.pods[0], rank, attempt.created, holder)
 
     def _rank(self, shares: ShareTable, attempt: ForecastAttempt) -> JobRank:
-        if attempt.kind not in self._ranks:
-            gives_way = gives_way_to_devices(self._cluster.jobs, attempt.job, attempt.pods[0])
-            self._ranks[attempt.kind] = job_rank(shares, attempt.job.queue, attempt.demand, gives_way=gives_way)
-        return self._ranks[attempt.kind]
+        job = attempt.job
+        if (key := (attempt.kind, job.priority)) not in self._ranks:
+            gives_way = gives_way_to_devices(self._cluster.jobs, job, attempt.pods[0])
+            spare = own_placeholders(self._cluster.charges, job.queue, job.priority)
+            self._ranks[key] = job_rank(shares, job.queue, attempt.demand, gives_way=gives_way, placeholders=spare)
+        return self._ranks[key]
 
     def _is_refused(self, attempt: ForecastAttempt, closed: _Nodes) -> bool:
         """Whether it is known, or found cheaply, that the attempt does not fit outside of these nodes."""

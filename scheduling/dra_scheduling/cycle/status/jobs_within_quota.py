@@ -12,6 +12,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.mappings import grouped, plus
 from dra_scheduling.blocked.reasons import QUEUE_PAUSED
 from dra_scheduling.charges.queue_sums import Figure
+from dra_scheduling.charges.quota_position import own_placeholders, position_of_demand
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
@@ -80,11 +81,11 @@ def within_quota(cluster: Cluster, pod: Pod) -> JobWithinQuota | None:
     # A promised place is charged already.
     promised = charges.held_by(one for one in needed if cluster.placements.promise_of(one.metadata.uid))
     table, leaf, demand = cluster.shares.current(), cluster.queues.leaf(job.queue), plus(demand, promised)
-    quota, held = table.deserved(leaf), plus(charges.staying(leaf), promised, -1)
+    without = plus(own_placeholders(charges, job.queue, job.priority), promised)
     is_promise = not _numbered(cluster, leaf).isdisjoint(cluster.queues.models.judged(demand))
     # A job that cannot borrow needs its quota of cpu and memory even where the cluster has enough.
     alone = () if charges.is_preemptible(pod, job) else ({name: demand.get(name, 0)} for name in NODE_RESOURCES)
-    if not is_promise or any(table.above_share(leaf, one, quota, held) for one in (demand, *alone)):
+    if not is_promise or any(position_of_demand(table, job.queue, one, without).resource for one in (demand, *alone)):
         return None
     return JobWithinQuota(job, workload_name(cluster, pod), pods, demand)
 
@@ -121,6 +122,7 @@ def _may_have_any(cluster: Cluster, queue: str) -> bool:
     held, requested = book.sums.get(leaf, Figure.STAYING), book.sums.get(leaf, Figure.REQUESTED)
     if held == requested:
         return False
+    held = plus(held, own_placeholders(cluster.charges, queue, 0), -1)
     return any(held.get(name, 0) < tree.terms(leaf).allowance(name).quota for name in _numbered(cluster, leaf))
 
 
