@@ -189,7 +189,7 @@ class JobAttempts:
             if (last := attempt(limit)) in self._pods.queue.round.tried:
                 self._go_through_retries(attempt, outcomes, limit)
         self._pods.queue.rate_limit(one for one in admitted if one.uid not in outcomes)
-        orders = () if self._both is None else self._both.orders(now)
+        orders = () if self._both is None else self._both.orders(now, is_planning=self._searches.is_planning)
         for nominated in (one for order in orders for one in order.nominated):
             outcomes.pop(nominated.pod.metadata.uid, None)
             self._settle(nominated, now)
@@ -389,7 +389,8 @@ class JobAttempts:
         if self._fits_soon(refused, budget, search or TO_THE_END):
             return self._preemption.needless(refused), 0
         find = find_victims if search is None else search.find_victims
-        searched, steps = self._preemption.search(refused, now, budget.is_late, find)
+        nodes_come_first = self._both.nodes_come_first if self._both else None
+        searched, steps = self._preemption.search(refused, now, budget.is_late, find, nodes_come_first)
         has_none = all(isinstance(one, Refused) and not reclaim_delay_of(one) for one in searched)
         if self._both and not self._searches.is_planning and has_none:
             self._both.without_victims(refused, now)

@@ -70,6 +70,7 @@ MAY_EVICT = RELEASED | NEW_RIGHTS | ClusterEvent.NODE | ClusterEvent.SLICES
 """Nodes and devices that are of no use to the job may take a pod that consolidation moves."""
 PROMISE_STEPS = 1_500
 """The work around a successful search, so that a call of `decide` ends after a few dozen of them."""
+NODES_FIRST = "preemption: not yet, since new nodes will spare some of its victims"
 FindVictims = Callable[[Occupants, Preemptor, EvictionSettings, float, SearchAttempt, IsLate], SearchResult]
 
 
@@ -141,7 +142,12 @@ class Preemption(LoopPart):
         )
 
     def search(
-        self, refused: Sequence[Refused], now: float, is_late: IsLate, find: FindVictims = find_victims
+        self,
+        refused: Sequence[Refused],
+        now: float,
+        is_late: IsLate,
+        find: FindVictims = find_victims,
+        nodes_come_first: Callable[[Preemptor, Victims, float], bool] | None = None,
     ) -> tuple[Sequence[Outcome], int]:
         """Return the outcomes of a job's refused pods after a search for victims, and its steps."""
         preemptor = preemptor_of(self._cluster, refused)
@@ -155,6 +161,8 @@ class Preemption(LoopPart):
         result = self._result(preemptor, now, is_late, find)
         self._count_wait(preemptor, result, now)
         if result.victims is not None:
+            if nodes_come_first and nodes_come_first(preemptor, result.victims, now):
+                return _as_delayed(_explained(refused, NODES_FIRST)), result.steps + PROMISE_STEPS
             return self._promised(preemptor, result.victims, refused, now), result.steps + PROMISE_STEPS
         if result.retry_at < inf:
             self.promises.retries[refused[0].pod.metadata.uid] = result.retry_at

@@ -1,5 +1,7 @@
 """What becomes of NodeClaims that pods wait for: which are over, which never got a machine, which nobody needs."""
 
+from collections.abc import Iterable
+
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
@@ -79,6 +81,10 @@ class NodeClaimTracker:
         """Forget a pod that is placed, or gone."""
         self._unlaunched.pop(uid, None)
         self.arriving.pop(uid, None)
+
+    def keeps_failing(self, uids: Iterable[str]) -> bool:
+        """Whether launches for these pods have failed so often that one of them pauses before the next."""
+        return any(self._unlaunched.get(uid, 0) > 1 for uid in uids)
 
     def has_news(self, name: str) -> bool:
         """Whether the provider says something else of the launch than when this was last asked."""

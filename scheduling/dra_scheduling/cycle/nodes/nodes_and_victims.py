@@ -1,8 +1,8 @@
-"""Has nodes launched for jobs that neither victims alone nor new nodes alone can help.
+"""Has nodes launched for jobs that new nodes alone cannot help, if that spares victims or victims alone would not do.
 
 The job is planned as if its victims were gone, under the fair shares that the new nodes will bring. Nobody is evicted
 until all nodes are ready, so a failed launch costs no work. If the right to evict ends meanwhile, the nodes are removed
-like other empty ones. This search moves no pods for consolidation.
+like other empty ones. This search proposes no moves of its own.
 """
 
 from collections.abc import Hashable, Sequence
@@ -13,10 +13,12 @@ from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.nodes.batch_window import is_over_limit
 from dra_scheduling.cycle.nodes.provisioner import Provisioner
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.provisioning import ProvisioningResult
 from dra_scheduling.state.assignments import Refused
-from dra_scheduling.victims.preemptor import preemptor_of
+from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
+from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.search.with_new_nodes import NodesWithVictims
-from dra_scheduling.victims.settings import EvictionMode
+from dra_scheduling.victims.settings import EvictionMode, Prefer
 
 PAUSE_SECONDS = 30.0
 """Between two searches for one job; each makes several plans."""
@@ -24,7 +26,7 @@ BUSY_SECONDS = 5.0
 
 
 class NodesAndVictims:
-    """The jobs of one call of `decide` that may need both, which are searched for at its end."""
+    """The jobs of one call of `decide` that may need both, whose nodes are ordered at its end."""
 
     def __init__(
         self, cluster: Cluster, provisioner: Provisioner, preemption: Preemption, reporter: CycleReporter
@@ -32,6 +34,32 @@ class NodesAndVictims:
         self._cluster, self._provisioner, self._preemption = cluster, provisioner, preemption
         self._reporter = reporter
         self._jobs: list[Sequence[Refused]] = []
+        self._sparing: dict[str, ProvisioningResult] = {}
+        """By the UID of a job's first pod, the plan that spares some of its victims."""
+
+    def nodes_come_first(self, job: Preemptor, found: Victims, now: float) -> bool:
+        """Whether the job has to leave these victims alone for now, since new nodes will spare some of them."""
+        provisioner, may_need_both = self._provisioner, job.count > 1 or job.is_over_limit
+        if not may_need_both or self._preemption.settings.prefer is Prefer.EVICT:
+            return False
+        if not provisioner.may_launch_for(job.pods):
+            return False
+        if (end := self._arrival_end(job, found)) > now:
+            self._retry(job.uid, end)
+            return True
+        if result := self._search_for(job, now).instead_of(found):
+            self._sparing[job.uid] = result
+        return result is not None
+
+    def _arrival_end(self, job: Preemptor, found: Victims) -> float:
+        """Return until when a member waits for a new node that these victims would leave unused.
+
+        A node may be seen before its devices. A search at that moment finds the victims that the node was to spare.
+        """
+        used, arriving = {one.node for one in found.assignments}, self._provisioner.tracker.arriving
+        made_for = self._cluster.nodes_made_for
+        unserved = (pod for pod in job.pods if used.isdisjoint(state.node.name for _, state in made_for(pod)))
+        return max((arriving.get(pod.metadata.uid, 0.0) for pod in unserved), default=0.0)
 
     def without_victims(self, refused: Sequence[Refused], now: float) -> None:
         """Take note of a job for which no victims were found. A lone pod can need both only for its queue's limit."""
@@ -47,9 +75,17 @@ class NodesAndVictims:
         """Retry the jobs later, since a plan is about to be made."""
         while self._jobs:
             self._retry(self._jobs.pop()[0].pod.metadata.uid, now + BUSY_SECONDS)
+        while self._sparing:
+            self._retry(self._sparing.popitem()[0], now + BUSY_SECONDS)
 
-    def orders(self, now: float) -> tuple[NodeClaimOrder, ...]:
+    def orders(self, now: float, *, is_planning: bool = False) -> tuple[NodeClaimOrder, ...]:
         """Return the NodeClaims of one of the jobs, if any: like every plan, it is written before the next is made."""
+        if self._sparing and not (is_planning or self._provisioner.is_writing):
+            first = self._sparing.pop(next(iter(self._sparing)))
+            self.postpone(now)
+            return self._provisioner.order(first)
+        if self._sparing:
+            self.postpone(now)
         jobs, self._jobs = self._jobs, []
         provisioner, pauses = self._provisioner, self._provisioner.victim_pauses
         if jobs:
@@ -72,12 +108,10 @@ class NodesAndVictims:
     def _search(
         self, uid: str, refused: Sequence[Refused], hopeless: set[Hashable], now: float
     ) -> tuple[NodeClaimOrder, ...]:
-        provisioner, preemption = self._provisioner, self._preemption
-        preemptor = preemptor_of(self._cluster, refused)
+        provisioner, preemptor = self._provisioner, preemptor_of(self._cluster, refused)
         if preemptor is None or preemptor.signature in hopeless:
             return ()
-        options = provisioner.options(now, existing={pod.metadata.uid: "" for pod in preemptor.pods})
-        search = NodesWithVictims(preemption.occupants, preemptor, preemption.settings, options, now)
+        search = self._search_for(preemptor, now)
         result = search.run()
         if search.plans:
             provisioner.victim_pauses[uid] = now + PAUSE_SECONDS
@@ -87,6 +121,10 @@ class NodesAndVictims:
         if search.retry_at is not None:
             self._retry(uid, search.retry_at)
         return ()
+
+    def _search_for(self, job: Preemptor, now: float) -> NodesWithVictims:
+        options = self._provisioner.options(now, existing={pod.metadata.uid: "" for pod in job.pods})
+        return NodesWithVictims(self._preemption.occupants, job, self._preemption.settings, options, now)
 
     def _retry(self, uid: str, when: float) -> None:
         retries = self._preemption.promises.retries

@@ -227,6 +227,12 @@ class Provisioner:
             return known.is_current or not known.since or now < known.since + REPLAN_SECONDS
         return not self._cluster.inventory.pools or not is_for_nodes(self._cluster, outcome)
 
+    def may_launch_for(self, pods: Sequence[Pod]) -> bool:
+        """Whether a job that has victims may wait for new nodes: it is not left to Karpenter, and launches succeed."""
+        uids = [pod.metadata.uid for pod in pods]
+        reasons = (one.reason for known in map(self._refusals.get, uids) if known for one in known.refused.reasons)
+        return self.may_launch and LEFT.reason not in reasons and not self.tracker.keeps_failing(uids)
+
     def _gather(self, outcome: Refused, now: float) -> Refused | None:
         """Add the pod to a batch unless its last refusal still holds; return that refusal."""
         uid = outcome.pod.metadata.uid

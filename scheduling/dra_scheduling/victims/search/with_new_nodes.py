@@ -6,8 +6,11 @@ So a launch that fails costs nobody's work, and the victims of this file only sh
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.fit.rules import static_refusal
+from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult
 from dra_scheduling.provisioning.pending_pod import PendingPod
@@ -55,8 +58,31 @@ class NodesWithVictims:
             self._retry(refused.retry_at)
             return None
         launched = self._on_new_nodes()
-        if not launched:
+        return self._with_any_victims(launched) if launched else None
+
+    def instead_of(self, found: Victims) -> ProvisioningResult | None:
+        """Return a plan whose new nodes spare running work, compared with the victims that the job has without any."""
+        work = [unit for unit in found.units if _is_at_work(unit, found)]
+        if not work or not (launched := self._on_new_nodes()):
             return None
+        # Placeholders and idle jobs go before a node is launched.
+        others = [unit for unit in found.units if unit not in work]
+        self._gone = occupants_of(others)
+        units, result = self._fewest(work) or (work, None)
+        pods = occupants_of(units := [*others, *units])
+        if result and result.created and len(pods) < len(found.pods):
+            moves = {one.uid: found.moves[one.uid] for one in pods if one.uid in found.moves}
+            if not pods or self._is_permitted(replace(found, units=units, pods=pods, moves=moves), result):
+                return result
+        if found.moves or self._preemptor.is_over_limit:
+            return None
+        # A gang that is a victim cannot be spared in part. Beside a new node, a smaller job may do in its place.
+        self._gone = ()
+        result, other = self._with_any_victims(launched), self.victims
+        is_better = other and other.cost.major < found.cost.major and other.reason in {found.reason, RECLAIM}
+        return result if is_better else None
+
+    def _with_any_victims(self, launched: Sequence[Pod]) -> ProvisioningResult | None:
         self._occupants.refresh(self._now)
         # New nodes raise the fair shares, without which the job might have no right to reclaim.
         with self._cluster.shares.assuming(self._cluster.charges.demand(launched)):
@@ -88,7 +114,8 @@ class NodesWithVictims:
             violating = {} if may_violate else Budgets(self._occupants).violations(occupants_of(units))
             offenders.update(unit for unit in units if any(one in violating for one in unit.occupants))
             if not offenders:
-                return result if units and result.created and self._is_permitted(rights, units, result) else None
+                is_of_use = units and result.created and self._is_permitted(self._as_victims(rights, units), result)
+                return result if is_of_use else None
             left = [unit for unit in left if unit not in offenders]
         return None
 
@@ -149,28 +176,37 @@ class NodesWithVictims:
             result = Planner(cluster, self._options).run(pods)
         return result if len(result.nominations) >= self._preemptor.count else None
 
-    def _is_permitted(self, rights: Rights, units: Sequence[Unit], result: ProvisioningResult) -> bool:
-        """Whether the last check would pass these victims once the nodes of the plan are there."""
-        cluster, pods = self._cluster, occupants_of(units)
+    def _as_victims(self, rights: Rights, units: Sequence[Unit]) -> Victims:
+        pods = occupants_of(units)
         reason, overruns = rights.reason_of(units)
-        victims = self.victims = Victims(
+        return Victims(
             reason=reason,
             overruns=overruns,
             idle=rights.idle_among(units),
             pods=pods,
             units=units,
-            assignments=tuple(Assignment(pod=one.pod, node=one.node or one.node_claim) for one in result.nominations),
+            assignments=(),
             cost=cost_of(units, self._now),
             violating=frozenset(Budgets(self._occupants).violations(pods)),
             moves={},
         )
+
+    def _is_permitted(self, found: Victims, result: ProvisioningResult) -> bool:
+        """Whether the last check would pass these victims once the nodes of the plan are there."""
+        places = tuple(Assignment(pod=one.pod, node=one.node or one.node_claim) for one in result.nominations)
+        cluster, self.victims = self._cluster, replace(found, assignments=places)
         with cluster.shares.assuming(cluster.charges.demand(one.pod for one in result.nominations if one.node_claim)):
-            eviction = ForJob(self._occupants, self._preemptor, victims)
+            eviction = ForJob(self._occupants, self._preemptor, self.victims)
             return not eviction_refusal(cluster, eviction, self._settings, self._now)
 
     def _retry(self, when: float) -> None:
         if when < (self.retry_at or float("inf")):
             self.retry_at = when
+
+
+def _is_at_work(unit: Unit, found: Victims) -> bool:
+    first = unit.occupants[0]
+    return unit.tier.state is OccupantState.RUNNING and not (first.attributes.is_placeholder or first.uid in found.idle)
 
 
 def _cheapest_nodes_first(units: Sequence[Unit], now: float) -> list[list[Unit]]:

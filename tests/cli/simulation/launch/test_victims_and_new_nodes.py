@@ -30,6 +30,31 @@ eviction is off: {flags: [--no-evict], ends: [0, 0, 0]}
 by priority in one queue: {world: {pods: {lent: {queue: b}, g: {priority: 9}}}, ends: [2, 2, 4]}
 a gang over the limit of its queue:
   {world: {quotas: {b: {quota: 8, limit: 8}}, pods: {lent: {queue: b}, g: {priority: 9}}}, ends: [1, 3, 4]}
+victims alone would do, and new nodes spare two:
+  {world: {groups: {g: {min: 3}}, pods: {g: {count: 3}}}, ends: [2, 1, 3]}
+a small job goes beside a new node, in place of a gang:
+  world:
+    pools: {default: {limits: {nodes: 1}}}
+    groups: {g: {min: 2}, lent: {min: 2, queue: a}}
+    pods:
+      lent: {runs: {n-00: 1, n-01: 1, "n*": 0}, group: lent}
+      small: {queue: a, runs: n-02, gpus: 2}
+      g: {count: 2}
+  ends: [1, 1, 2]
+no node is launched beside a gang that has to go anyway:
+  world:
+    groups: {g: {min: 3}, lent: {min: 3, queue: a}}
+    pools: {default: {limits: {nodes: 1}}}
+    pods: {lent: {group: lent}, g: {count: 3}}
+  ends: [0, 3, 3]
+placeholders go before a node is launched:
+  world:
+    groups: {g: {min: 3}}
+    pods:
+      lent: {runs: {n-00: 1, "n*": 0}}
+      spare: {queue: a, runs: {n-01: 1, n-02: 1}, gpus: 2, priority: -10}
+      g: {count: 3}
+  ends: [1, 2, 3]
 a lone pod over the limit and larger than the nodes:
   world:
     quotas: {a: {quota: 6, limit: 6}}

@@ -6,6 +6,7 @@ import pytest
 import yaml
 from msgspec.structs import replace
 
+from dra_builders.manifests import HOSTNAME
 from dra_builders.shorthand import Json
 from dra_builders.worlds import SHORT, standard_classes
 from dra_cases.gpu_clusters import gpu_resource
@@ -20,6 +21,7 @@ from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
+from dra_scheduling.victims.settings import EvictionSettings, Prefer
 from dra_scheduling.wire import KubernetesObject, read
 
 BASE, LISTED = yaml.safe_load_all(Path(__file__).with_name("plans.yaml").read_text())
@@ -29,13 +31,14 @@ CASES = {case["name"]: case for case in LISTED}
 class Server(Cluster):
     """The objects of a `Play`, each shown to a scheduler as well."""
 
-    def __init__(self, world: Json, most_pods: int = 2) -> None:
+    def __init__(self, world: Json, most_pods: int = 2, prefer: Prefer = Prefer.PROVISION) -> None:
         super().__init__()
         self.made: dict[str, NodeClaim] = {}
         self.bound: dict[str, str] = {}
         self.told: dict[str, str] = {}
         self.victims: list[str] = []
-        settings = SchedulerSettings(plan=PlanSettings(most_pods=most_pods), gpu=gpu_resource())
+        plan, eviction = PlanSettings(most_pods=most_pods), EvictionSettings(prefer=prefer)
+        settings = SchedulerSettings(plan=plan, eviction=eviction, gpu=gpu_resource())
         self.loop = Loop(map(read, standard_classes()), settings, seconds_of(NOW))
         self.play = Play()
         self.play.cluster = self
@@ -46,8 +49,8 @@ class Server(Cluster):
         self.loop.put(value)
         return super().apply(value)
 
-    def wait(self) -> None:
-        for _ in range(30):
+    def wait(self, seconds: int = 30) -> None:
+        for _ in range(seconds):
             self.loop.now += 1
             decided = self.loop.decide()
             self.told |= {one.pod.metadata.name: one.message for one in decided.conditions}
@@ -183,3 +186,72 @@ def test_nobody_is_evicted_for_a_gang_before_all_its_new_nodes_are_there(is_laun
         server.wait()
 
     assert (server.victims, server.bound, len(server.made)) == (victims, {}, 2 if is_launched else 3)
+
+
+TWO_FULL_NODES = {
+    "pools": {"default": {"limits": {"nodes": 1}}},
+    "nodes": {name: {"cpu": 8, "labels": {SHORT["zone"]: "z1", HOSTNAME: name}} for name in ("old", "older")},
+    "groups": {"g": {"min": 2}},
+    "pods": {
+        "low": {"runs": "old", "cpu": 8},
+        "mid": {"runs": "older", "cpu": 8, "priority": 1},
+        "p": {"group": "g", "cpu": 8, "count": 2, "priority": 9},
+    },
+}
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_new_node_for_a_part_of_a_gang_spares_a_victim(restarts):
+    server = Server(TWO_FULL_NODES)
+    (claim,) = server.made.values()
+    if restarts:
+        server.loop.restart()
+        server.wait()
+    assert not server.victims
+
+    server.launch(claim)
+
+    assert (server.victims, len(server.made)) == (["low"], 1)
+
+
+def test_no_node_spares_a_victim_where_victims_are_preferred():
+    server = Server(TWO_FULL_NODES, prefer=Prefer.EVICT)
+
+    assert (server.victims, server.made) == (["low", "mid"], {})
+
+
+@pytest.mark.parametrize(
+    ("zones", "launched", "victims"), [(["z1", "z2"], ["one z1"], []), (["z2"], [], ["low", "mid"])]
+)
+def test_a_node_spares_a_victim_only_in_the_domain_of_the_gang(zones, launched, victims):
+    pools = {"default": {"limits": {"nodes": 1}, "needs": {"zone": zones}}}
+    server = Server(TWO_FULL_NODES | {"pools": pools, "groups": {"g": {"min": 2, "required": "zone"}}})
+
+    assert (server.launched, server.victims) == (launched, victims)
+
+
+def test_victims_go_after_all_once_the_node_has_twice_not_been_launched():
+    server = Server(TWO_FULL_NODES)
+    failed = NodeClaimStatus(conditions=(Condition(type="Launched", status="False"),))
+
+    for number in range(2):
+        assert (len(server.made), server.victims) == (number + 1, [])
+        server.apply(replace(list(server.made.values())[-1], status=failed))
+        server.wait()
+
+    assert (len(server.made), server.victims) == (2, ["low", "mid"])
+
+
+def test_a_node_that_is_seen_before_its_devices_still_spares_its_victim():
+    pods = TWO_FULL_NODES["pods"] | {"p": TWO_FULL_NODES["pods"]["p"] | {"wants": ["r"]}}
+    slices = [{"pool": name, "node": name, "devices": ["d"]} for name in TWO_FULL_NODES["nodes"]]
+    server = Server(TWO_FULL_NODES | {"pods": pods, "slices": slices})
+    (name,) = server.made
+
+    server.play.launch(name, {"type": "one", "node": "new", "ready": True, "publishes": []})
+    server.wait(3)
+    for piece in server.inventory.expanded("one").slices_for_node("new", node_uid="new"):
+        server.apply(piece)
+    server.wait()
+
+    assert server.victims == ["low"]
