@@ -201,7 +201,7 @@ def stranded(gpus=2, cpus=10, **terms):
 def beside_cordoned(*events):
     """Queue b reclaims the only open node from a, which has a third of all GPUs."""
     node = ev.NodeSet("m", 8)
-    pods = [*running("v", gpus=4, queue="a"), *on_m("q", gpus=8, queue="c")]
+    pods = [*running("v", gpus=4, queue="a"), *on_m("q", gpus=8, queue="c"), *pending("r", queue="b")]
     return [*NO_QUOTAS, node, *pods, node._replace(is_cordoned=True), *events, *reclaimed("v0")]
 
 
@@ -209,7 +209,8 @@ def beside_tainted(size):
     """Queue b reclaims from a, while a pod of c has one sound GPU and one tainted."""
     node = ev.NodeSet("m", 2, has_dra=True)
     faulty = [*pending("q", gpus=2, queue="c"), ev.Bound("q0", "m", ("0", "1")), node._replace(tainted=("0",))]
-    return [*NO_QUOTAS, NODE._replace(gpus=size - 2), node, *running("v", gpus=3, queue="a"), *faulty, *reclaimed("v0")]
+    pods = [*running("v", gpus=3, queue="a"), *faulty, *pending("r", 2, queue="b")]
+    return [*NO_QUOTAS, NODE._replace(gpus=size - 2), node, *pods, *reclaimed("v0")]
 
 
 def trickle(seconds):
@@ -603,8 +604,9 @@ CASES = SERVICE_CASES | {
     "it asks for a model that nobody has": ("share", sharing(*pending("q", gpus=4, queue="c", model="h200"))),
     "a borrower reclaims from a queue above its share": (
         "",
-        [*NO_QUOTAS, *running("v", gpus=3, queue="a"), *reclaimed("v0")],
+        [*NO_QUOTAS, *running("v", gpus=3, queue="a"), *pending("q", 2, queue="b"), *reclaimed("v0")],
     ),
+    "nobody else gains by it": ("even", [*NO_QUOTAS, *running("v", gpus=3, queue="a"), *reclaimed("v0")]),
     "that queue is within its share": ("fair", [*NO_QUOTAS, *running("v", gpus=2, queue="a"), *reclaimed("v0")]),
     "it is so by what others run on a cordoned node": ("fair", beside_cordoned()),
     "that node is drained": ("", beside_cordoned(ev.Deleted("q0"))),

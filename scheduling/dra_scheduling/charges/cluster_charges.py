@@ -37,6 +37,7 @@ from dra_scheduling.queues.daily_hours import ModelSample
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.queues.models import ModelGap
 from dra_scheduling.queues.remainder import Partitions, Pool
+from dra_scheduling.queues.share_balance import WaitingJobs
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.maintenance_window import window_of
 
@@ -247,6 +248,12 @@ class ClusterCharges:
         if self._requests is None or not (waiting := self._requests.waiting()).restricted:
             return found
         return plus(found, waiting.ruled_out.get(queue, Figure.REQUESTED), -1)
+
+    def waiting_beside(self, pods: Sequence[Pod], resource: str) -> Iterable[WaitingJobs]:
+        """Return the other pending jobs that could use the devices which are freed for these pods."""
+        if self.book() is None or self._requests is None:
+            return ()
+        return self._requests.waiting().beside([pod.key for pod in pods], resource)
 
     def bottlenecks(self) -> Sequence[Bottleneck]:
         """Return the sets of devices that cannot hold the pods which can use no others."""

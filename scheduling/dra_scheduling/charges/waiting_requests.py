@@ -7,12 +7,15 @@ Nor can a gang whose minimum exceeds the devices, those of each required topolog
 One that has reserved nodes and is to get new ones besides does not exceed the devices.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import reduce
+from operator import and_, or_
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.mappings import add_count, exchange, keep_bounded, move_member, plus
+from dra_scheduling.basics.mappings import add_amounts, add_count, exchange, grouped_by, keep_bounded, move_member, plus
 from dra_scheduling.charges.card_index import ALL_CARDS, KEPT_ANSWERS, CardIndex, Cards, Wish
 from dra_scheduling.charges.card_users import CardUser, DeviceNeed, UserReader
 from dra_scheduling.charges.charge_book import ChargeBook
@@ -24,6 +27,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE, OWN_PODS, Amounts
+from dra_scheduling.queues.share_balance import WaitingJobs
 
 NO_CARD = Wish()
 Place = tuple[str, Cards]
@@ -39,6 +43,15 @@ class _Line(NamedTuple):
     cards: Cards
     is_preemptible: bool
     is_optional: bool
+
+
+class _Size(NamedTuple):
+    """What a job needs of a resource at once, what its largest pod needs, and the cards that all its pods can use."""
+
+    resource: str
+    job: int
+    pod: int
+    cards: Cards
 
 
 class WaitingRequests:
@@ -58,6 +71,10 @@ class WaitingRequests:
         self._members: dict[_Unit, dict[CardUser, int]] = {}
         self._of_unit: dict[_Unit, dict[_Line, int]] = {}
         self._of_queue: dict[str, dict[_Line, int]] = {}
+        self._sizes_of_unit: dict[_Unit, dict[_Size, int]] = {}
+        self._sizes_of_queue: dict[str, dict[_Size, int]] = {}
+        self._unsized: set[_Unit] = set()
+        """Sizes are seldom needed, and are brought up to date only then."""
         self._confined_of: dict[str, dict[Place, int]] = {}
         self._doubtful: dict[str, set[_Unit]] = {}
         """By queue, the gangs that can start only without some of their pending members."""
@@ -79,6 +96,8 @@ class WaitingRequests:
         for queue in touched if self._doubtful else ():
             units.update(self._doubtful.get(queue, ()))
         for unit in units:
+            is_known = unit in self._members or unit in self._sizes_of_unit
+            (self._unsized.add if is_known else self._unsized.discard)(unit)
             now = self._claims_of(unit) if unit in self._members else {}
             if (before := exchange(self._of_unit, unit, now or None) or {}) != now:
                 exchange(self._of_queue, unit[0], plus(plus(self._of_queue.get(unit[0], {}), before, -1), now) or None)
@@ -88,6 +107,49 @@ class WaitingRequests:
     def has_pods(self, queue: str) -> bool:
         """Whether pods of the queue wait for devices."""
         return queue in self._of_queue
+
+    def beside(self, pods: Sequence[ObjectKey], resource: str) -> Iterator[WaitingJobs]:
+        """Yield the other jobs that could use any room which suits these pods: their pods are no larger or choosier.
+
+        A job that asks for more makes its own case, and counts these pods then.
+        """
+        while self._unsized:
+            unit = self._unsized.pop()
+            now = self._sizes(unit, self._members.get(unit, {}))
+            step = plus(now, exchange(self._sizes_of_unit, unit, now or None) or {}, -1)
+            exchange(self._sizes_of_queue, unit[0], plus(self._sizes_of_queue.get(unit[0], {}), step) or None)
+        own = Counter(self.users[key] for key in pods if key in self.users)
+        needs = [one for user in own for one in self._lines_of(user) if one[0].resource == resource]
+        if not needs:
+            return
+        largest, cards = max(need.amount for _, need in needs), reduce(or_, (line.cards for line, _ in needs))
+        unit = next(self._units[key] for key in pods if key in self._units)
+        others = self._sizes(unit, plus(self._members[unit], own, -1), has_minimum=True)
+        change = plus(others, self._sizes_of_unit.get(unit, {}), -1)
+        for queue, sizes in self._sizes_of_queue.items():
+            for size, count in (plus(sizes, change) if queue == unit[0] else sizes).items():
+                if size.resource == resource and size.pod <= largest and not cards & ~size.cards:
+                    yield WaitingJobs(size.job, queue, count)
+
+    def _sizes(self, unit: _Unit, members: Mapping[CardUser, int], *, has_minimum: bool = False) -> dict[_Size, int]:
+        """Return how many jobs of each size the members are. A gang below its minimum is one job with all of them."""
+        job = self._sources.jobs.get(unit[1]) if isinstance(unit[1], JobKey) else None
+        if job is not None and job.root.constraint.required_topology_level:
+            # Only a search could tell whether the room is in one domain.
+            return {}
+        is_whole = job is not None and not has_minimum and not job.root.is_satisfied(self._sources.jobs.counts(job))
+        found: dict[_Size, int] = {}
+        for user, count in members.items():
+            for line, need in self._lines_of(user):
+                if count > 0 and need.amount and line.cards and line in self._of_unit.get(unit, ()):
+                    add_count(found, _Size(need.resource, need.amount, need.amount, line.cards), count)
+        if not is_whole:
+            return found
+        totals = add_amounts({}, ((size.resource, size.pod * count) for size, count in found.items()))
+        return {
+            _Size(name, totals[name], max(one.pod for one in some), reduce(and_, (one.cards for one in some))): 1
+            for name, some in grouped_by(found, lambda one: one.resource).items()
+        }
 
     def _follow(self, pods: Iterable[ObjectKey]) -> set[_Unit]:
         units, entries = set[_Unit](), self._book.pods

@@ -105,6 +105,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     drains: DrainState = DrainState()
     overruns: OverrunState = OverrunState()
     idle_waits: dict[str, IdleWait] = field(default_factory=dict)
+    share_claims: Shares = field(default_factory=dict)
 
 
 keep_old_names(__name__)

@@ -109,7 +109,7 @@ class Wiring:
         self.vanished = VanishedSlices(cluster, settings.republish_seconds, known.vanished_pools)
         self.pods = pods = PendingPods(cluster, self._forget_pod, known.pending)
         pods.restore(value for value in objects if isinstance(value, BindRequest))
-        self.shares = ShareChanges(cluster, known.shares, pods.queue)
+        self.shares = ShareChanges(cluster, known.shares, pods.queue, known.share_claims)
         self.victims = VictimChanges(cluster, pods.queue, known.victim_changes)
         self.searches = BackgroundSearches(
             cluster, pods.queue, background, settings.patience_seconds, known.background, lambda: preemption.occupants

@@ -4,6 +4,8 @@ Two queues are compared by their `QueueTree.diverging_ancestors`. The rules are 
 right to take its place back, which is what keeps reclaim from looping. Only `staying` charges count: a queue that is
 already losing pods does not pay for them twice.
 
+A job above its quota reclaims only if the shares get more even (`share_balance`).
+
 Work without a written quota gives way only to a job within quota, and only as far as all of it exceeds the remainder.
 
 Each right is judged by itself. The loop looks ahead for a second job that would take the place (`outranked_reclaims`).
@@ -38,6 +40,14 @@ from dra_scheduling.queues.amounts import (
 )
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_tree import usable_quota
+from dra_scheduling.queues.share_balance import (
+    LowerJobs,
+    OtherJobs,
+    ShareBalance,
+    no_lower_jobs,
+    no_other_jobs,
+    passed_on,
+)
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
 _OF_NODES = frozenset(NODE_RESOURCES)
@@ -59,6 +69,8 @@ class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
     """The models with quotas that it may get, while its place is unknown. Rights then hold if they do for any one."""
     counts_siblings: bool = False
     """Whether what its siblings borrow counts against it even within its own quota."""
+    others: OtherJobs = no_other_jobs
+    lower: LowerJobs = no_lower_jobs
 
 
 class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
@@ -71,6 +83,7 @@ class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
     """The part that may be too high. A `VictimTally` has written it off already."""
     is_cpu_job: bool = False
     """Whether no pod of their job has devices."""
+    priority: int = 0
 
 
 class _Position(msgspec.Struct, frozen=True):
@@ -98,6 +111,8 @@ class ReclaimRights:
         """Why the job may not reclaim at all, or None."""
         self._demand = {name: amount for one in self._ways for name, amount in one.items()}
         self._asks_for_gpus, self._reclaimer = GPU in reclaimer.demand, reclaimer
+        self._balance = ShareBalance(table, reclaimer.queue, reclaimer.demand, self._demand, reclaimer.others)
+        self._passed: dict[tuple[str, int, str, int], Amounts] = {}
         self.compare_with(victim_queues)
 
     def compare_with(self, victim_queues: frozenset[str]) -> None:
@@ -152,20 +167,59 @@ class ReclaimRights:
         if self.refusal is not None:
             return self.refusal
         own, other = self._pairs[victim.queue]
-        last = last_part(victim)
-        rests = plus(plus(other.held, taken, -1) if taken else other.held, victim.amounts, -1)
-        left = {name: rests.get(name, 0) + last.get(name, 0) for name in self._at_stake(victim)}
-        over = [name for name, amount in left.items() if amount > other.deserved[name]]
+        rests, over = self._above_quota(victim, taken)
         if not over:
             return _refusal("WithinQuota", f"queue {other.name} has nothing above its quota left to reclaim")
-        is_unwritten = victim.queue in self._unwritten and self._unwritten[victim.queue].issuperset(over)
+        is_unwritten = self._is_unwritten(victim, over)
         # A queue that has to keep to its quota of cpu can ask the same of the job.
         if self._is_within_quota(own, set(over) - _OF_NODES if is_unwritten else over):
             return None
         if is_unwritten:
             return _refusal("OverQuota", f"only a job within its quota reclaims from queue {victim.queue}")
-        after = {name: rests.get(name, 0) for name in over if left[name] > other.entitled[name]}
+        after = {name: rests.get(name, 0) for name, held in over.items() if held > other.entitled[name]}
         return self._fair_share_refusal(own, self._wanted(own, over), other, after, smallest)
+
+    def _above_quota(self, victim: VictimCharge, taken: Amounts) -> tuple[Amounts, Amounts]:
+        """Return what the payer holds without the victim, and what it holds above its quota until the last part."""
+        other, last = self._pairs[victim.queue][1], last_part(victim)
+        rests = plus(plus(other.held, taken, -1) if taken else other.held, victim.amounts, -1)
+        left = ((name, rests.get(name, 0) + last.get(name, 0)) for name in self._at_stake(victim))
+        return rests, {name: amount for name, amount in left if amount > other.deserved[name]}
+
+    def _is_unwritten(self, victim: VictimCharge, names: Iterable[str]) -> bool:
+        return victim.queue in self._unwritten and self._unwritten[victim.queue].issuperset(names)
+
+    def weigh(self, victim: VictimCharge, taken: Amounts, fallen: Amounts) -> Amounts | Refusal:
+        """Return how far queues are below their fair shares with a victim that has no `protection`, or a refusal.
+
+        `fallen` is that figure for the earlier victims. It grows only for a job above its quota, and must stay below
+        what waiting jobs gain. They count as far as this victim alone has room for them, so that taking more never
+        lifts the refusal.
+        """
+        (own, other), balance = self._pairs[victim.queue], self._balance
+        over = self._above_quota(victim, taken)[1]
+        if self._is_unwritten(victim, over) or self._is_within_quota(own, over):
+            return fallen
+        instead = self._passed_on(victim, GPU if victim.amounts.get(GPU) else min(over))
+        lost = self._table.tree.models.judged(instead or victim.amounts)
+        weighed = [name for name in lost if balance.unit(name) == GPU or name in over.keys() - _OF_NODES]
+        weighed = weighed or [name for name in lost if name in over]
+        left = plus(plus(other.held, taken, -1), lost, -1)
+        fall = balance.fall({name: lost[name] for name in weighed}, left, other.entitled)
+        for unit, amount in fall.items():
+            if (loss := amount + fallen.get(unit, 0)) < balance.own_gain(unit):
+                continue
+            gain = max(balance.gain(name, other.name, lost[name]) for name in weighed if balance.unit(name) == unit)
+            if loss >= gain:
+                who = f"queue {other.name} and others" if loss > amount else f"queue {other.name}"
+                figures = f"{figure(unit, loss)} {unit}, while waiting jobs gain {figure(unit, gain)}"
+                return _refusal("WithinFairShare", f"{who} would lose too much of the fair share ({figures})")
+        return plus(fallen, fall) if fall else fallen
+
+    def _passed_on(self, victim: VictimCharge, name: str) -> Amounts:
+        if (key := (victim.queue, victim.priority, name, victim.amounts[name])) not in self._passed:
+            self._passed[key] = passed_on(*key[2:], self._reclaimer.lower(victim.queue, victim.priority))
+        return self._passed[key]
 
     def _fair_share_refusal(
         self, own: _Position, wanted: Amounts, other: _Position, after: Amounts, smallest: Amounts
@@ -363,6 +417,8 @@ class VictimTally:
         self._rights = rights
         self._taken: dict[str, Amounts] = {}
         self._smallest: dict[str, dict[str, int]] = {}
+        self._fallen = NO_AMOUNTS
+        """How far all victims together take their queues below the fair shares."""
 
     def take(self, victim: VictimCharge) -> Refusal | None:
         """Add the victim and return None, or return why it may not be added."""
@@ -371,6 +427,10 @@ class VictimTally:
         refusal = self._rights.protection(victim, taken, smallest) or self._rights.own_quota(victim, self._taken)
         if refusal is not None and self._rights.gives_way(victim, self._taken):
             refusal = None
+        elif refusal is None:
+            if isinstance(fallen := self._rights.weigh(victim, taken, self._fallen), Refusal):
+                return fallen
+            self._fallen = fallen
         if refusal is None:
             certain = plus(victim.amounts, victim.guessed, -1) if victim.guessed else victim.amounts
             for queue in self._rights.losers(victim):

@@ -1,7 +1,7 @@
 """The pods on each node, as possible victims. This is a cache: a node and a pod are read again after a change."""
 
 from collections import Counter
-from collections.abc import Callable, Container, Hashable, Iterable, Mapping
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping
 from enum import IntEnum
 from functools import cached_property, partial
 from math import inf
@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.mappings import add_count, discard_member
+from dra_scheduling.basics.mappings import add_count, discard_member, grouped_by
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.protection import Protection, is_infrastructure
 from dra_scheduling.cluster import Cluster
@@ -415,6 +415,14 @@ class Occupants:
         """Return the queues besides the job's that have pods, whether or not a Queue of that name exists."""
         ours = (one for one in self.attribute_counts if one.state is not OccupantState.FOREIGN)
         return {one.queue for one in ours if not one.manager} - {job.queue}
+
+    def lower_jobs(self, queue: str, priority: int) -> Iterator[tuple[int, Mapping[str, int]]]:
+        """Yield the priority and the charge of each gang and other pod of the queue that this priority may preempt."""
+        running = (one for one in self.attribute_counts if one.state is OccupantState.RUNNING and one.is_preemptible)
+        for kind in sorted(one for one in running if one.queue == queue and 0 <= one.priority < priority):
+            pods = (one for one in self.by_uid.values() if one.attributes == kind)
+            for some in grouped_by(pods, lambda one: one.job.key if one.job.is_gang else one.uid).values():
+                yield kind.priority, self.cluster.charges.freed_by(one.pod for one in some).get(queue, {})
 
     def has_other_members(self, one: Occupant) -> bool:
         """Whether other members of its job are placed too."""

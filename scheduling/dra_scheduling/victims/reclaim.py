@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from copy import copy
+from functools import partial
 from typing import Self
 
 from msgspec.structs import replace
@@ -56,6 +57,8 @@ class Reclaim(Rights):
             returning=_being_moved(cluster),
             optional=cluster.charges.optional_models(self._demanding),
             counts_siblings=self._counts_siblings,
+            others=partial(cluster.charges.waiting_beside, self._demanding),
+            lower=occupants.lower_jobs,
         )
         self._protections: dict[Hashable, str] = {}
         """By what a unit is charged, which most have in common."""
@@ -117,7 +120,7 @@ class Reclaim(Rights):
         pods = dict.fromkeys([*unit.occupants, *self._consumers(unit)])
         charge = self._charge((unit,), list(pods))
         doubts = self._doubts_binds((unit,))
-        key = charge.queue, (*charge.amounts.items(),), (*charge.surplus.items(),), charge.is_cpu_job, doubts
+        key = job.queue, job.priority, (*charge.amounts.items(),), (*charge.surplus.items(),), charge.is_cpu_job, doubts
         if key not in self._protections:
             refusal = self._take(self._tally(self._rights, (unit,)), charge)
             self._protections[key] = "" if refusal is None else self._message(refusal, charge)
@@ -345,7 +348,7 @@ class Reclaim(Rights):
 
     def _charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
         if (key := (*units, *pods)) not in self._charged:
-            charge = self._new_charge(units, pods)
+            charge = replace(self._new_charge(units, pods), priority=units[0].job.priority)
             if all(map(self._is_of_cpu_job, pods)):
                 charge = replace(charge, is_cpu_job=True)
             guessed = self._guessed and self._cluster.charges.guessed(one.pod for one in pods).get(charge.queue)

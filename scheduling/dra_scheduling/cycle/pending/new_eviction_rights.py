@@ -6,6 +6,7 @@ raises the shares of other queues.
 
 from collections.abc import Mapping, Sequence, Sized
 
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
@@ -20,6 +21,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.metadata.guest_pods import is_guest
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
+from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.wire import KubernetesObject
 
 NEW_RANK = ClusterEvent.VICTIMS | RELEASED | ClusterEvent.DOMAINS
@@ -30,8 +32,11 @@ Shares = Mapping[str, Mapping[str, int]]
 class ShareChanges(LoopPart):
     """The changes of the fair shares since the previous decision, whose shares are its `state`."""
 
-    def __init__(self, cluster: Cluster, state: Shares, pending: Sized | None = None) -> None:
-        """While no pod is `pending`, shares wake nobody and are not computed."""
+    def __init__(
+        self, cluster: Cluster, state: Shares, pending: Sized | None = None, claims: Shares | None = None
+    ) -> None:
+        """While no pod is `pending`, shares wake nobody and are not computed. `claims` are by queue, as `saved`."""
+        self._claims, self._mark = dict(claims or {}), 0
         self._pending = pending
         self._cluster = cluster
         self.state = state
@@ -44,16 +49,32 @@ class ShareChanges(LoopPart):
         return 0.0 if self._revisions != self._cluster.shares.revisions else self._cluster.blocked.next_time()
 
     def saved(self) -> Mapping[str, object]:
-        """Return the shares of the last look, and since when pods are blocked."""
-        return {"shares": self.state, "blocked_since": self._cluster.blocked.state}
+        """Return the shares and claims of the last look, and since when pods are blocked."""
+        return {"shares": self.state, "share_claims": dict(self._claims), "blocked_since": self._cluster.blocked.state}
 
     def look(self) -> ClusterEvent:
-        """Return `SHARES` if they have changed since the last look."""
+        """Return `SHARES` if they have changed since the last look, or more jobs wait within them."""
         if self.next_time() != 0.0:
             return ClusterEvent.NOTHING
         before, self.state = self.state, self._cluster.shares.current().shares
         self._revisions = self._cluster.shares.revisions
-        return ClusterEvent.NOTHING if before == self.state else ClusterEvent.SHARES
+        return ClusterEvent.SHARES if self._follow_claims() or before != self.state else ClusterEvent.NOTHING
+
+    def _follow_claims(self) -> bool:
+        """Return whether a queue below its share claims more devices.
+
+        That need not change any share, but the new jobs may tip the balance for one that was refused its victims.
+        """
+        charges, has_grown = self._cluster.charges, False
+        self._mark, touched = charges.touched_since(self._mark)
+        for leaf in map(self._cluster.queues.leaf, touched):
+            now = {name: one for name, one in charges.claimed(leaf).items() if name not in NODE_RESOURCES}
+            before = exchange(self._claims, leaf, now or None) or {}
+            has_grown |= any(
+                one > before.get(name, 0) and charges.staying(leaf).get(name, 0) < self.state.get(name, {}).get(leaf, 0)
+                for name, one in now.items()
+            )
+        return has_grown
 
 
 class VictimChangeState(Value, frozen=True):

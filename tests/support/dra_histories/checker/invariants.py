@@ -28,6 +28,7 @@ INVARIANTS = {
     "rest": "a cluster without arrivals comes to rest",
     "quota": "a workload within its quota is evicted only for a higher priority of its queue, or a system pod",
     "fair": "a job above its quota reclaims nothing from a queue within its fair share",
+    "even": "a job above its quota reclaims only if waiting jobs gain more of their fair shares than its victims lose",
     "turn": "of equal jobs in a queue with fair sharing, that of the user who has least starts first",
     "moved": "a workload is moved only if it survives that",
     "place": "a gang within its quota keeps its place when a pod fails",

@@ -55,7 +55,11 @@ def _matched(books: Books, own: list[Member], bound: list[Member], nodes: Contai
 
 
 def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[str, str]]:
-    """Yield where a borrower reclaims from a queue that is within its fair part, however much the others want."""
+    """Yield where a borrower reclaims from a queue that is within its fair part, however much the others want.
+
+    Or where the queues lose as much of those parts as all waiting pods together ask for.
+    """
+    lost, fallen = Counter[tuple[Gang, str, str]](), dict[Gang, dict[tuple[str, str], float]]()
     victims = [books.pods[one.pod] for one in evicted]
     staying = [one for one in books.pods.values() if one.runs and one not in victims]
     for pod, eviction in zip(victims, evicted, strict=True):
@@ -86,8 +90,27 @@ def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[s
         gone = [one for one in books.pods.values() if one.is_leaving and (one.node in cordoned or books.is_faulty(one))]
         present = (one for one in books.pods.values() if one not in gone)
         share = fair_shares(books, [*present, *wishes, *admitted], nodes, account)[loser.name]
-        if books.charged(loser, account) + books.held_for_later(loser) + books.held_for_lost(loser) <= floor(share):
+        held = books.charged(loser, account) + books.held_for_later(loser) + books.held_for_lost(loser)
+        if held <= floor(share):
             yield "fair", f"{pod.made.pod} goes for {by.made.pod}, though queue {loser.name} is within its fair share"
+        elif pod.gang.workload.priority >= 0:
+            lost[by.gang, loser.name, account] += pod.made.gpus
+            fall = floor(share) - held + lost[by.gang, loser.name, account]
+            fallen.setdefault(by.gang, {})[loser.name, account] = max(fall, 0)
+    for gang, falls in fallen.items():
+        losers = [books.queues[name] for (name, _), fall in falls.items() if fall]
+        if losers and (loss := sum(falls.values())) >= (gain := _most_gain(books, gang, losers)):
+            yield "even", f"queues lose {loss:g} GPUs of their fair shares for {gang.name}, and others gain {gain:g}"
+
+
+def _most_gain(books: Books, gang: Gang, losers: list[ev.QueueSet]) -> float:
+    """Return the GPUs of the gang's waiting pods, and of those in other branches that are no larger."""
+    waiting = [one for one in books.pods.values() if not one.node and not one.is_leaving]
+    own = [one.made.gpus for one in waiting if one.gang is gang]
+    if not own or any(one.gang.needs.later for one in waiting):
+        return inf
+    others = [one for one in waiting if one.made.gpus <= max(own)]
+    return gpus(one for one in others if not any(books.below(queue, [one]) for queue in losers))
 
 
 def _is_within_quota(books: Books, branch: list[ev.QueueSet], staying: list[Member], pod: Member, account: str) -> bool:

@@ -2,7 +2,7 @@
 
 from collections.abc import Container, Mapping
 from itertools import combinations
-from math import ceil, floor
+from math import ceil, floor, inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, can_start, is_in_quota, min_runtime, victims_of
@@ -26,6 +26,7 @@ class Victims:
         self._books, self._ask, self._kept, self._is_sure = books, ask, kept, is_sure
         gangs = dict.fromkeys(one.gang for one in staying if one.runs and one.gang is not ask.gang)
         exposed = [one for one in gangs if self._is_exposed(one)]
+        self._preemptible = [one for one in gangs if books.is_preemptible(one.workload) or one.workload.is_semi]
         lower = [one for one in exposed if books.outranks(ask.job, one.workload)]
         self._staying = _without(staying, lower)
         # Pods that are preempted for the quota alone return at once, and would make a preemptible job a victim.
@@ -64,7 +65,7 @@ class Victims:
         return bool(self._foreign) and self._makes_room(self._foreign)
 
     def by_share(self, parts: Parts) -> bool:
-        """A share may be rounded either way."""
+        """A share may be rounded either way. What other waiting jobs would gain is in doubt."""
         books, ask = self._books, self._ask
         least = {name: floor(one) for name, one in parts.least.items()}
         most = {name: ceil(one) for name, one in parts.most.items()}
@@ -73,7 +74,7 @@ class Victims:
         if any(gpus(books.below(one, held, ask.account)) + sum(ask.sizes) > own[one.name] for one in path):
             return False
         bounds = {name: max(books.quota(one, ask.account), other[name]) for name, one in books.queues.items()}
-        return self._reclaims(bounds, parts.nodes)
+        return self._reclaims(bounds, parts.nodes, sum(ask.sizes) if self._is_sure else inf)
 
     def _is_exposed(self, gang: Gang) -> bool:
         books, victim, pods = self._books, gang.workload, gang.running
@@ -92,14 +93,19 @@ class Victims:
     def _makes_room(self, victims: Container[Gang]) -> bool:
         return can_start(self._books, self._ask, _without(self._staying, victims), self._kept)
 
-    def _reclaims(self, bounds: Mapping[str, float], nodes: Container[str]) -> bool:
-        """Whether jobs would make room, whose queues are above their bounds on these nodes until the last one goes."""
+    def _reclaims(self, bounds: Mapping[str, float], nodes: Container[str], gain: float = inf) -> bool:
+        """Whether jobs would make room, whose queues are above their bounds on these nodes until the last one goes.
+
+        Together, their branches must end less than `gain` below the bounds.
+        """
         books, running = self._books, [one for one in self._staying if one.runs and one.node in nodes]
         account = self._ask.account
         excess = {one: gpus(books.below(one, running, account)) - bounds[name] for name, one in books.queues.items()}
         own = books.path(self._ask.job.queue)
         sides = {gang: [one for one in books.path(gang.workload.queue) if one not in own] for gang in self._foreign}
         above = [gang for gang, side in sides.items() if all(excess[one] > 0 for one in side)]
+        if gain < inf:
+            above = [one for one in above if not any(_may_pass_on(one, other) for other in self._preemptible)]
         if not above or not self._makes_room(above):
             return False
 
@@ -107,7 +113,12 @@ class Victims:
             lost = [one for one in victims if queue in sides[one]]
             return not lost or sum(gpus(one.running) for one in lost) - self._last_of(lost) < excess[queue]
 
-        sets = (one for size in range(MOST_JOBS) for one in combinations(above, size + 1))
+        def fall(victims: tuple[Gang, ...]) -> float:
+            branches = {queue for one in victims for queue in sides[one][-1:]}
+            lost = {queue: sum(gpus(one.running) for one in victims if queue in sides[one]) for queue in branches}
+            return sum(max(amount - excess[queue], 0) for queue, amount in lost.items())
+
+        sets = (one for size in range(MOST_JOBS) for one in combinations(above, size + 1) if fall(one) < gain)
         return any(all(pays(queue, one) for queue in excess) and self._makes_room(one) for one in sets)
 
     def _last_of(self, victims: list[Gang]) -> float:
@@ -115,6 +126,12 @@ class Victims:
         if not self._is_sure:
             return max(gpus(one.running) for one in victims)
         return min(sum(sorted(pod.made.gpus for pod in one.running)[: sum(one.floor.values())]) for one in victims)
+
+
+def _may_pass_on(victim: Gang, other: Gang) -> bool:
+    """Whether the victim's replacement could preempt the other job, which is larger than one of its pods."""
+    is_lower = other.workload.queue == victim.workload.queue and other.workload.priority < victim.workload.priority
+    return is_lower and gpus(other.running) > min(one.made.gpus for one in victim.running)
 
 
 def _has_surplus(gang: Gang) -> bool:

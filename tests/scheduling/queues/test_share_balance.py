@@ -1,0 +1,57 @@
+"""A job above its quota reclaims only if waiting jobs gain more of their fair shares than its victims lose."""
+
+import pytest
+
+from dra_builders.queue_lines import line_world
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import ReplacingWorld
+
+# In most lines, a has a share of 2 and holds 6 in one job, and b has a share of 4.
+LINES = {
+    "one GPU against a gang": ("4+4+4 | a q4; b q2 | a1=4x2@0,1 b1=4@2 | b2=1", "- > -"),
+    "a tie": ("4 | a; b | a1=4 | b1-2=1", "- > -"),
+    "two small jobs are too few": ("6 | a; b w2 | a1=6 | b1-2=1", "- > -"),
+    "four are enough": ("6 | a; b w2 | a1=6 | b1-4=1", "a1 > b1 b2 b3 b4"),
+    "further members count": ("6 | a; b w2 | a1=6 | b1=1x4m1", "a1 > b1*4"),
+    "so do other queues": ("6 | a; b; c | a1=6 | b1-2=1 c1-2=1", "a1 > b1 b2 c1 c2"),
+    "and a whole gang": ("6 | a; b w2 | a1=6 | b1=2 b2=1x2", "a1 > b1 b2*2"),
+    "jobs beyond the share gain nothing": ("6 | a w2; b | a1=6 | b1-6=1", "- > -"),
+    "nor does a gang that exceeds it": ("6 | a; b w2 | a1=6 | b1=1 b2=1x5", "- > -"),
+    "nor a job that no node holds": ("3+3 | a; b w2 | a1=3x2@0,1 | b1=1 b2=4", "- > -"),
+    "nor a pod that is too large for the room": ("2+2+2+3 | a; b w2; c q3 | a1=2x3@0,1,2 c1=3@3 | b1=1 b2=3", "- > -"),
+    "nor a job above its department's share": ("8 | a; b; d l1; d/c | a1=8 | b1=1 c1-6=1", "- > -"),
+    "the losses of two queues add up": ("2+2+2 | a; b; c | a1=1x3@0,1,2 b1=1x3@0,1,2 | c1=2", "- > -"),
+    "a smaller victim goes instead": ("4+1 | a; b | a1=4@0 a2=1@1 | b1=1", "a2 > b1"),
+    "but not if it would preempt the gang": ("4+1 | a; b | a1=4@0 a2=1p60@1 | b1=1", "- > -"),
+    "departments are compared": ("4 | d; d/a; e; e/b | a1=4 | b1=1", "- > -"),
+    "a quota needs no balance": ("4+4 | a q4; b q1 | a1=4x2@0,1 | b1=1", "a1*2 > b1"),
+}
+
+
+@pytest.mark.parametrize(("line", "answer"), LINES.values(), ids=LINES)
+def test_the_shares_must_get_more_even(line: str, answer: str) -> None:
+    world = ReplacingWorld(line_world(line))
+
+    assert world.first_answer() == answer
+    victims = set(world.victims)
+    world.settle()
+    assert set(world.victims) == victims
+
+
+def test_the_message_has_both_figures() -> None:
+    world = ReplacingWorld(line_world(LINES["one GPU against a gang"][0]))
+    world.run()
+
+    assert "queue a would lose too much of the fair share (7 gpu, while waiting jobs gain 1)" in world.says["b2-0"]
+
+
+def test_a_refused_job_is_woken_by_one_that_changes_no_share_and_may_not_evict() -> None:
+    line = "6 | a; b w2 | a1=6 | b1=2 b2=5"
+    world, later = ReplacingWorld(line_world(line)), line_world(f"{line} b3=1d3600")
+    assert world.first_answer() == "- > -"
+    world.run(20)
+
+    world.put(*(one for one in objects_of(later) if one.metadata.name.startswith("b3")))
+    world.run(1)
+
+    assert world.victims == ["a1-0"]
