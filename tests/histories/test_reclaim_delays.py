@@ -13,8 +13,8 @@ from dra_scheduling.victims import reclaim_delay
 PLAN = Plan(
     (ev.NodeSet("n0", 4), ev.NodeSet("n1", 4)),
     (ev.QueueSet("a", 0), ev.QueueSet("b", 0)),
-    (Wish("large", "Deployment", "b", gpus=4, size=2), Wish("small", "Pod", "a")),
-    (Step(0, "submit", "large"), Step(3600, "submit", "small"), Step(4500, "restart"), Step(6000, "restart")),
+    (Wish("large", "Deployment", "b", size=8), Wish("small", "Pod", "a")),
+    (Step(0, "submit", "large"), Step(14400, "submit", "small"), Step(15300, "restart"), Step(16800, "restart")),
     reclaim_delay=1800.0,
 )
 WITHIN_QUOTA = PLAN._replace(queues=(ev.QueueSet("a", 4), ev.QueueSet("b", 4)))
@@ -25,7 +25,7 @@ def test_only_a_job_above_its_quota_is_delayed(plan, waits):
     history, found = judged(plan)
 
     assert found == []
-    assert next(time for time, one in history if isinstance(one, ev.Evicted)) == pytest.approx(3600 + waits, abs=5)
+    assert next(time for time, one in history if isinstance(one, ev.Evicted)) == pytest.approx(14400 + waits, abs=5)
 
 
 def test_a_delay_within_the_quota_is_found(monkeypatch):

@@ -83,7 +83,8 @@ def test_only_a_quota_is_reclaimed_for_a_place_that_a_higher_priority_would_take
         "guest": {"gpus": 4, "queue": "q", "runs": "a", "moves": True},
         "large": {"gpus": 4, "queue": "p", "priority": priority},
     }
-    world = VictimWorld(objects_of({"nodes": {"a": {"gpus": 4}}, "quotas": {"p": quota, "q": 0}, "pods": pods}))
+    quotas = {"p": {"quota": quota, "weight": 3}, "q": {"quota": 0, "weight": 1}}
+    world = VictimWorld(objects_of({"nodes": {"a": {"gpus": 4}}, "quotas": quotas, "pods": pods}))
     world.run(1)
     world.run(900)
     world.put(*objects_of({"pods": {"small": {"gpus": 2, "queue": "p"}}}))

@@ -199,6 +199,7 @@ class VictimOracle:
         """Whether the job may take these pods from their queues, judged by this set alone."""
         cluster = self._cluster
         preempted, own_path = gone & self._below.get(OWN, gone), cluster.path(OWN)
+        falls: dict[str, int] = {}
         for queue in cluster.queues_of(gone - preempted):
             own, other = next(pair for pair in zip(own_path, cluster.path(queue), strict=False) if pair[0] != pair[1])
             wanted = self._held(own, preempted) + self._demand
@@ -211,7 +212,15 @@ class VictimOracle:
                 return False
             if self._pays_for_sibling(queue, other, paid):
                 return False
+            if wanted > self._quota(own):
+                falls[other] = self._fall(other, paid & self._below[other])
+        if (fall := sum(falls.values())) and fall >= min(self._demand, self._shares[OWN] - self._held(OWN, Pods())):
+            return False
         return gone == preempted or self._held(OWN, preempted) + self._demand <= self._shares[OWN]
+
+    def _fall(self, queue: str, gone: Pods) -> int:
+        """Return how far the queue ends below its share."""
+        return max(max(self._quota(queue), self._shares[queue]) - self._held(queue, gone), 0)
 
     def _is_guaranteed(self, branch: str, preempted: Pods) -> bool:
         """Whether the job is within its queue's quota, and each parent in the branch covers its children's."""
