@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import contextmanager
 from functools import partial
-from itertools import islice
+from itertools import filterfalse, islice
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -20,6 +20,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.charges.entries import ChargeSources
+from dra_scheduling.charges.equal_replicas import EqualReplicas
 from dra_scheduling.charges.protection import Protection, class_protects, is_infrastructure
 from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, Stage
 from dra_scheduling.charges.replica_quota import Needs, PlacedReplica, ReplicaQuota, ReplicaRank
@@ -126,12 +127,12 @@ class ProtectedPods:
         self._overdrawn: set[Subject] = set()
         """The jobs whose quota is too low for all that is protected. That can end without a change of their own."""
         self._subjects: dict[ObjectKey, Subject] = {}
-        self._ranks: dict[ServiceKey, dict[Subject, _Turn]] = {}
-        self._first: dict[ServiceKey, Subject] = {}
+        self._ranks, self._first = dict[ServiceKey, dict[Subject, _Turn]](), dict[ServiceKey, Subject]()
         self._entered: dict[Subject, dict[ObjectKey, PlacedReplica]] = {}
         self._gangs, self._touched_gangs = dict[Subject, ServingGang](), set[Subject]()
         self._ends: dict[Subject, _End] = {}
         self._quotas: dict[str, ReplicaQuota] = {}
+        self.equal_replicas = EqualReplicas(self._quotas)
         self._touched, self._stale = set[ObjectKey](), set[Subject]()
         self._flipped: set[ObjectKey] = set()
         """The pods whose answer differs from what the watchers know."""
@@ -171,6 +172,10 @@ class ProtectedPods:
         terms = self._jobs.remainder
         is_kept = terms.is_never_reclaimed(pod, job) and terms.is_on and self._tree
         return Protection.FROM_RECLAIM if is_kept else Protection.NONE
+
+    def is_exchangeable(self, key: ObjectKey) -> bool:
+        """Whether a protected pod may go if another member or replica stays, which is then protected in its place."""
+        return key in self.exchangeable or key in self.equal_replicas.exchangeable
 
     def as_granted(self, job: Job) -> Job:
         """Return a running job as victims and staleness see it: its minimum is no more than its protected members."""
@@ -244,19 +249,25 @@ class ProtectedPods:
         quota, key = self._quotas.get(self._tree.path(queue)[-1]), (queue, resource)
         if quota is None or pod.key in self.in_quota:
             return self._passed_on(key)
+        # A spare replica gets the quota of an equal one. Otherwise a notebook could evict a safe replica for its quota.
+        equal, touched = self.equal_replicas, self._touched & self.in_quota
+        lost = equal.replicas_of(filterfalse(self._has_place, touched))
+        exchanged = [one for one in lost if any(all(map(self._has_place, spare.pods)) for spare in equal.spares(one))]
+        touched.difference_update(*(one.pods for one in exchanged))
         # What a trial has evicted is out of the book already.
-        gone = (one.key for one in self._jobs.rollouts.pods(self._touched & self.in_quota) if not self._stays(one))
+        gone = (one.key for one in self._jobs.rollouts.pods(touched) if not self._stays(one))
         freed = sum(one.own.get(key, 0) for one in map(quota.protected.get, gone) if one and not one.rank.role)
         more = quota.ceded[key] - quota.lent[key] + freed
-        return self._passed_on(key) + (more if self.passes_replicas(pod, self._jobs.job_of(pod)) else max(more, 0))
+        passed = self._passed_on(key) + sum(one.own.get(key, 0) for one in exchanged)
+        return passed + (more if self.passes_replicas(pod, self._jobs.job_of(pod)) else max(more, 0))
+
+    def _has_place(self, key: ObjectKey) -> bool:
+        """Whether the pod stays. One that a trial has evicted may be known no more."""
+        return (pod := self._sources.placements.pods.get(key)) is not None and self._stays(pod)
 
     def _passed_on(self, quota: tuple[str, str]) -> int:
         """Return the quota of members that a trial has evicted, and whose places in the minimum others will take."""
-        pods = self._sources.placements.pods
-
-        def stays(key: ObjectKey) -> bool:
-            return key in pods and self._stays(pods[key])
-
+        pods, stays = self._sources.placements.pods, self._has_place
         # A nominee whose promise is lifted for its own attempt gives up nothing.
         bound = (key for key in self.exchangeable.keys() & self._touched if key not in pods or pods[key].spec.node_name)
         gone = (key for key in bound if not stays(key))
@@ -344,6 +355,7 @@ class ProtectedPods:
             self._publish(book)
         while self._stale_minimums:
             self._follow_minimum(book, self._stale_minimums.pop())
+        self.reconsider(self.equal_replicas.settle())
         self._publish(book)
         self._touched, self._mark = set(), book.touched_queues.mark if book else 0
 
@@ -550,6 +562,8 @@ class ProtectedPods:
             if one.top_queue not in self._quotas:
                 self._quotas[one.top_queue] = ReplicaQuota(self._flip_replica)
             self._quotas[one.top_queue].add(one)
+        for one in (*old, *new):
+            self.equal_replicas.touch(one)
         return {one.top_queue for one in (*old, *new)}
 
     def _as_entered(self, subject: Subject, reading: _Reading, key: ObjectKey) -> PlacedReplica | None:
@@ -565,6 +579,7 @@ class ProtectedPods:
 
     def _flip_replica(self, replica: PlacedReplica) -> None:
         self._flip(self.ceded if replica.is_firm else self.in_quota, replica.pods)
+        self.equal_replicas.touch(replica)
         if not replica.serves:
             self._stale_minimums.add(JobKey(*replica.rank.job))
 
@@ -751,8 +766,17 @@ class ProtectedPods:
             may_cede = len(charges) == 1 and self.may_cede(pods[0], job)
             started = min(pod.status.start_time or NOT_YET for pod in pods) if may_cede else ""
             top = self._tree.path(job.queue)[-1]
-            yield (replica := PlacedReplica(rank, top, keys, own, shared, after, is_firm, started, has_borrowed))
+            service = None if is_firm else self._service_of(pods)
+            replica = PlacedReplica(
+                rank, top, keys, own, shared, after, is_firm, started, has_borrowed, service=service
+            )
+            yield replica
             first = first or replica
+
+    def _service_of(self, pods: Sequence[Pod]) -> ServiceKey | None:
+        """Return the service of a replica, unless its controller would stall while that replica waits for room."""
+        replica = next(filter(None, map(self._jobs.services.replica_of, pods)), None)
+        return replica.service if replica and not self._jobs.ordinals.holds_up_others(pods[0].key) else None
 
     def _held(self, book: ChargeBook, job: Job) -> list[ObjectKey]:
         """Return the held places that share the quota of the job's minimum.

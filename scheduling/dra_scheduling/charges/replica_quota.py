@@ -15,13 +15,14 @@ A service whose last pod is replaced within 5 minutes keeps its turn, unless the
 from bisect import bisect_left, insort
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator
-from heapq import heapify, heappop, heappush
+from heapq import heapify, heappop, heappush, merge
 from itertools import count
 from operator import attrgetter
 from typing import Any, NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.jobs.members.rollouts import RolloutRole
+from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.model.ids import ObjectKey
 
 Needs = dict[tuple[str, str], int]
@@ -66,6 +67,8 @@ class PlacedReplica(NamedTuple):
     """Whether it ceded from its start. It then cedes to a lowered quota, too."""
     serves: bool = True
     """False for members that have moved up into the minimum of a semi-preemptible job."""
+    service: ServiceKey | None = None
+    """None if no other replica can take its place."""
 
     def cedes_to(self, first: ReplicaRank) -> bool:
         """Whether it started after the service of that first replica. If it is a first one too, also after the pod."""
@@ -205,6 +208,22 @@ class ReplicaQuota:
         if is_outdated or self._may_cede_anew or (self._has_changed and self._lacking & self._may_cede.keys()):
             self._judge_all()
         self._has_freed = self._has_changed = self._may_cede_anew = False
+
+    def next_in_line(self, freed: Needs, vacated: ReplicaRank | None) -> Iterator[PlacedReplica]:
+        """Yield in order the replicas that might get the `freed` quota. `vacated` is the first rank that had it."""
+        lines, replicas = self._lines, self.replicas
+        helped = (line for line in lines.refused.values() if self._missing(replicas[line[0][2]]).keys() <= freed.keys())
+        for turn in merge(*helped):
+            one = replicas[turn[2]]
+            # A large replica that was skipped also has the quota of the smaller ones behind it, once it fits.
+            may_displace = vacated is not None and vacated < one.rank and lines.is_passed(turn)
+            fits = all(amount <= freed.get(key, 0) for key, amount in self._missing(one).items())
+            if (fits or may_displace) and (one.after is None or one.after in self.protected):
+                yield one
+
+    def would_cede_alike(self, first: ReplicaRank, created: str) -> bool:
+        """Whether all that cede to a first replica would also cede to one of its service that was created then."""
+        return all(one.cedes_to(first._replace(created=created)) for one in self._ceded.values() if one.cedes_to(first))
 
     def _count_borrowed(self, replica: PlacedReplica, sign: int) -> None:
         if replica.has_borrowed:

@@ -39,6 +39,7 @@ class ServiceOutages:
         self._undecided = {pod.key for pod in undecided}
         self._leaving: dict[ObjectKey, bool] = {}
         self._absent: dict[ServiceKey, set[Replica | None]] = {}
+        self._going: dict[ServiceKey, list[ObjectKey]] = {}
 
     def caused_by(self, pods: Iterable[Pod]) -> list[ServiceKey]:
         """Return the services that lose their last ready replica with these pods."""
@@ -61,6 +62,19 @@ class ServiceOutages:
                 gone |= lost
                 stopped.update(more)
         return found
+
+    def below_safe_number(self, parts: Mapping[Part, Sequence[Pod]], safe: Collection[ObjectKey]) -> Iterator[Part]:
+        """Yield the parts with `safe` pods for which no spare replica would stay, if all parts were evicted."""
+
+        def going(service: ServiceKey) -> list[ObjectKey]:
+            if service not in self._going:
+                self._going[service] = list(filter(self._is_leaving, self._services.pods(service)))
+            return self._going[service]
+
+        def service_of(pod: Pod) -> ServiceKey | None:
+            return replica.service if (replica := self._services.replica_of(pod)) else None
+
+        return self._cluster.charges.protection.equal_replicas.beyond_spares(parts, safe, going, service_of)
 
     def out_of_turn(
         self, moved: Mapping[Part, Sequence[Pod]], evicted: Iterable[Pod] = (), share: float = 0.0

@@ -19,8 +19,10 @@ class Harm(IntEnum):
     RESTART = 0
     UNREADY_REPLICA = 1
     FEWER_REPLICAS = 2
-    END = 3
-    OUTAGE = 4
+    SAFE_REPLICA = 3
+    """The same, but a spare replica has to take its place in the quota."""
+    END = 4
+    OUTAGE = 5
 
 
 def harm_of(jobs: JobIndex, pod: Pod, job: Job) -> Harm:

@@ -74,7 +74,7 @@ class VictimAttributes(NamedTuple):
     """Whether it has outrun its queue's `maxRunTime`."""
     protection: Protection = Protection.NONE
     is_exchangeable: bool = False
-    """Whether it may go as surplus despite its `protection`, since another member takes its place in the minimum."""
+    """Whether it may go despite its `protection`, if another member or replica is protected in its place."""
     is_placeholder: bool = False
     is_late_backfill: bool = False
     """Whether it has backfilled and outlived its estimate. It is an overrun only to the job whose room it took."""
@@ -128,7 +128,7 @@ class Occupant:
             is_in_quota=key in protected.in_quota,
             harm=_harm(cluster, pod, job) if is_running else Harm.RESTART,
             is_overrun=is_overrun,
-            is_exchangeable=is_running and not (is_overrun or is_idle) and key in protected.exchangeable,
+            is_exchangeable=is_running and not (is_overrun or is_idle) and protected.is_exchangeable(key),
             protection=protection,
             is_placeholder=job.is_placeholder,
             is_late_backfill=bool(late) and any(pod.metadata.uid in uids for uids in late.values()),
@@ -560,7 +560,12 @@ def _used(tables: dict[Hashable, Table], key: Hashable, new: Callable[[], Table]
 
 def _harm(cluster: Cluster, pod: Pod, job: Job) -> Harm:
     is_idle = cluster.idle_jobs.pods and cluster.idle_jobs.of(pod, cluster.jobs.job_of(pod))
-    return Harm.IDLE if is_idle else harm_of(cluster.jobs, pod, job)
+    harm = Harm.IDLE if is_idle else harm_of(cluster.jobs, pod, job)
+    return (
+        Harm.SAFE_REPLICA
+        if harm is Harm.FEWER_REPLICAS and cluster.charges.protection.is_exchangeable(pod.key)
+        else harm
+    )
 
 
 def _as_pod(hold: Hold, pod: Pod) -> Pod:

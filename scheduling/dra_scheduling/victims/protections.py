@@ -6,6 +6,7 @@ from math import inf
 from typing import Any
 
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.charges.protection import Protection
 from dra_scheduling.disruption.do_not_disrupt import stays_until, unmovable_until
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import JobKey
@@ -137,7 +138,8 @@ class Protections:
 
     def _minimum(self, unit: Unit) -> str:
         """Protect a semi-preemptible gang as a whole, although each of its members could go."""
-        has_minimum = not unit.is_surplus and any(one.attributes.is_exchangeable for one in unit.occupants)
+        members = (one.attributes for one in unit.occupants if one.attributes.protection is not Protection.QUOTA)
+        has_minimum = not unit.is_surplus and any(one.is_exchangeable for one in members)
         return NOT_PREEMPTIBLE if has_minimum and not self._is_system else ""
 
     def _service(self, unit: Unit) -> str:

@@ -88,7 +88,7 @@ class Rights:
 
     def why_stays(self, unit: Unit) -> str:
         """Return why these rights do not reach a unit that others have proposed; empty if they do."""
-        return self.verdict_on(unit) or self.protection(unit)
+        return self.verdict_on(unit) or self.protection(unit) or self._below_safe_number((unit,)).get(unit, "")
 
     def verdict_on(self, unit: Unit) -> str:
         """Return why the attributes of one of the unit's pods keep it; empty if none do."""
@@ -127,7 +127,7 @@ class Rights:
         return ()
 
     def against_services(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
-        """Return the units that would move a replica out of turn, or cause an outage too many, each with the reason."""
+        """Return the units that would move a replica out of turn, or leave a service too few, each with the reason."""
         if not (services := self._cluster.jobs.services):
             return {}
         pods = {unit: unit.pods for unit in units if unit.tier != FREE and any(map(services.replica_of, unit.pods))}
@@ -135,7 +135,13 @@ class Rights:
         if pods and (moved := {unit: pods.pop(unit) for unit in self.moved_among(units) if unit in pods}):
             found |= (waiting := self.outages.out_of_turn(moved, (pod for some in pods.values() for pod in some)))
             self.unmoved.update(waiting.values())
-        return found
+        return found | self._below_safe_number(pods)
+
+    def _below_safe_number(self, units: Collection[Unit]) -> dict[Unit, str]:
+        safe = {one.pod.key for unit in units for one in unit.occupants if one.attributes.is_exchangeable}
+        if not safe or self._preemptor.is_system:
+            return {}
+        return dict.fromkeys(self.outages.below_safe_number({unit: unit.pods for unit in units}, safe), IN_QUOTA)
 
     def limited_to(self, outages: int, priority: int) -> "Rights":
         """Return the rights to cause at most so many outages, with running victims up to this priority."""

@@ -83,6 +83,9 @@ class Ordinals:
         if is_ordered != (name in self._ordered):
             self._ordered ^= {name}
             self._stale.update(self._sets.keys() & {name})
+            # The watchers also ask `holds_up_others`, so they have to hear of pods that keep their turns.
+            for pod in self._sets.get(name, ()):
+                self.turns.pop(pod, None)
 
     def set_pod(self, pod: Pod) -> None:
         """Take over a pod of this scheduler."""
