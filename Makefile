@@ -121,8 +121,8 @@ brute-force: sync ## compare victims, gangs and fair shares with exhaustive solv
 		tests/scheduling/victims tests/scheduling/gangs tests/scheduling/queues tests/scenarios/test_scenarios.py \
 		-k "brute_force or rational_solver or S27" $(PYTEST_ARGS)
 
-guarantee: sync ## judge WORLDS=5000 random small worlds by the promise of quotas (FIRST, WORKERS; SEED=7 tells one, and YAML=file writes it)
-	@$(TOOLS) $(PY) -m dra_guarantee --worlds $(or $(WORLDS),5000) $(if $(FIRST),--first $(FIRST)) \
+guarantee: sync ## judge WORLDS=5000 random small worlds by the promise of quotas, or 1000 with SIZE=real (FIRST, WORKERS; SEED=7 tells one, and YAML=file writes it)
+	@$(TOOLS) $(PY) -m dra_guarantee $(if $(SIZE),--size $(SIZE)) $(if $(WORLDS),--worlds $(WORLDS)) $(if $(FIRST),--first $(FIRST)) \
 		$(if $(WORKERS),--workers $(WORKERS)) $(if $(SEED),--seed $(SEED)) $(if $(YAML),--yaml $(YAML))
 
 histories: sync ## play HISTORIES=1000 random histories and check them (FIRST, WORKERS; SEED=7 tells one; AGAINST=commit plays that scheduler)

@@ -749,7 +749,8 @@ def test_each_invariant_has_a_planted_fault():
 
 def test_the_checker_imports_nothing_but_itself_and_the_standard_library():
     support = Path(dra_histories.__file__).parents[1]
-    modules = ", ".join(f"dra_histories.checker.{one.stem}" for one in support.glob("dra_histories/checker/[a-z]*.py"))
+    files = support.glob("dra_histories/checker/**/[a-z]*.py")
+    modules = ", ".join(".".join(one.relative_to(support).with_suffix("").parts) for one in files)
     program = f"import sys; sys.path.insert(0, {str(support)!r}); import {modules}; print(*sys.modules)"
 
     # Without site-packages and PYTHONPATH, an import of the scheduler fails.

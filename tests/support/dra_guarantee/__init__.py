@@ -1,1 +1,1 @@
-"""An exhaustive judge of the promise that a quota is a guarantee, over random small worlds."""
+"""An exact judge of the promise that a quota is a guarantee, over random worlds."""

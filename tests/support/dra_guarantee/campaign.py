@@ -4,10 +4,11 @@ import time
 from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
+from functools import partial
 from multiprocessing import get_context
 
 from dra_guarantee.judge import FINDINGS, OWED, judge
-from dra_guarantee.worlds import kinds_of, world_of
+from dra_guarantee.sizes import SIZES
 from dra_histories.checker import events as ev
 from dra_histories.failures import CRASH
 
@@ -15,26 +16,27 @@ MOST_TOLD, MOST_SEEDS, PROGRESS_EVERY = 5, 40, 1000
 Summary = tuple[list[ev.Violation], Counter]
 
 
-def summary(seed: int) -> Summary:
+def summary(size: str, seed: int) -> Summary:
     began, counts = time.process_time(), Counter()
-    history, found = judge(world_of(seed), counts)
+    history, found = judge(SIZES[size].world_of(seed), counts)
     counts["evictions"] = sum(isinstance(one, ev.Evicted) for _, one in history)
     counts["CPU-seconds"] = time.process_time() - began
     return found, counts
 
 
-def _summaries(seeds: range, workers: int | None) -> Iterator[Summary]:
+def summaries(seeds: range, workers: int | None, size: str) -> Iterator[Summary]:
     if workers == 1:
-        yield from map(summary, seeds)
+        yield from map(partial(summary, size), seeds)
         return
     with ProcessPoolExecutor(workers, get_context("spawn")) as pool:
-        yield from pool.map(summary, seeds, chunksize=20)
+        yield from pool.map(partial(summary, size), seeds, chunksize=20)
 
 
-def run(seeds: range, workers: int | None) -> int:
+def run(seeds: range, workers: int | None, size: str = "small") -> int:
+    kinds_of = SIZES[size].kinds_of
     failed: dict[str, list[int]] = {name: [] for name in (*FINDINGS, CRASH)}
     totals = Counter({OWED: 0})
-    for seed, (found, counts) in zip(seeds, _summaries(seeds, workers), strict=True):
+    for seed, (found, counts) in zip(seeds, summaries(seeds, workers, size), strict=True):
         totals.update(counts)
         for one in found:
             failed[one.invariant].append(seed)

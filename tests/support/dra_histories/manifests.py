@@ -2,7 +2,16 @@
 
 from math import ceil, inf
 
-from dra_histories.checker.events import BY_LABEL, BY_SELECTOR, NODE_CPUS, UNLIMITED, ModelTerms, NodeSet, QueueSet
+from dra_histories.checker.events import (
+    BY_LABEL,
+    BY_SELECTOR,
+    NODE_CPUS,
+    NODE_GIB,
+    UNLIMITED,
+    ModelTerms,
+    NodeSet,
+    QueueSet,
+)
 from dra_histories.plans import INFERENCE, PLACEHOLDER, PRIORITIES, SYSTEM_CLASS, SYSTEM_PRIORITY, TRAIN
 from dra_scheduling.basics.times import seconds_of, time_of
 
@@ -75,7 +84,7 @@ def claim_spec(gpus: float, *, is_mig: bool = False, model: str = "") -> dict:
 
 
 def node_objects(node: NodeSet) -> list[dict]:
-    allocatable = {"cpu": str(NODE_CPUS), "memory": "256Gi", "pods": "110"} | (
+    allocatable = {"cpu": str(NODE_CPUS), "memory": f"{NODE_GIB}Gi", "pods": "110"} | (
         {GPU: str(node.gpus)} if node.has_plugin else {}
     )
     status = {

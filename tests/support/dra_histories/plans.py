@@ -95,6 +95,10 @@ class Wish(NamedTuple):
     is_queued_by_namespace: bool = False
     is_pinned: bool = False
     """Its pods are not safe to disrupt."""
+    memory: int = 0
+    """Of each pod, in GiB."""
+    places: tuple[tuple[str, int], ...] = ()
+    """Its first pods start here without the scheduler: each on a node, and from the GPU of this index on."""
 
 
 class Step(NamedTuple):
@@ -150,6 +154,10 @@ class Plan(NamedTuple):
     rest_seconds: float = 0.0
     """Unless it is 0, the history ends after so long without an event."""
     reclaim_delay: float = 0.0
+
+    @property
+    def is_real_size(self) -> bool:
+        return any(one.places for one in self.wishes)
 
 
 def random_plan(seed: int) -> Plan:

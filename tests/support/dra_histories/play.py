@@ -61,6 +61,7 @@ CLOUD_REST_SECONDS = 1500.0
 LONGEST_UNREST = 3 * 3600.0
 MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 """A loop of evictions, or a scheduler that never sleeps, ends the history early."""
+EVENTS_A_NODE = 60
 SLEEP_SECONDS = 300.0
 """A pod that waits is looked at so often, for all the weeks that a history may last."""
 
@@ -72,7 +73,8 @@ def play(plan: Plan, watch: Callable[[World], None] = lambda _: None) -> ev.Hist
         world.save(raw)
     if plan.machines:
         world.machine = MACHINE
-        world.note(ev.PoolSet(plan.machines, world.machine))
+        world.note(ev.PoolSet(plan.machines, world.machine, tells_orders=plan.is_real_size))
+        world.ordered = set() if plan.is_real_size else None
         world.save(instance_type())
         world.save(node_pool(plan.machines))
     if plan.reclaim_delay:
@@ -86,10 +88,11 @@ def play(plan: Plan, watch: Callable[[World], None] = lambda _: None) -> ev.Hist
         world.after(step.time, partial(outside.act, step))
     last, history, idle = max((one.time for one in plan.steps), default=0), world.history, 0
     rest = plan.rest_seconds or (CLOUD_REST_SECONDS if plan.cloud else REST_SECONDS)
-    while len(history) < MOST_EVENTS and idle < MOST_IDLE_TURNS and history[-1][0] < last + LONGEST_UNREST:
+    most = MOST_EVENTS + EVENTS_A_NODE * len(plan.nodes) * plan.is_real_size
+    while len(history) < most and idle < MOST_IDLE_TURNS and history[-1][0] < last + LONGEST_UNREST:
         end, known, before = max(last, history[-1][0]) + rest, len(history), world.now
         watch(world)
-        if not (idle or world.down_until):
+        if not (idle or world.down_until or plan.is_real_size):
             world.stage.check_blocked()
         if not world.advance(end):
             return [*history, (end, ev.Stopped(reserved=world.stage.reserved()))]

@@ -11,11 +11,11 @@ from msgspec.structs import replace
 from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_histories.checker import events as ev
 from dra_histories.failed_starts import FailedStarts
-from dra_histories.manifests import NAMESPACE, RACK, START, classes, manifest, node_objects, reference
+from dra_histories.manifests import DRIVER, NAMESPACE, RACK, START, classes, manifest, node_objects, reference
 from dra_histories.stage import RESERVATIONS, Stage
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.inventory.nominations import nominees_of
-from dra_scheduling.model.claims import ResourceClaimTemplate
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -53,6 +53,8 @@ class World:
         self._settings, self.optional_classes = settings, optional_classes
         self.machine: ev.NodeSet | None = None
         """What the nodes of the NodePool are like."""
+        self.ordered: set[str] | None = None
+        """The NodeClaims, if the history tells their number."""
         self._dead: set[str] = set()
         self._planned: set[str] = set()
         """The UIDs of the pods that a NodeClaim has named."""
@@ -165,7 +167,7 @@ class World:
             pod.is_disrupted = True
             self.end(pod, "Failed")
 
-    def create(self, pod: LivePod, raw: dict) -> dict:
+    def create(self, pod: LivePod, raw: dict, place: tuple[str, int] | None = None) -> dict:
         meta = raw["metadata"]
         meta |= self._identity()
         self.pods[pod.made.pod] = pod
@@ -174,7 +176,12 @@ class World:
         keys = (ObjectKey(pod.key.namespace, one.resource_claim_template_name) for one in value.spec.resource_claims)
         maker = ClaimMaker({}, {key: api.get(ResourceClaimTemplate, key) for key in keys}, {})
         value = maker.serve(value)
-        for one in (*maker.claims.values(), value):
+        claims = list(maker.claims.values())
+        if place:
+            claims = [_allocated(one, value, place, int(pod.made.gpus)) for one in claims]
+            status = replace(value.status, phase="Running", start_time=time_of(api.time))
+            value = replace(value, spec=replace(value.spec, node_name=place[0]), status=status)
+        for one in (*claims, value):
             api.put(one)
         return raw
 
@@ -254,11 +261,17 @@ class World:
             self.note(self.machine._replace(name=value.name))
         elif isinstance(value, NodeClaim):
             self._planned.update(one.uid for one in nominees_of(value))
+            self._note_order(value, is_there=True)
         elif isinstance(value, EvictionRecord) and value.spec.spared_until:
             until = seconds_of(value.spec.spared_until) - START
             if (braked := ev.Braked(until, value.spec.job.name)) not in self._braked:
                 self._braked.add(braked)
                 self.note(braked)
+
+    def _note_order(self, claim: NodeClaim, *, is_there: bool) -> None:
+        if self.ordered is not None and (claim.metadata.name in self.ordered) != is_there:
+            self.ordered ^= {claim.metadata.name}
+            self.note(ev.Ordered(len(self.ordered)))
 
     def _announce(self, value) -> None:
         for listener in self.listeners:
@@ -268,6 +281,8 @@ class World:
         self._announce(value)
         if isinstance(value, BindRequest):
             self._nominate(value.pod_key.name, "")
+        elif isinstance(value, NodeClaim):
+            self._note_order(value, is_there=False)
 
     def admit(self, value):
         """Note promises, and play the kubelet of a pod that was just bound, or deleted."""
@@ -316,6 +331,17 @@ class World:
                 self.note(ev.Ready(pod.made.pod))
             self.stage.api.put(_with_ready(self._object(pod), is_ready=True))
             pod.owner.wake()
+
+
+def _allocated(claim: ResourceClaim, pod: Pod, place: tuple[str, int], count: int) -> ResourceClaim:
+    node, first = place
+    results = [
+        {"request": "gpu", "driver": DRIVER, "pool": node, "device": f"gpu-{first + one}"} for one in range(count)
+    ]
+    on_node = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
+    allocation = {"devices": {"results": results}, "nodeSelector": {"nodeSelectorTerms": [on_node]}}
+    user = {"resource": "pods", "name": pod.metadata.name, "uid": pod.metadata.uid}
+    return read(write(claim) | {"status": {"allocation": allocation, "reservedFor": [user]}})
 
 
 def _with_ready(pod: Pod, *, is_ready: bool) -> Pod:

@@ -26,6 +26,8 @@ class Ask(NamedTuple):
     """On idle room it does not wait for the quota of replicas that could borrow."""
     opened_by: float = -inf
     """The nodes whose maintenance ends by then count as open."""
+    most: tuple[tuple[str, float], ...] = ()
+    """Models of which it is to take no more than so many GPUs."""
 
     @property
     def job(self) -> ev.Submitted:
@@ -86,13 +88,23 @@ def fits(books: Books, ask: Ask, staying: Collection[Member], kept: Mapping[str,
 
     Of some nodes, so many GPUs are `kept`. It is exact for whole GPUs, and gives each fraction a GPU of its own.
     """
-    kept = kept or {}
-    for nodes in _domains(books, ask, staying):
-        free = {one: _room(one, ask, staying) - kept.get(one.name, 0) for one in nodes if kept.get(one.name) != inf}
-        room = usable_room(books, ask.job, ask.sizes, free, staying)
+    for free in free_gpus(books, ask, staying, kept or {}):
+        room = usable_room(books, ask.job, ask.sizes, free, staying, ask.most)
         if room and books.can_mount(ask.gang, len(ask.sizes), room):
             return True
     return False
+
+
+def free_gpus(
+    books: Books, ask: Ask, staying: Collection[Member], kept: Mapping[str, float]
+) -> Iterable[dict[ev.NodeSet, float]]:
+    """Yield the GPUs that the job could take of each node, for each set of nodes over which it may spread."""
+    on: dict[str, list[Member]] = {}
+    for pod in staying:
+        on.setdefault(pod.node, []).append(pod)
+    for nodes in _domains(books, ask, staying):
+        open_ = (one for one in nodes if kept.get(one.name) != inf)
+        yield {one: _room(one, ask, on.get(one.name, ())) - kept.get(one.name, 0) for one in open_}
 
 
 def may_start(books: Books, ask: Ask, staying: Collection[Member]) -> bool:

@@ -159,6 +159,8 @@ class Books:
         self.spared_until: dict[str, float] = {}
         """By workload, when its eviction back-off ends."""
         self.pool: ev.PoolSet | None = None
+        self.unordered = 0
+        """How many more nodes it could order, if the history tells."""
         self.reclaim_delay = 0.0
         self.held = ev.Held()
         self.held_since: dict[ev.Place, float] = {}
@@ -256,7 +258,9 @@ class Books:
             case ev.Acted("scale", name):
                 self.scaled.add(name)
             case ev.PoolSet():
-                self.pool = event
+                self.pool, self.unordered = event, event.machines * event.tells_orders
+            case ev.Ordered():
+                self.unordered = self.pool.machines - event.machines
             case ev.DelaySet():
                 self.reclaim_delay = event.seconds
         if isinstance(event, ev.Bound | ev.Needs):

@@ -7,7 +7,7 @@ from typing import NamedTuple
 STALE, MOVED, GANG_MOVED = "Stale", "Consolidate", "GangMoved"
 HOLD, DRAIN, DRAINED = "Hold", "HoldAndDrain", "QueueDrained"
 BY_LABEL, BY_SELECTOR = "nodeSelector", "selectors"
-NODE_CPUS = 64
+NODE_CPUS, NODE_GIB = 64, 256
 DEFAULT_QUEUE, UNLIMITED = "default-queue", -1
 """The queue of the pods that name none, and its quota as it is shipped."""
 
@@ -88,6 +88,13 @@ class PoolSet(NamedTuple):
 
     machines: int
     like: NodeSet
+    tells_orders: bool = False
+
+
+class Ordered(NamedTuple):
+    """So many of the NodePool's nodes are there or on their way."""
+
+    machines: int
 
 
 class Autoscaled(NamedTuple):
@@ -157,6 +164,10 @@ class Submitted(NamedTuple):
     is_pinned: bool = False
     """It is not safe to disrupt."""
     is_notebook: bool = False
+    memory: int = 0
+    """Of each pod, in GiB. Only a job with `cpus` names any."""
+    is_bare: bool = False
+    """Nobody replaces its pods."""
 
 
 SMALL_SECONDS = 600
@@ -352,6 +363,7 @@ Event = (
     QueueSet
     | NodeSet
     | PoolSet
+    | Ordered
     | DelaySet
     | Autoscaled
     | Launched

@@ -24,6 +24,7 @@ from dra_scheduling.model.ids import ObjectKey
 RUN_TIME = "dra-scheduler.dev/expected-run-time"
 SERVICES = {"Deployment", "StatefulSet", "LWS", "RayService", "Notebook", "KServe", "Knative"}
 GANGS = {"LWS", "Ray", "RayService", "MPI", "JobSet", "KServe"}
+BARE = {"Pod", "System", "Notebook", "Group"}
 SEMI = "semi-preemptible"
 
 
@@ -66,6 +67,8 @@ class Workload:
                 is_rivals=wish.source == RIVAL,
                 model=wish.model,
                 cpus=wish.cpus,
+                memory=wish.memory,
+                is_bare=wish.kind in BARE,
                 user=wish.user,
                 is_pinned=wish.is_pinned,
                 is_notebook=wish.kind == "Notebook",
@@ -81,6 +84,7 @@ class Workload:
             )
         )
         self._working: LivePod | None = None
+        self._places = iter(wish.places)
         for gpus in sorted({wish.gpus, wish.head_gpus} - {0}) if wish.has_claims else ():
             spec = {"spec": claim_spec(gpus, is_mig=wish.is_mig, model=wish.model)}
             self.save(RESOURCES, "ResourceClaimTemplate", f"{self.name}-{gpus}", spec=spec)
@@ -194,6 +198,7 @@ class Workload:
 
     def template(self, gpus: int, restart_policy: str = "Always", labels=None, annotations=None) -> dict:
         wish, limits = self.wish, {"cpu": str(self.wish.cpus or "100m")}
+        limits |= {"memory": f"{wish.memory}Gi"} if wish.memory else {}
         spec = {
             "schedulerName": RIVAL if wish.source == RIVAL else "dra-scheduler",
             "priorityClassName": wish.priority,
@@ -225,7 +230,7 @@ class Workload:
             self.world.after(0, lambda: self.world.label_namespace(self.wish.queue))
         made = made._replace(is_broken=made.revision in self._broken)
         pod = LivePod(made, self, ObjectKey(self.namespace, made.pod), index)
-        return pod, self.world.create(pod, manifest("v1", "Pod", made.pod, meta, spec=spec))
+        return pod, self.world.create(pod, manifest("v1", "Pod", made.pod, meta, spec=spec), next(self._places, None))
 
     def _default_class(self) -> str:
         wish = self.wish

@@ -6,7 +6,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, ask_of
 from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus
 from dra_histories.checker.exemptions import troubled_nodes
-from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, overrun_at
+from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, names, overrun_at
 from dra_histories.checker.promise.grants import Grants
 from dra_histories.checker.promise.quotas import Quotas
 from dra_histories.checker.promise.room import Room
@@ -19,12 +19,24 @@ HELD_BACK_SECONDS = 3 * 86_400.0
 
 def is_within_quota(books: Books, quotas: Quotas, ask: Ask, own: Collection[Member] = ()) -> bool:
     """Whether the job asks for GPUs that its queue's quota has left. Its `own` promises are part of the ask."""
-    job = ask.job
-    placed = (one for one in books.pods.values() if one.node or (one.is_nominated and one not in own))
+    job, placed = ask.job, placed_beside(books, own)
     if not (quotas.has_own(job) and sum(ask.sizes)):
         return False
     later = sum(sum(later_sizes(one)) for one in _other_nominees(books, ask) if one.workload.queue == job.queue)
-    return quotas.used(job.queue, placed) + quotas.held(job.queue) + later + sum(ask.sizes) <= quotas.most[job.queue]
+    left = [amount - later for _, amount in quota_left(quotas, job, placed)]
+    return sum(ask.sizes) <= max(left, default=0) or len(ask.sizes) <= sum(
+        max(one, 0) // max(ask.sizes) for one in left
+    )
+
+
+def quota_left(quotas: Quotas, job: ev.Submitted, placed: list[Member]) -> tuple[tuple[str, float], ...]:
+    """Return each model that the job may use, with what its queue's quota of that has left beside these pods."""
+    usable = (one for one in quotas.by_model if not one.model or job.model in {"", one.model})
+    return tuple((one.model, one.most[job.queue] - one.used(job.queue, placed) - one.held(job.queue)) for one in usable)
+
+
+def placed_beside(books: Books, own: Collection[Member]) -> list[Member]:
+    return [one for one in books.pods.values() if one.node or (one.is_nominated and one not in own)]
 
 
 def later_sizes(gang: Gang) -> list[float]:
@@ -63,6 +75,8 @@ def room_behind_earlier_jobs(
     if not is_within_quota(books, quotas, ask._replace(sizes=[*ask.sizes, *first]), own):
         return None
     closed = [*(node for node, gang in reserved.items() if gang in earlier), *troubled_nodes(books)]
+    left = quota_left(quotas, ask.job, placed_beside(books, own))
+    ask = ask._replace(most=tuple((model, amount - sum(first)) for model, amount in left if model))
     return Room(books, ask, own, closed, leaving, [one for gang in earlier for one in waiting[gang]])
 
 
@@ -146,7 +160,7 @@ class Lateness:
                     yield self._finding(gang, victims)
 
     def _finding(self, gang: Gang, victims: Pods) -> tuple[str, str]:
-        way = f"{' '.join(one.made.pod for one in victims)} could leave" if victims else "it has room"
+        way = f"{names(victims)} could leave" if victims else "it has room"
         return "late", f"{gang.name} waits within its quota, though {way}"
 
     def _awaits_grace_period(self, gang: Gang) -> bool:
@@ -185,5 +199,5 @@ class Lateness:
         if _is_held_back(books, quotas, ask):
             return None
         later = [size for one in _other_nominees(books, ask) for size in later_sizes(one)]
-        room.ask = ask._replace(sizes=[*ask.sizes, *later])
+        room.ask = room.ask._replace(sizes=[*ask.sizes, *later])
         return room

@@ -32,6 +32,8 @@ def as_invariant(finding: tuple[str, str]) -> tuple[str, str]:
 class Promise:
     """Reads a history into books of its own."""
 
+    judges_models = False
+
     def __init__(self) -> None:
         self.books = books = Books()
         self._grants, self._moves = Grants(books), Moves(books)
@@ -83,9 +85,9 @@ class Promise:
                 self._lateness.started(self.books.pods[event.pod].gang)
 
     def _applies(self) -> bool:
-        """Bring the grants up to date, and return whether there are Queues that count only in GPUs of any model."""
+        """Bring the grants up to date, and return whether there are Queues that can be judged."""
         books = self.books
-        if not books.queues or has_models(books):
+        if not books.queues or (has_models(books) and not self.judges_models):
             return False
         if self._has_changed:
             self._has_changed = False

@@ -1,12 +1,14 @@
 """Whether a waiting job would have its GPUs, CPUs and limits once some pods are gone."""
 
 from collections import Counter
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from math import ceil, inf
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.asks import Ask, fits
+from dra_histories.checker.asks import Ask, fits, free_gpus
 from dra_histories.checker.books import Books, Member, gpus
+from dra_histories.checker.packing import model_room, taken_by
+from dra_histories.checker.promise.solver import Program
 
 
 class Room:
@@ -46,14 +48,18 @@ class Room:
         self._kept = {**(+coming + free), **dict.fromkeys((*closed, *machines), inf)}
         self._cpus = [Member(one.made._replace(gpus=0), one.gang, one.nomination[1]) for one in promised]
         self._unbound = [*promised, *ahead]
-        self._answers: dict[tuple, bool] = {}
+        self._answers: dict[frozenset[Member], bool] = {}
 
     def keep(self, node: str, amount: float) -> None:
         """Leave so many more GPUs of the node to others."""
         self._kept[node] = self._kept.get(node, 0) + amount
 
+    def open(self, nodes: Iterable[str]) -> None:
+        """Count on these machines, which nobody has ordered."""
+        self._kept |= dict.fromkeys(nodes, 0)
+
     def fits(self, gone: Collection[Member]) -> bool:
-        key = likeness(gone)
+        key = gone = frozenset(gone)
         if key not in self._answers:
             staying = [one for one in self._bound if one not in gone]
             is_allowed = all(self._is_below_limit(one, staying) for one in self._books.path(self.ask.job.queue))
@@ -67,21 +73,80 @@ class Room:
         is_allowed = all(self._is_below_limit(one, self._bound) for one in self._books.path(self.ask.job.queue))
         return is_allowed and fits(self._books, both, [*staying, *self._cpus], self._kept)
 
+    def demand(self, program: Program, goes: Mapping[Member, int]) -> None:
+        """Add that the job has room once the pods are gone whose variables are 1. Shares count as gone anyway."""
+        books, ask = self._books, self.ask
+        staying = [*(one for one in self._bound if one not in goes), *self._cpus]
+        for queue in books.path(ask.job.queue):
+            freed = ((goes[one], one.made.gpus) for one in books.below(queue, goes))
+            program.at_least(freed, self._excess(queue, self._bound))
+        if not (wanted := Counter(filter(None, ask.sizes))):
+            return
+        taken, domains, by_model = taken_by(staying), [], {}
+        for free in free_gpus(books, ask, staying, self._kept):
+            domains.append(program.variable())
+            placed: dict[float, list[tuple[int, float]]] = {size: [] for size in wanted}
+            for node, room in free.items():
+                there = {pod: variable for pod, variable in goes.items() if pod.node == node.name}
+                left = room, ev.NODE_CPUS - taken[0][node.name], ev.NODE_GIB - taken[1][node.name]
+                for variable, size in self._place(program, wanted, there, left):
+                    placed[size].append((variable, 1))
+                    by_model.setdefault(node.model, []).append((variable, size))
+            for size, count in wanted.items():
+                program.at_least([*placed[size], (domains[-1], -count)], 0)
+        program.at_least(((one, 1) for one in domains), 1)
+        for model, terms in by_model.items():
+            program.at_most(
+                terms, max(min(model_room(books, ask.job, model, staying), dict(ask.most).get(model, inf)), 0)
+            )
+
+    def _place(
+        self, program: Program, wanted: Counter[float], goes: Mapping[Member, int], left: tuple[float, ...]
+    ) -> list[tuple[int, float]]:
+        """Return a variable for each pod that the node may get, with its size.
+
+        So many GPUs, CPUs and GiB are `left` with all these pods gone. To say for each further pod what has to go for
+        it shows the solver early that half a victim frees nothing.
+        """
+        job, found = self.ask.job, []
+        # Of pods that differ in size, the room counts CPUs as for a part of the largest.
+        parts = {size: ceil(size) / ceil(max(wanted)) for size in wanted}
+        needs = {size: (ceil(size), job.cpus * part, job.memory * part) for size, part in parts.items()}
+        frees = [dict.fromkeys(goes.values(), 0.0) for _ in left]
+        for pod, variable in goes.items():
+            whole = 0 if self._books.has_tainted_gpu(pod) else int(pod.made.gpus)
+            for its, amount in zip(frees, (whole, pod.gang.workload.cpus, pod.gang.workload.memory), strict=True):
+                its[variable] += amount
+        for size, need in needs.items():
+            most = min(wanted[size], *(int(room / each + 1e-9) for room, each in zip(left, need, strict=True) if each))
+            variables = [program.variable() for _ in range(most)]
+            found += ((one, size) for one in variables)
+            for count, variable in enumerate(variables, 1):
+                program.at_most([(variable, 1), (variables[max(count - 2, 0)], -1)], 0)
+                for room, each, its in zip(left, need, frees, strict=True):
+                    if each and (lacking := count * each - room + sum(its.values())) > 0:
+                        program.at_least([*((one, min(its[one], lacking)) for one in its), (variable, -lacking)], 0)
+                        for one in (one for one in its if room - its[one] < count * each - 1e-9):
+                            program.at_most([(variable, 1), (one, -1)], 0)
+        # What is kept may exceed a node that gets no pod, and then this asks for nothing.
+        short = min(left[0] - sum(frees[0].values()), 0)
+        terms = [*((one, ceil(size)) for one, size in found), *((one, -amount) for one, amount in frees[0].items())]
+        if found:
+            program.at_most(terms, left[0] - sum(frees[0].values()) - short)
+        return found
+
     def _is_below_limit(self, queue: ev.QueueSet, staying: list[Member]) -> bool:
+        return self._excess(queue, staying) <= 0
+
+    def _excess(self, queue: ev.QueueSet, staying: list[Member]) -> float:
+        """Return by how much the job would exceed the queue's limit."""
         books = self._books
         if queue.limit == inf:
-            return True
+            return -inf
         held = sum(one.gpus for one in books.held.places if queue in books.path(one.queue))
-        return gpus(books.below(queue, [*staying, *self._unbound])) + held + sum(self.ask.sizes) <= queue.limit
+        return gpus(books.below(queue, [*staying, *self._unbound])) + held + sum(self.ask.sizes) - queue.limit
 
 
 def ties(job: ev.Submitted) -> tuple:
     """Return what keeps its pods from some nodes. Moved pods are placed with the job only if that is the same."""
-    return job.needs_dra, job.needs_mig, job.model, job.cpus, job.in_one_rack and job.workload
-
-
-def likeness(pods: Iterable[Member]) -> tuple:
-    """Return what is equal for sets of pods that free the same room, of the same workloads."""
-    return tuple(
-        sorted((one.made.workload, one.node, one.made.gpus, one.devices * (one.made.gpus < 1)) for one in pods)
-    )
+    return job.needs_dra, job.needs_mig, job.model, job.cpus, job.memory, job.in_one_rack and job.workload

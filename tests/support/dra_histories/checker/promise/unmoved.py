@@ -54,7 +54,8 @@ class Unmoved(Lateness):
         movable = [one for one in books.pods.values() if one.runs and self._may_move(one, gang, quotas)]
         if movable and room.fits_with(movable):
             self._idle_since[gang] = self._idle_before.get(gang, books.now)
-        sets = (one for size in range(MOST_PODS) for one in combinations(movable, size + 1))
+        cheap = [one for one in movable if self._is_worth((one,), room)]
+        sets = (one for size in range(MOST_PODS) for one in combinations(cheap, size + 1))
         return next((one for one in sets if self._is_worth(one, room) and room.fits_with(one)), None)
 
     def _may_move(self, pod: Member, other: Gang, quotas: Quotas) -> bool:
@@ -89,7 +90,9 @@ class Unmoved(Lateness):
 
 
 class PromiseWithMoves(Promise):
-    """The promise and the clear moves. That takes worlds whose searches are small, and whose settings allow moves."""
+    """The promise and the clear moves. That takes settings which allow moves, and quotas of all models or of none."""
+
+    judges_models = True
 
     def __init__(self) -> None:
         super().__init__()

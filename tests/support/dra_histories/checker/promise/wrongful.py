@@ -3,12 +3,13 @@
 from collections.abc import Callable, Collection, Container, Iterator, Sequence
 from functools import cached_property
 from itertools import product
+from typing import NamedTuple
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
 from dra_histories.checker.exemptions import troubled_nodes
-from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods
+from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, Terms, names
 from dra_histories.checker.promise.grants import Grants, asks_to_be_safe, core_of, pieces_of
 from dra_histories.checker.promise.late import is_within_quota, later_sizes, room_behind_earlier_jobs
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas, is_placeholder
@@ -17,8 +18,13 @@ from dra_histories.checker.promise.room import Room, ties
 Faults = Iterator[tuple[str, str]]
 
 
-def names(pods) -> str:
-    return " ".join(one.made.pod for one in pods)
+class Fall(NamedTuple):
+    """A pool with what it keeps, and the pods that others take from it."""
+
+    quotas: Quotas
+    pool: str
+    after: float
+    lost: list[Member]
 
 
 class Wrongs:
@@ -120,9 +126,12 @@ class Wrongs:
         for pod in (one for one in self.lost if one.made.gpus and not (self.is_own(one) or self.has_backfilled(one))):
             if quotas.pools(pod.gang.workload) == (REMAINDER,) and not self._may_be_within(self.taken_by[pod]):
                 yield "quota", f"{pod.made.pod} has no written quota, and goes for a job that is not within its own"
-        for pool, (after, lost) in self.fallen.items():
+        for its, pool, after, lost in self.fallen:
             gangs = {one.gang: [pod for pod in lost if pod.gang is one.gang] for one in lost}
-            if after + max(self._indivisible(*one) for one in gangs.items()) <= quotas.least[pool]:
+            if any(one.made.gpus and not its.counts(one) for gang in gangs for one in gang.running):
+                # It may have gone for what it borrows of another model.
+                continue
+            if after + max(self._indivisible(*one) for one in gangs.items()) <= its.least[pool]:
                 yield "quota", f"{names(lost)} go, though {pool} is within its quota before the last of them"
 
     def _may_be_within(self, pod: Member) -> bool:
@@ -158,10 +167,13 @@ class Wrongs:
         return gpus(lost) if is_one_job and self._all.keys() >= {*gang.running} else max(map(gpus, pieces_of(lost)))
 
     @cached_property
-    def fallen(self) -> dict[str, tuple[float, list[Member]]]:
-        """The pools that end below their quotas, each with what it keeps and the pods that others take from it."""
-        books, quotas, lost = self.books, self.quotas, {}
-        for pod in (one for one in self.lost if one.made.gpus and quotas.add_up):
+    def fallen(self) -> list[Fall]:
+        """The pools that end below their quotas."""
+        return [one for quotas in self.quotas.by_model for one in self._fallen(quotas)]
+
+    def _fallen(self, quotas: Quotas) -> list[Fall]:
+        books, lost = self.books, {}
+        for pod in (one for one in self.lost if quotas.counts(one) and quotas.add_up):
             above = quotas.pools(self.taken_by[pod].gang.workload)
             for pool in (one for one in quotas.pools(pod.gang.workload) if one not in above):
                 lost.setdefault(pool, []).append(pod)
@@ -171,7 +183,9 @@ class Wrongs:
         after = {pool: quotas.used(pool, charged) + quotas.held(pool) - gpus(pods) for pool, pods in lost.items()}
         for gang, amount in self.untold.items():
             after |= {pool: after[pool] + amount for pool in quotas.pools(gang.workload) if pool in after}
-        return {pool: (after[pool], pods) for pool, pods in lost.items() if after[pool] < quotas.least[pool]}
+        return [
+            Fall(quotas, pool, after[pool], pods) for pool, pods in lost.items() if after[pool] < quotas.least[pool]
+        ]
 
 
 class Decision:
@@ -211,8 +225,8 @@ class Decision:
         # Another job's victims of this moment may have been chosen later.
         fallen = [
             one
-            for pool, (after, lost) in wrongs.fallen.items()
-            if after + gpus(pod for pod in lost if pod not in self._victims) < wrongs.quotas.least[pool]
+            for quotas, pool, after, lost in wrongs.fallen
+            if after + gpus(pod for pod in lost if pod not in self._victims) < quotas.least[pool]
             for one in lost
             if one in self._victims
         ]
@@ -227,8 +241,8 @@ class Decision:
         found = self._beside([], spared)
         # The places of other jobs are fixed, but on nodes that the history does not tell yet.
         nodes = [one for one in self._books.nodes.values() if not one.is_cordoned] if found is not None else ()
-        ways = product(*([one.name for one in nodes if one.gpus >= size] for size in self._for_others))
-        return found if all(self._beside(way, spared) is not None for way in ways if way) else None
+        options = [[one.name for one in nodes if one.gpus >= size] for size in self._for_others]
+        return found if all(self._beside(way, spared) is not None for way in product(*options) if way) else None
 
     def _beside(self, nodes: Sequence[str], spared: Callable[[Member], bool]) -> Pods | None:
         """Return such pods if the places of other jobs are on these nodes, or without nodes wherever they suit."""
@@ -238,8 +252,8 @@ class Decision:
             return None
         for node, size in zip(nodes, self._for_others, strict=False):
             room.keep(node, size)
-        room.ask = self._ask._replace(sizes=[*self._ask.sizes, *self._for_others[len(nodes) :]])
-        return Borrowed(books, quotas, self._wrongs.grants, room, keep_quotas=True, spared=spared).victims()
+        room.ask = room.ask._replace(sizes=[*self._ask.sizes, *self._for_others[len(nodes) :]])
+        return Borrowed(books, quotas, self._wrongs.grants, room, Terms(keep_quotas=True, spared=spared)).victims()
 
     def _would_pass_on(self, pod: Member, fallen: list[Member]) -> bool:
         """Whether the pod's replacement could take the place of one that has gone, by their queue's own priorities."""
@@ -311,4 +325,6 @@ class Decision:
         placed = [one for one in books.pods.values() if (one.node or one.is_nominated) and one not in gone]
         later = sum(self._ask.sizes) - gpus(self._own)
         shared = {*quotas.pools(unit[0].gang.workload)} & {*quotas.pools(self._ask.job)}
-        return any(quotas.used(one, placed) + quotas.held(one) + later > quotas.least[one] for one in shared)
+        return any(
+            its.used(one, placed) + its.held(one) + later > its.least[one] for its in quotas.by_model for one in shared
+        )
