@@ -15,11 +15,12 @@ from dra_bench import reference_policies
 from dra_bench.quota_waits import QuotaWaits
 from dra_bench.reference_policies import NODE_GPUS, POLICIES
 from dra_bench.report import Table
+from dra_bench.share_gaps import ShareGaps
 from dra_bench.world import Json
 from dra_builders import manifests
 from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
-from dra_cli.simulation.job_replay.player import play
+from dra_cli.simulation.job_replay.player import JobReplay, play
 from dra_cli.simulation.job_replay.result import ReplayResult
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobRow
@@ -74,6 +75,8 @@ class Figures(msgspec.Struct, frozen=True, kw_only=True):
     """The longest of those waits, in hours."""
     fitting_wait: float = 0.0
     """The longest wait of a job with 32 GPUs or more that is no larger than its quota, in hours."""
+    below_share: float = math.nan
+    """The percent of the fair shares that their queues did not get."""
 
     @property
     def large_wait(self) -> float:
@@ -168,10 +171,15 @@ def figures_of(result: ReplayResult, policy: str = OURS) -> Figures:
 
 def played(week: Week, settings: SchedulerSettings = DEFAULT_SETTINGS, policy: str = OURS) -> Figures:
     """Return the figures of the scheduler, with the longest wait within quota if the week has queues."""
-    waits = QuotaWaits(quotas) if (quotas := quotas_of(week)) else None
-    result = play(week.rows, objects_of(week), settings, watch=waits)
-    if waits is None:
-        return figures_of(result, policy)
+    if not (quotas := quotas_of(week)):
+        return figures_of(play(week.rows, objects_of(week), settings), policy)
+    waits, gaps = QuotaWaits(quotas), ShareGaps(quotas)
+
+    def watch(replay: JobReplay) -> None:
+        waits(replay)
+        gaps(replay)
+
+    result = play(week.rows, objects_of(week), settings, watch=watch)
     fitting = (one.wait for one in result.jobs if one.gpus in SIZES["32 and more"] and one.gpus <= quotas[one.queue])
     return replace(
         figures_of(result, policy),
@@ -179,6 +187,7 @@ def played(week: Week, settings: SchedulerSettings = DEFAULT_SETTINGS, policy: s
         held_back=len(waits.held_back),
         held_back_wait=max(waits.held_back.values(), default=0.0) / HOUR,
         fitting_wait=max(fitting, default=0.0) / HOUR,
+        below_share=gaps.percent,
     )
 
 
