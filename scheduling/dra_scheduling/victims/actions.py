@@ -1,7 +1,6 @@
-"""Searches the victims of a job: under each of its rights alone, in KAI's order after overruns, and then under all."""
+"""Searches the victims of a job under each kind of its rights in turn, and keeps the plan that does least damage."""
 
-from collections.abc import Callable, Iterator, Mapping
-from itertools import product
+from collections.abc import Callable, Collection, Iterator, Mapping
 from math import inf
 
 import msgspec
@@ -15,14 +14,14 @@ from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import Consolidate, ConsolidateInTurn, is_queue_full, may_move
-from dra_scheduling.victims.eviction_units import Cost, Unit
+from dra_scheduling.victims.damage import GRAVE, Damage, Plan, is_better, narrowings, plan_of
+from dra_scheduling.victims.eviction_units import Cost
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
-from dra_scheduling.victims.lost_work import SLOW_SECONDS
 from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.protections import BIND_SECONDS
-from dra_scheduling.victims.reclaim import BranchReclaim, Reclaim, SparingReclaim
+from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.reclaim_delay import reclaim_delay
 from dra_scheduling.victims.rights import (
@@ -34,21 +33,12 @@ from dra_scheduling.victims.rights import (
     Rights,
     preemption_rights,
 )
-from dra_scheduling.victims.search.better_victims import (
-    disrupts_more,
-    is_slow,
-    may_replace_for_share,
-    may_replace_for_time,
-    may_replace_outage,
-    seconds_to_leave,
-    stopped_priority,
-)
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
 
 SPARING_STEPS = 2_000
-"""What the second search of a reclaim may spend, on top of three times the first."""
+"""What the search for fairer victims may spend, on top of three times the earlier searches."""
 MEMBER_STEPS = 2_000
 """What a search may spend for each pod to be placed, on top of the steps in the settings."""
 SMALLEST_PART = 10
@@ -85,6 +75,8 @@ class SearchResult(msgspec.Struct, frozen=True, kw_only=True):
     parts: tuple[RemarkPart, ...] = ()
     """The message for people."""
     delay: PreemptionDelay | None = None
+    gave_up: bool = False
+    """Whether there may be victims even in the domains that were searched."""
 
 
 def delayed_result(delay: PreemptionDelay, steps: int = 0) -> SearchResult:
@@ -145,7 +137,7 @@ def _find_victims(
 
 
 def _displacing(cluster: Cluster, job: Preemptor, found: Victims) -> Preemptor:
-    """Return the job with what it frees by the nominees among its victims. One member may list the victims of all."""
+    """Return the job with the quota that it frees by the nominees among its victims."""
     nominees = (one.pod for one in found.pods if not (one.hold or one.pod.spec.node_name))
     return msgspec.structs.replace(job, displaces=cluster.charges.freed_by(nominees).get(job.job.queue, {}))
 
@@ -188,8 +180,8 @@ def find_placeholders(
         return SearchResult()
     budget = SearchBudget(steps=settings.steps // SMALLEST_PART + MEMBER_STEPS * preemptor.count, is_late=is_late)
     searches = _Searches(occupants, preemptor, settings, now, budget, turn)
-    results = (searches.under(kind(occupants, preemptor)) for kind in kinds)
-    found = next((one for one in results if isinstance(one, Victims)), None)
+    results = (searches.best_under(kind(occupants, preemptor)) for kind in kinds)
+    found = next((one.victims for one in results if isinstance(one, Plan)), None)
     return SearchResult(victims=found, steps=searches.steps)
 
 
@@ -216,32 +208,46 @@ class _Searches(msgspec.Struct):
     is_delayed: bool = False
     """Whether victims were found, and spared for now."""
 
+    best: Plan | None = None
+
     def result(self) -> SearchResult:
-        """Return the victims under the first kind of rights that has any, else why each has none."""
+        """Return the victims under the first kind of rights that has any, else why each has none.
+
+        While the plan does grave damage, the later kinds are asked for a better one.
+        """
         failures: dict[str, NoVictims] = {}
         delay, unmoved = None, set[str]()
         if isinstance(awaited := self.among_leaving(), Victims):
-            return SearchResult(victims=awaited, steps=self.steps, placements=self.placements)
+            return self._found(awaited)
         for rights in self._in_turn(failures):
             if (refused := ineligible(self.preemptor, self.now)) is not None:
                 return refused
-            found = NoVictims(message=rights.refusal) if rights.refusal else self.under(rights)
-            if isinstance(found, Victims):
-                if rights.has_moves and all(one.is_leaving for one in found.pods):
-                    # Nobody has to move. The room goes in the usual order once it is free.
-                    continue
-                if self.occupants.binding and _is_hasty(self.occupants, self.preemptor, found, self.now):
-                    return SearchResult(message=AWAITS_BINDS, retry_at=self.now + BIND_SECONDS, steps=self.steps)
-                found = self.once_detached() or (self.sooner(found) if self.preemptor.gone_by == inf else found)
-                if delay := reclaim_delay(self.occupants, self.preemptor, found, self.settings, self.now):
-                    # It may still preempt by priority.
-                    self.is_delayed = True
-                    continue
-                return SearchResult(victims=found, steps=self.steps, placements=self.placements)
-            failures[rights.title] = found
-            unmoved |= rights.unmoved
-        if delay:
-            return delayed_result(delay, self.steps)
+            plan = self.best_under(rights)
+            if isinstance(plan, NoVictims):
+                failures[rights.title] = plan
+                unmoved |= rights.unmoved
+            elif plan.rights.has_moves and all(one.is_leaving for one in plan.victims.pods):
+                # Nobody has to move. The room goes in the usual order once it is free.
+                continue
+            elif detached := self.once_detached():
+                return self._found(detached)
+            elif later := reclaim_delay(self.occupants, self.preemptor, plan.victims, self.settings, self.now):
+                # It may still preempt by priority.
+                delay, self.is_delayed = later, True
+            else:
+                self.best = plan
+                if not plan.is_grave:
+                    break
+        if self.best:
+            return self._found(self.best.victims)
+        return delayed_result(delay, self.steps) if delay else self._failed(failures, unmoved)
+
+    def _found(self, found: Victims) -> SearchResult:
+        if self.occupants.binding and _is_hasty(self.occupants, self.preemptor, found, self.now):
+            return SearchResult(message=AWAITS_BINDS, retry_at=self.now + BIND_SECONDS, steps=self.steps)
+        return SearchResult(victims=found, steps=self.steps, placements=self.placements)
+
+    def _failed(self, failures: Mapping[str, NoVictims], unmoved: Collection[str]) -> SearchResult:
         # One that took several attempts stays at its end. If it started over, two of them might never end together.
         searched = {name: one.searched for name, one in failures.items() if one.is_cut or name in self.attempt.searched}
         # Other rights have said already who stays.
@@ -255,6 +261,7 @@ class _Searches(msgspec.Struct):
             searched=searched if any(one.is_cut for one in failures.values()) else {},
             steps=self.steps,
             placements=self.placements,
+            gave_up=any(one.gave_up for one in failures.values()),
         )
 
     def _in_turn(self, failures: Mapping[str, NoVictims]) -> Iterator[Rights]:
@@ -271,9 +278,12 @@ class _Searches(msgspec.Struct):
             # If counting has ruled out every domain, only further candidates can help.
             others = (one for one, why in widest.verdicts.items() if isinstance(why, str))
             was_searched = any(one.searched for title, one in failures.items() if title != Consolidate.title)
-            if was_searched or any(one.may_move and one.state is OccupantState.RUNNING for one in others):
+            if was_searched or self.best or any(one.may_move and one.state is OccupantState.RUNNING for one in others):
                 both = ReclaimAndMove(self.occupants, self.preemptor, widest)
                 yield from (both,) if both.is_relevant else ()
+        # Moves in turn take minutes, so they never spare a quota or a service at the cost of the job's start.
+        if self.best and not self.best.damage.slowness:
+            return
         if needs_turns and (in_turn := ConsolidateInTurn(self.occupants, self.preemptor)).is_relevant:
             yield in_turn
 
@@ -294,7 +304,7 @@ class _Searches(msgspec.Struct):
     def of_terminating(self) -> Victims | NoVictims | None:
         """Search the places of terminating pods, if there are any."""
         rights = AwaitLeaving(self.occupants, self.preemptor)
-        return self._run(rights, self.budget.steps // SMALLEST_PART, 0) if rights.is_relevant else None
+        return self._run(rights, self.preemptor, self.budget.steps // SMALLEST_PART) if rights.is_relevant else None
 
     def once_detached(self) -> Victims | None:
         """Return the place that the job has without victims, once the volumes of ended pods are detached."""
@@ -311,120 +321,62 @@ class _Searches(msgspec.Struct):
             reason=PREEMPT, pods=(), units=(), assignments=placed, cost=Cost(), violating=frozenset(), moves={}
         )
 
-    def under(self, rights: Rights) -> Victims | NoVictims:
-        """Return the victims under one kind of rights."""
-        found = self._run(rights, self._limit(rights), self.attempt.searched.get(rights.title, 0))
-        ends = rights.reclaim if isinstance(rights, ReclaimAndMove) else rights
-        if type(rights) is Reclaim:
-            if isinstance(found, NoVictims):
-                found = (self._on_own_models(rights) if rights.has_payers else None) or found
-            else:
-                found, is_sparing = self._fairest(rights, found)
-                if is_sparing:
-                    return found
-        if isinstance(found, Victims) and isinstance(ends, Reclaim) and _leaves_short(ends, found):
-            return self._keeping_quotas(ends, found) or found
-        return found
+    def best_under(self, rights: Rights) -> Plan | NoVictims:
+        """Return the best plan so far, improved under these rights field by field. Without one, search a first."""
+        if rights.refusal:
+            return NoVictims(message=rights.refusal)
+        plan = self.best or self._search(rights, self.budget.steps, self.attempt.searched.get(rights.title, 0))
+        for field in Damage._fields:
+            while isinstance(plan, Plan) and (better := self._better(rights, plan, field)):
+                plan = better
+        return plan
 
-    def _limit(self, rights: Rights) -> int:
-        limit = self.budget.steps
-        # In a fragmented cluster every job tries moves, mostly without success.
-        return (
-            min(limit, limit // SMALLEST_PART + MEMBER_STEPS * (self.preemptor.count - 1))
-            if rights.has_moves
-            else limit
-        )
-
-    def _fairest(self, rights: Reclaim, found: Victims) -> tuple[Victims, bool]:
-        """Return victims that would not reclaim in turn, if there are any, and whether `is_sparing` has passed them."""
-        if rights.exceeds_branch(found.units, found.assignments):
-            nearer = self._run(BranchReclaim(self.occupants, self.preemptor), self.budget.steps, 0)
-            if isinstance(nearer, NoVictims) or disrupts_more(nearer, found):
-                return found, False
-            found = nearer
-        if rights.is_sparing(found.units):
-            return found, True
-        limit = min(self.budget.steps, SPARING_STEPS + 3 * self.steps)
-        sparing = self._run(SparingReclaim(self.occupants, self.preemptor), limit, 0)
-        return sparing if isinstance(sparing, Victims) and may_replace_for_share(sparing, found) else found, False
-
-    def _keeping_quotas(self, rights: Reclaim, first: Victims) -> Victims | None:
-        """Return victims that leave each queue its quota. Placeholders, overruns and moves may join them for that."""
-        occupants, job = self.occupants, self.preemptor
-        spare = [EvictPlaceholders(occupants, job)] if EvictPlaceholders.may_apply(occupants, job.job) else []
-        if not isinstance(rights, CombinedRights) and (grounds := [*spare, *overrun_grounds(occupants, job)]):
-            rights = CombinedRights(occupants, job, grounds=grounds)
-        keeping, limit = rights.keeping_quotas(_lost(first)), SPARING_STEPS + 3 * self.steps
-
-        def in_turn() -> Iterator[Rights]:
-            yield keeping
-            if self._may_move(keeping) and (both := ReclaimAndMove(occupants, job, keeping)).is_relevant:
-                yield both
-
-        for one in in_turn():
-            found = self._run(one, min(self._limit(one), limit), 0)
-            if isinstance(found, Victims) and len(found.violating) <= len(first.violating):
-                return None if found.moves and keeping.would_undo_move(found.units, found.moves) else found
+    def _better(self, rights: Rights, plan: Plan, field: str) -> Plan | None:
+        """Return a plan with less damage in this field. Only grave damage is a reason to give up an earlier kind."""
+        if not getattr(plan.damage, field) or (plan is self.best and field not in GRAVE):
+            return None
+        cluster, steps = self.occupants.cluster, SPARING_STEPS + 3 * self.steps
+        for limits in narrowings(cluster, rights, self.preemptor, plan, field, self.now):
+            if (narrower := rights.limited(limits)).tiers:
+                other = self._search(narrower, steps if limits.keeps_shares else self.budget.steps)
+                if isinstance(other, Plan) and is_better(cluster, other, plan):
+                    return other
         return None
 
-    def sooner(self, first: Victims) -> Victims:
-        """Return victims that leave sooner, if these are slow and the job is within its quota."""
-        job, found, reclaim = self.preemptor, first, None
-        while is_slow(found, self.now) and job.is_within_quota(self.occupants.cluster):
-            seconds = seconds_to_leave(found, self.now)
-            impatient = msgspec.structs.replace(job, gone_by=self.now + max(seconds / 2, SLOW_SECONDS))
-            searches = msgspec.structs.replace(
-                self, preemptor=impatient, attempt=SearchAttempt(check=self.attempt.check)
-            )
-            other = searches.result().victims
-            self.steps, self.placements = searches.steps, searches.placements
-            if other is None or not may_replace_for_time(other, found, job.job.queue):
-                break
-            reclaim = reclaim or CombinedRights(self.occupants, job)
-            if _leaves_short(reclaim, other) and not _leaves_short(reclaim, found):
-                break
-            found = other
-        return found
+    def _search(self, rights: Rights, steps: int, skip: int = 0) -> Plan | NoVictims:
+        job, most = self.preemptor, self.budget.steps
+        # In a fragmented cluster every job tries moves, mostly without success.
+        steps = min(steps, most, most // SMALLEST_PART + MEMBER_STEPS * (job.count - 1) if rights.has_moves else most)
+        found = self._run(rights, job, steps, skip)
+        if isinstance(found, NoVictims) and rights.reclaim and rights.reclaim.has_payers:
+            found = self._on_own_models(rights, steps) or found
+        return plan_of(self.occupants.cluster, job, rights, found, self.now) if isinstance(found, Victims) else found
 
-    def _on_own_models(self, rights: Reclaim) -> Victims | None:
+    def _on_own_models(self, rights: Rights, steps: int) -> Victims | None:
         """Search within the quotas of models. A trial takes any idle GPU, which can cost the job its right."""
         cluster, job = self.occupants.cluster, self.preemptor
-        pods, tree = job.needed_pods, cluster.queues
-        if not cluster.charges.optional_models(pods):
-            return None
-        table, leaf = cluster.shares.current(), tree.leaf(job.job.queue)
-        if table.above_share(leaf, demand := cluster.charges.preferred_demand(pods), table.deserved(leaf)):
+        if not (cluster.charges.optional_models(job.needed_pods) and job.is_within_quota(cluster)):
             return None
         if job.domains is not None:
-            names = {*tree.models.judged(demand), *filter(table.deserved(leaf).get, tree.models.with_quota)}
+            models, quotas = (
+                cluster.queues.models,
+                cluster.shares.current().deserved(cluster.queues.leaf(job.job.queue)),
+            )
+            demand = cluster.charges.preferred_demand(job.needed_pods)
+            names = {*models.judged(demand), *filter(quotas.get, models.with_quota)}
             domains = [some for nodes in job.domains if (some := cluster.charges.nodes_with(names, nodes))]
             job = msgspec.structs.replace(job, domains=domains)
         with cluster.limits.borrowing_no_model(job.job.queue):
-            found = self._run(rights, self.budget.steps, 0, job)
+            found = self._run(rights, job, steps)
         return found if isinstance(found, Victims) else None
 
-    def _run(self, rights: Rights, limit: int, skip: int, job: Preemptor | None = None) -> Victims | NoVictims:
-        """Search, and once more if that causes an outage: bounds know only what each victim does alone."""
-        share = max(self.budget.steps // self.attempt.jobs - self.steps, self.budget.steps // SMALLEST_PART)
-        found = self._search(rights, (limit, share), skip, job)
-        if isinstance(found, NoVictims) or not found.outages or self.preemptor.job.is_guest:
-            return found
-        highest = max(unit.tier.priority for unit in found.units if unit.tier.state is OccupantState.RUNNING)
-        stopped = stopped_priority(self.occupants.cluster, found)
-        for most, priority in dict.fromkeys(product((0, len(found.outages) - 1), (highest, stopped))):
-            other = self._search(rights.limited_to(most, priority), (limit, limit), 0, job)
-            if isinstance(other, Victims) and may_replace_outage(other, found, stopped):
-                return other
-        return found
-
-    def _search(self, rights: Rights, steps: tuple[int, int], skip: int, job: Preemptor | None) -> Victims | NoVictims:
-        cluster, budget, settings, (limit, share) = self.occupants.cluster, self.budget, self.settings, steps
+    def _run(self, rights: Rights, job: Preemptor, limit: int, skip: int = 0) -> Victims | NoVictims:
+        cluster, budget, settings = self.occupants.cluster, self.budget, self.settings
+        share = max(budget.steps // self.attempt.jobs - self.steps, budget.steps // SMALLEST_PART)
         with cluster.statement() as statement:
             trials = Trials(cluster, statement, self.preemptor.pods, msgspec.structs.replace(budget, steps=limit))
             trials.check = self.attempt.check
-            search = VictimSearch(
-                self.occupants, job or self.preemptor, rights, trials, settings.budgets, self.now, brake=settings.brake
-            )
+            search = VictimSearch(self.occupants, job, rights, trials, settings.budgets, self.now, brake=settings.brake)
             found = search.run(skip, share)
         self.steps += search.steps
         self.placements += trials.placements
@@ -439,20 +391,12 @@ def _is_hasty(occupants: Occupants, preemptor: Preemptor, found: Victims, now: f
     queue, created = preemptor.job.queue, max(pod.metadata.creation_timestamp for pod in preemptor.pods)
     if now >= seconds_of(created) + NEW_SECONDS:
         return False
-    lost = (one.attributes for unit in _lost(found) for one in unit.occupants)
+    lost = (one.attributes for unit in found.lost for one in unit.occupants)
     return (
         any(one.queue == queue and one.state is OccupantState.RUNNING and not one.is_placeholder for one in lost)
         and any(one.queue != queue and one.is_preemptible for one in occupants.binding)
         and preemptor.is_within_quota(occupants.cluster)
     )
-
-
-def _leaves_short(rights: Reclaim, found: Victims) -> bool:
-    return found.reason == RECLAIM and rights.leaves_short(_lost(found))
-
-
-def _lost(found: Victims) -> list[Unit]:
-    return [unit for unit in found.units if unit.occupants[0].uid not in found.moves]
 
 
 def rights_of(

@@ -67,6 +67,10 @@ class CombinedRights(Reclaim):
         """Return the reason of the ground on which the unit goes."""
         return ground.reason_for(unit) if (ground := self._ground(unit)) else self.reason
 
+    def reclaimed(self, units: Sequence[Unit]) -> list[Unit]:
+        """Return the units that go on no other ground."""
+        return [unit for unit in super().reclaimed(units) if unit.job.queue in self._ranks and not self._ground(unit)]
+
     def protection(self, unit: Unit) -> str:
         """Return why the unit may go on no ground."""
         if self._ground(unit):
@@ -78,7 +82,7 @@ class CombinedRights(Reclaim):
 
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
         """Return the units that may not go with the others. Own pods that were put back justify nothing."""
-        reclaimed = self._reclaimed(units)
+        reclaimed = self.reclaimed(units)
         overruns = [unit for unit in units if self.reason_for(unit) in OVERRUNS]
         refused = self._kept_from_borrower([unit for unit in units if unit not in overruns])
         refused = refused or self._beside_overruns(units, overruns, reclaimed)
@@ -101,9 +105,6 @@ class CombinedRights(Reclaim):
     def _may_free_devices(self) -> bool:
         victims = (one for ground in self.grounds for one in ground.victim_attributes if not one.is_cpu_pod)
         return super()._may_free_devices or any(one.queue != self._reclaimer.queue for one in victims)
-
-    def _reclaimed(self, units: Sequence[Unit]) -> list[Unit]:
-        return [unit for unit in super()._reclaimed(units) if unit.job.queue in self._ranks and not self._ground(unit)]
 
     def _with_own(self, units: Sequence[Unit], reclaimed: Sequence[Unit]) -> ReclaimRights:
         """Return the right to the reclaimed units, once the own ones are gone."""

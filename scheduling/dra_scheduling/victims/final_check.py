@@ -212,11 +212,11 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     moved = rights.moved_among(units)
     yield from (f"{one.pod.key}: {NO_PLACE}" for one in occupants_of(moved) if one.uid not in found.moves)
     for unit in (unit for unit in units if unit not in moved):
-        claimed, actual = found.reason_for(unit.occupants[0].uid), rights.reason_for(unit)
+        claimed, actual = found.ground_of(unit.occupants[0].uid), rights.reason_for(unit)
         if claimed != actual and (claimed in OVERRUNS or actual in OVERRUNS):
             limit = "maxIdleTime" if IDLE in {claimed, actual} else "maxRunTime"
             yield f"{unit.occupants[0].pod.key}: its {limit} has changed"
-    idle = (one.pod for one in running if one.uid in found.idle and one.hold is None)
+    idle = (one.pod for one in running if found.ground_of(one.uid) == IDLE and one.hold is None)
     yield from (f"{pod.key} is not idle for its maxIdleTime" for pod in cluster.idle_jobs.not_over(idle, now))
     for job, pods in _by_job(running):
         yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
@@ -230,7 +230,7 @@ def _guessed_full(cluster: Cluster, eviction: ForJob, rights: Rights, units: Seq
     yield from (
         one.queue for one in cluster.limits.exceeded_by_guesses([one.pod for one in eviction.found.assignments])
     )
-    moved, ends = set(rights.moved_among(units)), rights.reclaim if isinstance(rights, ReclaimAndMove) else rights
+    moved, ends = set(rights.moved_among(units)), rights.reclaim
     if isinstance(ends, CombinedRights) and ends.makes_up_for_guess([one for one in units if one not in moved]):
         yield eviction.preemptor.job.queue
 
@@ -338,21 +338,20 @@ def _of_budgets(cluster: Cluster, pods: Iterable[Pod]) -> Iterator[str]:
 
 
 def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
-    """Return the rights that the reason of the eviction claims, for the pods that are really placed."""
-    occupants, found, reason = eviction.occupants, eviction.found, eviction.found.reason
+    """Return the rights that the victims' grounds claim, for the pods that are really placed."""
+    occupants, found = eviction.occupants, eviction.found
     preemptor = replace(eviction.preemptor, minimum=[one.pod for one in found.assignments])
-    if reason == CONSOLIDATE:
+    claimed = {found.ground_of(one.uid) for one in victims}
+    if found.reason == CONSOLIDATE:
         return Consolidate(occupants, preemptor)
-    if reason in OVERRUNS and not found.moves:
+    if claimed.issubset(OVERRUNS):
         return EvictOverruns(occupants, preemptor)
-    if reason == PREEMPT and not (found.moves or found.overruns):
+    if claimed == {PREEMPT}:
         return preemption_rights(occupants, preemptor)
-    has_own = any(one.job.queue == preemptor.job.queue or one.job.is_placeholder for one in victims)
-    if reason == RECLAIM and not (found.moves or found.overruns or has_own):
+    if claimed == {RECLAIM}:
         return Reclaim(occupants, preemptor)
-    # A ground counts only if the eviction names it, since the victims' jobs are told why they go.
-    grounds = overrun_grounds(occupants, preemptor) if reason in OVERRUNS or found.overruns else []
-    grounds += [Preempt(occupants, preemptor)] if reason not in OVERRUNS else []
+    grounds = [] if claimed.isdisjoint(OVERRUNS) else overrun_grounds(occupants, preemptor)
+    grounds += [Preempt(occupants, preemptor)] if PREEMPT in claimed else []
     own = [one for one in victims if one.job.queue == preemptor.job.queue and one.uid not in found.moves]
     rights = CombinedRights(occupants, preemptor, own, grounds)
     return ReclaimAndMove(occupants, preemptor, rights).moving(found.moves) if found.moves else rights

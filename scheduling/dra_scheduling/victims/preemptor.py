@@ -64,8 +64,6 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether that overrun was of the `maxIdleTime`."""
     has_overruns: bool = False
     """Whether pods have backfilled in its reservation, and outlived their estimates."""
-    gone_by: float = inf
-    """Pods that may take longer to leave are no victims."""
     displaces: Amounts = {}
     """What its queue is charged for the nominees whose promises it ends in any case."""
     gain_factor: float = 1.0

@@ -116,7 +116,7 @@ class Protections:
 
     def reason(self, unit: Unit) -> str:
         """Return why the unit stays whoever else goes; empty if it may go."""
-        if (due := self._preemptor.gone_by) < inf and any(
+        if (due := self._rights.limits.gone_by) < inf and any(
             one.pod.spec.node_name and end_of(one.pod, self._now) > due for one in unit.occupants
         ):
             return "slower to leave"

@@ -1,6 +1,6 @@
 """The rights to reclaim from other queues, applied to units of victims."""
 
-from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Mapping, Sequence
 from copy import copy
 from functools import partial
 from typing import Self
@@ -29,7 +29,7 @@ from dra_scheduling.victims.consolidation import has_idle_devices
 from dra_scheduling.victims.eviction_units import FREE, Unit, occupants_of, units_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes, job_key_of
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.rights import BEING_BOUND, RANKED_ABOVE, Rights
+from dra_scheduling.victims.rights import BEING_BOUND, Rights, SearchLimits
 
 GUESSED = "holds parts of devices whose size is unknown until their ResourceSlices are back"
 NEVER_RECLAIMED = "not preemptible, or running since before work without a quota could be reclaimed"
@@ -40,7 +40,6 @@ class Reclaim(Rights):
 
     reason = RECLAIM
     title = "reclaim"
-    _counts_siblings = _keeps_quotas = False
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor, released: Amounts = NO_AMOUNTS) -> None:
         cluster, job = occupants.cluster, preemptor.job
@@ -56,9 +55,9 @@ class Reclaim(Rights):
             released=plus(released, self._own_placeholders),
             returning=_being_moved(cluster),
             optional=cluster.charges.optional_models(self._demanding),
-            counts_siblings=self._counts_siblings,
             others=partial(cluster.charges.waiting_beside, self._demanding),
             lower=occupants.lower_jobs,
+            counts_siblings=self.limits.within_branch,
         )
         self._protections: dict[Hashable, str] = {}
         """By what a unit is charged, which most have in common."""
@@ -102,6 +101,11 @@ class Reclaim(Rights):
     def is_relevant(self) -> bool:
         """Whether another queue has pods."""
         return bool(self._ranks)
+
+    @property
+    def reclaim(self) -> "Reclaim":
+        """These rights."""
+        return self
 
     @property
     def has_payers(self) -> bool:
@@ -150,60 +154,68 @@ class Reclaim(Rights):
         exact._demand(demand)  # noqa: SLF001 - its own copy
         return exact
 
-    def is_sparing(self, units: Sequence[Unit]) -> bool:
-        """Whether `SparingReclaim` would allow these victims, too."""
-        tally, paid = self._tally(self._rights, units), [unit for unit in units if unit.tier != FREE]
-        return not any(tally.take_sparingly(charge) for charge, _ in self._charges(paid))
+    def limited(self, limits: SearchLimits) -> Self:
+        """Return a copy of these rights, narrowed by the limits."""
+        narrower = super().limited(limits)
+        narrower._reclaimer = replace(self._reclaimer, counts_siblings=limits.within_branch)  # noqa: SLF001 - its own copy
+        narrower._demand(self._reclaimer.demand)  # noqa: SLF001 - its own copy
+        return narrower
 
-    def leaves_short(self, units: Sequence[Unit]) -> bool:
-        """Whether these victims take a queue below its quota."""
-        return any(self._left_short(units))
+    def reclaimed(self, units: Sequence[Unit]) -> list[Unit]:
+        """Return the units that go because their queue holds too much."""
+        return [unit for unit in units if unit.tier != FREE]
 
-    def _left_short(self, units: Sequence[Unit]) -> Iterator[str]:
-        tally, charges = self._tally(self._rights, units), self._charges(self._reclaimed(units))
-        return (charge.queue for charge, _ in charges if tally.take_above_quota(charge))
+    def is_sparing(self, reclaimed: Sequence[Unit]) -> bool:
+        """Whether only queues above their fair share lose these units, and keep their quota."""
+        tally = self._tally(self._rights, reclaimed)
+        return not any(tally.take_sparingly(charge) for charge, _ in self._charges(reclaimed))
+
+    def left_short(self, reclaimed: Sequence[Unit]) -> set[str]:
+        """Return the queues that these units take below their quota."""
+        tally = self._tally(self._rights, reclaimed)
+        return {charge.queue for charge, _ in self._charges(reclaimed) if tally.take_above_quota(charge)}
+
+    def exceeds_branch(self, reclaimed: Sequence[Unit], placed: Sequence[Assignment]) -> bool:
+        """Whether the job would have no right to these units if what its siblings borrow counted against it."""
+        queue, queues = self._job.queue, frozenset(unit.job.queue for unit in reclaimed)
+        if all(self._table.tree.diverging_ancestors(queue, one)[0] == queue for one in queues):
+            return False
+        demand = self._cluster.charges.demand_at(placed)
+        job = replace(self._reclaimer, demand=demand, optional={}, counts_siblings=True)
+        return bool(self._refused(ReclaimRights(self._table, job, queues), reclaimed))
 
     def would_undo_move(self, units: Sequence[Unit], moved: Collection[str]) -> bool:
         """Whether a pod moves whose queue is above its fair share, while a victim fits into its own again."""
-        table = self._table
-        lost = [unit for unit in units if unit.occupants[0].uid not in moved]
-        leaves = {table.tree.leaf(unit.job.queue) for unit in units if unit not in lost}
-        if all(table.dominant_share(table.charges.staying(one), table.entitled(one)) <= 1 for one in leaves):
+        leaf, lost = self._table.tree.leaf, [unit for unit in units if unit.occupants[0].uid not in moved]
+        if all(self._is_within_share(leaf(unit.job.queue), ()) for unit in units if unit not in lost):
             return False
-
-        def fits_again(unit: Unit) -> bool:
-            queue, leaf = unit.job.queue, table.tree.leaf(unit.job.queue)
-            others = occupants_of(one for one in lost if one is not unit and one.job.queue == queue)
-            held = plus(table.charges.staying(leaf), self._freed(queue, others), -1)
-            held = plus(held, self._reclaimer.demand) if queue == self._job.queue else held
-            return table.dominant_share(held, table.entitled(leaf)) <= 1
-
         own = [unit for unit in lost if unit.job.queue == self._job.queue and unit.tier != FREE]
-        return any(map(fits_again, (*self._reclaimed(lost), *own)))
+        return any(self._fits_again(unit, leaf(unit.job.queue), lost) for unit in (*self.reclaimed(lost), *own))
 
-    def keeping_quotas(self, instead_of: Sequence[Unit]) -> Self:
-        """Return the rights to only those victims that leave each queue its quota.
+    def would_be_reclaimed(self, spared: Collection[Occupant], lost: Sequence[Unit]) -> bool:
+        """Whether the replacement of one of the `lost` units would have the right to the room of the spared pods."""
+        tree, room = self._table.tree, sum(one.weight for one in spared)
+        back = (unit for unit in self.reclaimed(lost) if all(map(self._cluster.jobs.is_replaced, unit.pods)))
+        for unit in (unit for unit in back if sum(one.weight for one in unit.occupants) <= room):
+            for queue in {one.job.queue for one in spared} - {unit.job.queue}:
+                own, other = tree.diverging_ancestors(unit.job.queue, queue)
+                is_owed = all(self._fits_again(unit, one, lost) for one in (own, tree.leaf(unit.job.queue)))
+                if is_owed and not self._is_within_share(other, lost):
+                    return True
+        return False
 
-        Of a queue that `instead_of` leaves short, no higher priority goes: its replacement would preempt them.
-        """
-        short = set(self._left_short(instead_of))
-        lost = sorted((one.attributes.priority, one.job.queue) for one in occupants_of(self._reclaimed(instead_of)))
-        highest = {queue: priority for priority, queue in lost if queue in short}
-        above = (one for one in self.victim_attributes if one.priority > highest.get(one.queue, one.priority))
-        keeping = self.without({one: f"{RANKED_ABOVE} priority" for one in above if not one.is_over_a_limit})
-        keeping._keeps_quotas, keeping._protections = True, {}  # noqa: SLF001 - its own copy
-        return keeping
+    def _fits_again(self, unit: Unit, queue: str, lost: Sequence[Unit]) -> bool:
+        return self._is_within_share(queue, [one for one in lost if one is not unit], has_job=True)
 
-    def exceeds_branch(self, units: Sequence[Unit], placed: Sequence[Assignment]) -> bool:
-        """Whether `BranchReclaim` would refuse these victims."""
-        paid, queue, tree = [unit for unit in units if unit.tier != FREE], self._job.queue, self._table.tree
-        queues = frozenset(unit.job.queue for unit in paid)
-        if all(tree.diverging_ancestors(queue, one)[0] == queue for one in queues):
-            return False
-        job = replace(
-            self._reclaimer, demand=self._cluster.charges.demand_at(placed), optional={}, counts_siblings=True
-        )
-        return bool(self._refused(ReclaimRights(self._table, job, queues), paid))
+    def _is_within_share(self, queue: str, lost: Sequence[Unit], *, has_job: bool = False) -> bool:
+        """Whether the queue, which may be an ancestor, is within its fair share once these units are gone."""
+        table, held = self._table, self._table.charges.staying(queue)
+        paid = occupants_of(unit for unit in lost if unit.tier != FREE)
+        for loser, amounts in self._cluster.charges.freed_by([one.pod for one in paid]).items():
+            held = plus(held, amounts, -1) if queue in table.tree.path(table.tree.leaf(loser)) else held
+        if has_job and queue in table.tree.path(table.tree.leaf(self._job.queue)):
+            held = plus(held, self._reclaimer.demand)
+        return table.dominant_share(held, table.entitled(queue)) <= 1
 
     def _rank_queues(self) -> None:
         table = self._table
@@ -272,10 +284,9 @@ class Reclaim(Rights):
         )
 
     def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
-        return tally.take_above_quota(charge) if self._keeps_quotas else tally.take(charge)
-
-    def _reclaimed(self, units: Sequence[Unit]) -> list[Unit]:
-        return [unit for unit in units if unit.tier != FREE]
+        if self.limits.keeps_shares:
+            return tally.take_sparingly(charge)
+        return tally.take_above_quota(charge) if self.limits.keeps_quotas else tally.take(charge)
 
     def _refused(self, rights: ReclaimRights, units: Sequence[Unit]) -> dict[Unit, str]:
         """Judge each victim without the places that are held for other jobs' replacements, which may never come."""
@@ -397,19 +408,6 @@ class Reclaim(Rights):
                     merged = chunks[other] + chunks[unit]
                     chunks.update(dict.fromkeys(merged, merged))
         return [chunk for unit, chunk in chunks.items() if chunk[0] is unit]
-
-
-class BranchReclaim(Reclaim):
-    """The right that the job's branch has as a whole. Other victims could reclaim from the job's siblings in turn."""
-
-    _counts_siblings = True
-
-
-class SparingReclaim(BranchReclaim):
-    """The right to evict pods of queues above their fair share, leaving them their quota."""
-
-    def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
-        return tally.take_sparingly(charge)
 
 
 def _indivisible_size(victim: VictimCharge) -> list[tuple[str, int]]:

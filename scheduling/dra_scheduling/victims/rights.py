@@ -3,7 +3,7 @@
 from collections.abc import Collection, Mapping, Sequence
 from copy import copy
 from math import inf
-from typing import ClassVar, Self
+from typing import TYPE_CHECKING, ClassVar, NamedTuple, Self
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import Refusal
@@ -20,6 +20,9 @@ from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.occupants import Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 
+if TYPE_CHECKING:
+    from dra_scheduling.victims.reclaim import Reclaim
+
 FOREIGN = "held by pods of other schedulers"
 BEING_BOUND = "not bound yet"
 INFRASTRUCTURE = "node agents or system pods"
@@ -35,6 +38,22 @@ IDLE_RANK = -1
 _EXEMPTIONS = {Protection.QUOTA: IN_QUOTA, Protection.CLASS: NOT_PREEMPTIBLE, Protection.INFRASTRUCTURE: INFRASTRUCTURE}
 
 
+class SearchLimits(NamedTuple):
+    """What a search for a better plan may not do, although the job has the right."""
+
+    staying: Mapping[VictimAttributes, str] = {}
+    """The pods that may at most move, each with the reason."""
+    keeps_quotas: bool = False
+    most_outages: int | None = None
+    """How many services may lose their last ready replica; None for any number."""
+    gone_by: float = inf
+    """Pods that may take longer to leave are no victims."""
+    within_branch: bool = False
+    """Whether the job has only the right that its branch has as a whole."""
+    keeps_shares: bool = False
+    """Whether only queues above their fair share pay, and keep their quota."""
+
+
 class Rights:
     """The rights of one job. They are asked while nobody is evicted by trial.
 
@@ -47,8 +66,7 @@ class Rights:
     has_moves: ClassVar[bool] = False
     """Whether some victims may go only if they have another place."""
     weighs_harm: ClassVar[bool] = True
-    most_outages: int | None = None
-    """How many services may lose their last ready replica; None for any number."""
+    limits = SearchLimits()
     refusal = ""
     """Why the job may evict nobody in this way; empty if it may."""
 
@@ -71,6 +89,11 @@ class Rights:
     def victim_attributes(self) -> list[VictimAttributes]:
         """The attributes of the pods that it may evict, without those that leave anyway."""
         return [one for one, tier in self.tiers.items() if tier != FREE]
+
+    @property
+    def reclaim(self) -> "Reclaim | None":
+        """The part of these rights that takes from other queues."""
+        return None
 
     @property
     def retry_at(self) -> float:
@@ -98,17 +121,11 @@ class Rights:
         """Return why the unit goes, unless it moves."""
         return self.reason
 
-    def reason_of(self, lost: Sequence[Unit]) -> tuple[str, frozenset[str]]:
-        """Return the reason of an eviction of units that do not move, and the UIDs of overruns beside other victims."""
-        reasons = {unit: self.reason_for(unit) for unit in lost if unit.tier != FREE}
-        found = next((one for one in (RECLAIM, PREEMPT, *OVERRUNS) if one in reasons.values()), self.reason)
-        overruns = (unit for unit, reason in reasons.items() if reason in OVERRUNS and reason != found)
-        return found, frozenset(one.uid for unit in overruns for one in unit.occupants)
-
-    def idle_among(self, lost: Sequence[Unit]) -> frozenset[str]:
-        """Return the UIDs of the pods that go for their idleness, of units that do not move."""
-        paid = (unit for unit in lost if unit.tier != FREE) if self._cluster.idle_jobs.over else ()
-        return frozenset(one.uid for unit in paid if self.reason_for(unit) == IDLE for one in unit.occupants)
+    def grounds_of(self, lost: Sequence[Unit]) -> tuple[str, dict[str, str]]:
+        """Return the reason of an eviction of units that do not move, and by UID the grounds that differ from it."""
+        grounds = {unit: self.reason_for(unit) for unit in lost if unit.tier != FREE}
+        reason = next((one for one in (RECLAIM, PREEMPT, *OVERRUNS) if one in grounds.values()), self.reason)
+        return reason, {one.uid: why for unit, why in grounds.items() if why != reason for one in unit.occupants}
 
     def must_move(self, unit: Unit) -> bool:  # noqa: ARG002 - by default all victims are alike
         """Whether the unit may go only if it has another place, whoever else goes."""
@@ -131,7 +148,7 @@ class Rights:
         if not (services := self._cluster.jobs.services):
             return {}
         pods = {unit: unit.pods for unit in units if unit.tier != FREE and any(map(services.replica_of, unit.pods))}
-        found = {} if self.most_outages is None else self.outages.beyond(self.most_outages, pods)
+        found = {} if (most := self.limits.most_outages) is None else self.outages.beyond(most, pods)
         if pods and (moved := {unit: pods.pop(unit) for unit in self.moved_among(units) if unit in pods}):
             found |= (waiting := self.outages.out_of_turn(moved, (pod for some in pods.values() for pod in some)))
             self.unmoved.update(waiting.values())
@@ -143,19 +160,10 @@ class Rights:
             return {}
         return dict.fromkeys(self.outages.below_safe_number({unit: unit.pods for unit in units}, safe), IN_QUOTA)
 
-    def limited_to(self, outages: int, priority: int) -> "Rights":
-        """Return the rights to cause at most so many outages, with running victims up to this priority."""
-        staying = {one: LAST_REPLICA for one in self.tiers if one.harm is Harm.OUTAGE and not outages}
-        running = (one for one in self.tiers if one.state is OccupantState.RUNNING)
-        staying |= {one: f"{RANKED_ABOVE} priority" for one in running if one.priority > priority}
-        limited = self.without(staying)
-        limited.most_outages = outages
-        return limited
-
-    def without(self, staying: Mapping[VictimAttributes, str]) -> Self:
-        """Return the rights if pods with these attributes stay, each for its reason."""
-        narrower = copy(self)
-        narrower.verdicts = {**self.verdicts, **staying}
+    def limited(self, limits: SearchLimits) -> Self:
+        """Return a copy of these rights, narrowed by the limits."""
+        narrower, staying = copy(self), {} if self.has_moves else limits.staying
+        narrower.limits, narrower.verdicts = limits, {**self.verdicts, **staying}
         narrower.tiers = {one: tier for one, tier in self.tiers.items() if one not in staying}
         return narrower
 

@@ -22,7 +22,7 @@ from dra_scheduling.cycle.background import search_results
 from dra_scheduling.cycle.background.search_results import FoundPlace, FoundRefusal, FoundUnit, FoundVictims
 from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.gangs.device_choices import placement_with
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUN, PREEMPT, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, OutOfBudget, Refused, Unschedulable, Waiting
 from dra_scheduling.victims.actions import SearchResult
@@ -91,8 +91,7 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
         units=tuple(map(_as_unit, found.units)),
         violating=tuple(sorted(one.uid for one in found.violating)),
         moved=() if found.reason == CONSOLIDATE else tuple(sorted(found.moves)),
-        overruns=tuple(sorted(found.overruns)),
-        idle=tuple(sorted(found.idle)),
+        grounds=dict(sorted(found.grounds.items())),
         later=tuple(sorted(found.later)),
         outages=len(found.outages),
         spared=dict(found.spared),
@@ -187,11 +186,17 @@ def checked_victims(
         moves=moves,
         spared=found.spared,
         outages=outages,
-        overruns=frozenset(found.overruns),
-        idle=frozenset(found.idle),
+        grounds=_old_grounds(preemptor, found, pods) if found.grounds is None else found.grounds,
         later=frozenset(found.later),
     )
     return SearchResult(victims=victims, steps=found.steps)
+
+
+def _old_grounds(preemptor: Preemptor, found: FoundVictims, pods: Iterable[Occupant]) -> dict[str, str]:
+    """Return the grounds of a result in a recording of 0.26.0 or earlier, which did not name all."""
+    own = (one for one in pods if one.job.queue == preemptor.job.queue or one.job.is_placeholder)
+    preempted = {one.uid: PREEMPT for one in own if found.reason == RECLAIM}
+    return preempted | dict.fromkeys(found.overruns, OVERRUN) | dict.fromkeys(found.idle, IDLE)
 
 
 def _checked_moves(

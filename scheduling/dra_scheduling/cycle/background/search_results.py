@@ -50,10 +50,10 @@ class FoundVictims(Value, frozen=True, kw_only=True):
     violating: tuple[str, ...] = ()
     moved: tuple[str, ...] = ()
     """The victims of a reclaim that need another place. In a consolidation all do."""
+    grounds: dict[str, str] | None = None
+    """Why victims go that neither move nor go for the `reason`. Old recordings have the next two fields instead."""
     overruns: tuple[str, ...] = ()
-    """The victims that go for a `maxRunTime` or `maxIdleTime`, if others go for another reason."""
     idle: tuple[str, ...] = ()
-    """All victims that go for a `maxIdleTime`."""
     later: tuple[str, ...] = ()
     """The replicas that move in their turn."""
     outages: int | None = None

@@ -54,6 +54,7 @@ from dra_scheduling.victims.actions import (
     find_victims,
     rights_of,
 )
+from dra_scheduling.victims.damage import seconds_to_leave
 from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
@@ -62,7 +63,6 @@ from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_pr
 from dra_scheduling.victims.promises import staying_pods
 from dra_scheduling.victims.reclaim_delay import delay_end
 from dra_scheduling.victims.rights import BEING_BOUND, Preempt
-from dra_scheduling.victims.search.better_victims import seconds_to_leave
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
@@ -266,9 +266,9 @@ class Preemption(LoopPart):
             return replace(result, message=message, parts=parts, steps=result.steps + steps)
         if why := eviction_refusal(self._cluster, ForJob(occupants, preemptor, found), self.settings, now):
             return replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
+        found = without_vain_moves(occupants, preemptor, found, self.settings, now)
         if message := self._outranked.objection(occupants, preemptor, found, self.settings, now):
             return replace(result, victims=None, message=message, retry_at=now + RETRY_SECONDS)
-        found = without_vain_moves(occupants, preemptor, found, self.settings, now)
         if self.settings.mode is EvictionMode.ON:
             return replace(result, victims=found)
         report = _report(found)

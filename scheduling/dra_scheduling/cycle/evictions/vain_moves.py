@@ -25,7 +25,7 @@ def without_vain_moves(
     if found.reason != CONSOLIDATE or found.later or not _needs_idle_gpus(occupants, preemptor):
         return found
     rights = Reclaim(occupants, preemptor)
-    if any(map(rights.verdict_on, found.units)) or rights.leaves_short(found.units):
+    if any(map(rights.verdict_on, found.units)) or rights.left_short(rights.reclaimed(found.units)):
         return found
     lost = replace(found, reason=RECLAIM, moves={})
     return found if eviction_refusal(occupants.cluster, ForJob(occupants, preemptor, lost), settings, now) else lost

@@ -211,10 +211,6 @@ class DomainSearch:
         """Return an irreducible set that meets the bounds."""
         if len(self._nodes) > 1:
             self.fill(units)
-            # A gang can be taken for the sake of another node than that on which its surplus would do.
-            stopped = {unit.job.key for unit in self._counted if unit.is_gang}
-            surplus = (one for one in units if one.is_surplus and not one.is_substitute and one.job.key in stopped)
-            self._release([one for one in surplus if one not in self._counted] if stopped else ())
         return self.pruned(units)
 
     def _fill(self, bound: RoomBound, units: Sequence[Unit], among: Collection[str] | None) -> Offer | None:

@@ -22,7 +22,7 @@ import msgspec
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import AT_THE_LIMIT, ClusterEvent, Refusal, fold, in_short
 from dra_scheduling.jobs.services import ServiceKey
-from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUN
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_units import (
@@ -77,18 +77,23 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     """The number of other placed pods, by why they stay."""
     outages: Sequence[ServiceKey] = ()
     """The services that lose their last ready replica."""
-    overruns: frozenset[str] = frozenset()
-    """The UIDs of those that go for a `maxRunTime` or `maxIdleTime`, if others go for another `reason`."""
-    idle: frozenset[str] = frozenset()
-    """The UIDs of all that go for a `maxIdleTime`."""
+    grounds: Mapping[str, str] = {}
+    """Why pods go that neither move nor go for the `reason`, by UID."""
     later: frozenset[str] = frozenset()
     """The UIDs of the replicas that are not evicted yet. Each moves in its turn."""
 
+    def ground_of(self, uid: str) -> str:
+        """Return the right by which one of the pods goes."""
+        return CONSOLIDATE if uid in self.moves else self.grounds.get(uid, self.reason)
+
     def reason_for(self, uid: str) -> str:
-        """Return why one of the pods goes."""
-        if uid in self.idle:
-            return IDLE
-        return CONSOLIDATE if uid in self.moves else OVERRUN if uid in self.overruns else self.reason
+        """Return what the pod is told. One that is preempted to complete a reclaim is told of the reclaim."""
+        return self.reason if (ground := self.ground_of(uid)) == PREEMPT else ground
+
+    @property
+    def lost(self) -> list[Unit]:
+        """The units that do not move."""
+        return [unit for unit in self.units if unit.occupants[0].uid not in self.moves]
 
     @property
     def stops_gang(self) -> bool:
@@ -105,6 +110,8 @@ class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
     is_cut: bool = False
     forms: tuple[str, ...] = ()
     """The wordings of the message, the shortest first."""
+    gave_up: bool = False
+    """Whether there may be victims even in the domains that were searched."""
 
 
 class VictimSearch:
@@ -160,7 +167,7 @@ class VictimSearch:
                 self._is_limited = True
                 return msgspec.structs.replace(self._failure(skip + len(read)), is_cut=bool(skip or read))
             read.append(nodes)
-            result = self._among_cheapest(nodes, least) or self._in_domain(nodes, least)
+            result = self._among_cheapest(nodes) or self._in_domain(nodes, least)
             if isinstance(result, Victims):
                 found = self._sparing_gangs([*found, result])
                 different.update(() if result.violating else (frozenset(result.pods),))
@@ -264,7 +271,7 @@ class VictimSearch:
     def _count_reading(self, nodes: Domain, units: int) -> None:
         self._trials.steps += UNIT_STEPS * (units + sum(map(len, map(self._on.__getitem__, nodes)))) // 2
 
-    def _among_cheapest(self, nodes: Domain, least: Cost) -> Victims | None:
+    def _among_cheapest(self, nodes: Domain) -> Victims | None:
         """Return victims from a part of the domain, if it is large and the first set will do. Else no steps count."""
         candidates, trials = self._candidates, self._trials
         # Which pods violate a budget depends on all that come before them.
@@ -281,7 +288,7 @@ class VictimSearch:
                 shortlist = Shortlist(
                     self._occupants, self._rights, self._budgets, candidates.prices, helpful, self._allowed
                 )
-                found = self._from_shortlist(search, shortlist, nodes, least)
+                found = self._from_shortlist(search, shortlist, nodes)
             if found:
                 return found
         trials.steps, trials.placements, trials.undecided, candidates.steps = before
@@ -301,7 +308,7 @@ class VictimSearch:
         # Above that tier, other nodes may have better victims.
         return found if isinstance(found, Victims) and found.cost.tier <= max(cheapest.values()).tier else None
 
-    def _from_shortlist(self, search: DomainSearch, shortlist: Shortlist, nodes: Domain, least: Cost) -> Victims | None:
+    def _from_shortlist(self, search: DomainSearch, shortlist: Shortlist, nodes: Domain) -> Victims | None:
         if not (guess := shortlist.first_guess(search, with_substitutes=False)):
             return None
         self._count_reading(nodes, shortlist.all_units)
@@ -312,7 +319,7 @@ class VictimSearch:
         guess = shortlist.first_guess(search, with_substitutes=True)
         if not guess or (other := self._within(search, guess)) is None:
             return None
-        return self._by_surplus(search, min(found, other, key=lambda one: one.cost), shortlist.units, nodes, least)
+        return self._keeping_minimums(search, min(found, other, key=lambda one: one.cost), shortlist.units)
 
     def _within(self, search: DomainSearch, units: list[Unit]) -> Victims | None:
         """Return the victims among these units, if all of them make room and those that are needed may go."""
@@ -336,19 +343,7 @@ class VictimSearch:
         solutions = [one for one in (found, other) if isinstance(one, Victims)]
         if not solutions:
             return other
-        return self._by_surplus(search, min(solutions, key=lambda one: one.cost), units, nodes, least)
-
-    def _by_surplus(
-        self, search: DomainSearch, best: Victims, units: list[Unit], nodes: Domain, least: Cost
-    ) -> Victims:
-        """Return the victims with a surplus in place of a gang, where that does. Among all units it can be missed."""
-        for gang in [unit for unit in best.units if unit.is_gang]:
-            fewer = _with_surplus_for(gang, best.units, units)
-            counted = counted_units(self._occupants, fewer, search.gap_gains)
-            if fewer and not self._trials.is_spent and not search.unmet_bound(counted):
-                other = self._among(search, fewer, nodes, least)
-                best = other if isinstance(other, Victims) and other.cost < best.cost else best
-        return best
+        return self._keeping_minimums(search, min(solutions, key=lambda one: one.cost), units)
 
     def _among(self, search: DomainSearch, units: list[Unit], nodes: Domain, least: Cost) -> Victims | Refusal:
         if bound := search.unmet_bound(units):
@@ -508,11 +503,10 @@ class VictimSearch:
         if later and (blocked := _awaiting_later(moved, moves, later)):
             return dict.fromkeys(blocked, NO_PLACE)
         violating = frozenset(self._budgets.violations(due))
-        reason, overruns = rights.reason_of(lost := [unit for unit in solution.units if unit not in moved])
+        reason, grounds = rights.grounds_of([unit for unit in solution.units if unit not in moved])
         return Victims(
             reason=reason,
-            overruns=overruns,
-            idle=rights.idle_among(lost),
+            grounds=grounds,
             pods=pods,
             units=solution.units,
             assignments=solution.assignments,
@@ -593,12 +587,3 @@ def _awaiting_later(moved: Sequence[Unit], moves: Mapping[str, Assignment], late
 
 def _running(found: Victims) -> set[Occupant]:
     return {one for one in found.pods if one.attributes.state is OccupantState.RUNNING}
-
-
-def _with_surplus_for(gang: Unit, chosen: Iterable[Unit], units: Sequence[Unit]) -> list[Unit]:
-    """Return the chosen units with the gang's surplus in its place; none if it has no substitutes."""
-    surplus = {unit for unit in units if unit.is_surplus and unit.job.key == gang.job.key}
-    if not any(unit.is_substitute for unit in surplus):
-        return []
-    kept = surplus.union(chosen) - {gang}
-    return [unit for unit in units if unit in kept]

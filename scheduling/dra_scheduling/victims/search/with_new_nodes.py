@@ -178,11 +178,10 @@ class NodesWithVictims:
 
     def _as_victims(self, rights: Rights, units: Sequence[Unit]) -> Victims:
         pods = occupants_of(units)
-        reason, overruns = rights.reason_of(units)
+        reason, grounds = rights.grounds_of(units)
         return Victims(
             reason=reason,
-            overruns=overruns,
-            idle=rights.idle_among(units),
+            grounds=grounds,
             pods=pods,
             units=units,
             assignments=(),

@@ -1,14 +1,26 @@
-"""Says when the victims of a second search replace those of the first.
-
-A search orders victims one by one. What only a whole set does takes another search under narrower rights: it stops a
-service, leaves a queue below its quota, or is slow to leave.
-"""
+"""What `damage` and `SearchLimits` have replaced. Only old programs come here, by the table of moved names."""
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.bindrequests import OVERRUNS
+from dra_scheduling.victims.damage import seconds_to_leave
 from dra_scheduling.victims.eviction_units import OWN_WORK_RANK
-from dra_scheduling.victims.lost_work import RESTART_SECONDS, SLOW_SECONDS, end_of
+from dra_scheduling.victims.lost_work import RESTART_SECONDS, SLOW_SECONDS
 from dra_scheduling.victims.occupants import OccupantState
+from dra_scheduling.victims.reclaim import Reclaim
+from dra_scheduling.victims.rights import SearchLimits
 from dra_scheduling.victims.search.victim_search import Victims
+
+
+class BranchReclaim(Reclaim):
+    """The right that the job's branch has as a whole."""
+
+    limits = SearchLimits(within_branch=True)
+
+
+class SparingReclaim(BranchReclaim):
+    """The right to evict pods of queues above their fair share, leaving them their quota."""
+
+    limits = SearchLimits(within_branch=True, keeps_shares=True)
 
 
 def disrupts_more(other: Victims, first: Victims) -> bool:
@@ -48,14 +60,9 @@ def may_replace_for_time(sooner: Victims, first: Victims, queue: str) -> bool:
 
     def own(found: Victims) -> int:
         lost = (one for one in found.pods if not (one.is_leaving or one.uid in found.moves))
-        return sum(one.job.queue == queue and one.uid not in found.overruns for one in lost)
+        return sum(one.job.queue == queue and found.ground_of(one.uid) not in OVERRUNS for one in lost)
 
     return not (disrupts_more(sooner, first) or _passes_eviction_on(sooner, first)) and own(sooner) <= own(first)
-
-
-def seconds_to_leave(found: Victims, now: float) -> float:
-    """Return how long the last victim may take. A nominee has nothing to end."""
-    return max((end_of(one.pod, now) - now for one in found.pods if one.pod.spec.node_name), default=0.0)
 
 
 def is_slow(found: Victims, now: float) -> bool:

@@ -1,0 +1,171 @@
+"""The one order of plans, and the limits under which a search looks for a better plan.
+
+A search prices victims one by one, by their `Cost`. What only a whole set does, such as stopping a service, is its
+`Damage`. A new preference is a field of that, with its limit in `narrowings`, or else a veto in `is_better`.
+"""
+
+from collections.abc import Collection, Iterator
+from itertools import product
+from math import ceil, inf, log2
+from typing import NamedTuple
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.bindrequests import OVERRUNS, PREEMPT
+from dra_scheduling.victims.harm import Harm
+from dra_scheduling.victims.lost_work import RESTART_SECONDS, SLOW_SECONDS, end_of
+from dra_scheduling.victims.occupants import Occupant, OccupantState
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.rights import LAST_REPLICA, RANKED_ABOVE, Rights, SearchLimits
+from dra_scheduling.victims.search.victim_search import Victims
+
+OF_HIGHER_PRIORITY = f"{RANKED_ABOVE} priority"
+
+
+class Damage(NamedTuple):
+    """What a plan does to others. Less is better, and the first field that differs decides."""
+
+    violations: int = 0
+    """Of PodDisruptionBudgets."""
+    own_work: bool = False
+    """Whether the job preempts running work of its own queue."""
+    short: bool = False
+    """Whether a queue falls below its quota."""
+    outages: int = 0
+    """How many services lose their last ready replica."""
+    slowness: int = 0
+    """How often five minutes double until the victims are gone. It counts only for a job within its quota."""
+    stops_gang: bool = False
+    exceeds_branch: bool = False
+    """Whether the job's department takes more than it is entitled to, so that the victims could reclaim from it."""
+    is_unfair: bool = False
+    """Whether a queue pays that is not above its fair share."""
+
+
+GRAVE = ("violations", "short", "outages", "slowness")
+"""The fields for whose sake later kinds of rights are tried, although a plan is known."""
+
+
+class Plan(NamedTuple):
+    """Victims with the rights under which they were found. `short` has the queues that fall below their quotas."""
+
+    victims: Victims
+    rights: Rights
+    damage: Damage
+    short: Collection[str]
+
+    @property
+    def is_grave(self) -> bool:
+        """Whether it does damage that is `GRAVE`."""
+        return any(getattr(self.damage, name) for name in GRAVE)
+
+
+def plan_of(cluster: Cluster, job: Preemptor, rights: Rights, found: Victims, now: float) -> Plan:
+    """Return the victims with their damage."""
+    lost, reclaim = found.lost, rights.reclaim
+    reclaimed = reclaim.reclaimed(lost) if reclaim else []
+    is_unfair = bool(reclaim and reclaimed and not reclaim.is_sparing(reclaimed))
+    short = reclaim.left_short(reclaimed) if reclaim and is_unfair else ()
+    own = (one for unit in lost if unit.job.queue == job.job.queue for one in unit.occupants if _is_work(one))
+    # If nobody has to go, the wait must outweigh the restart of a victim.
+    is_slow = (seconds := seconds_to_leave(found, now)) > (SLOW_SECONDS if found.cost.pods else RESTART_SECONDS)
+    damage = Damage(
+        violations=len(found.violating),
+        own_work=any(found.ground_of(one.uid) == PREEMPT for one in own),
+        short=bool(short),
+        outages=0 if job.job.is_guest else len(found.outages),
+        slowness=ceil(log2(seconds / SLOW_SECONDS)) if is_slow and job.is_within_quota(cluster) else 0,
+        stops_gang=found.stops_gang,
+        exceeds_branch=bool(reclaim and reclaimed and reclaim.exceeds_branch(reclaimed, found.assignments)),
+        is_unfair=is_unfair,
+    )
+    return Plan(found, rights, damage, short)
+
+
+def is_better(cluster: Cluster, other: Plan, first: Plan) -> bool:
+    """Whether `other` does less damage than `first`, and no veto stands against it."""
+    mine, theirs, reclaim = other.damage, first.damage, other.rights.reclaim
+    if mine >= theirs or mine.violations < theirs.violations:
+        return mine < theirs
+    if other.victims.moves and reclaim and reclaim.would_undo_move(other.victims.units, other.victims.moves):
+        return False
+    spared = [one for one in first.victims.pods if one not in other.victims.pods and not one.is_leaving]
+    taken = [one for one in other.victims.pods if one not in first.victims.pods and not one.is_leaving]
+    if mine.short < theirs.short:
+        spared = [one for one in spared if one.job.queue in first.short]
+    elif mine.outages < theirs.outages:
+        spared = [one for one in _stopped(cluster, first.victims) if one in spared]
+        if _is_too_dear_for_service(cluster, other, first, spared):
+            return False
+    # The replacement of a victim would preempt the spared pod, so that both would lose their work.
+    back = {one.attributes for one in taken if cluster.jobs.is_replaced(one.pod) and not one.attributes.is_over_a_limit}
+    return not any(one.queue == rest.job.queue and one.priority > rest.job.priority for one in back for rest in spared)
+
+
+def narrowings(
+    cluster: Cluster, rights: Rights, job: Preemptor, plan: Plan, field: str, now: float
+) -> Iterator[SearchLimits]:
+    """Yield the limits that lessen one field of the plan's damage, and let none of the earlier fields grow."""
+    damage, found, kinds = plan.damage, plan.victims, rights.victim_attributes
+    if field == "violations":
+        # A search avoids them by itself, so only other rights can do better.
+        yield from () if rights.title == plan.rights.title else (SearchLimits(),)
+        return
+    own = (one for one in kinds if one.queue == job.job.queue and one.state is OccupantState.RUNNING)
+    kept = [] if damage.own_work else [one for one in own if not (one.is_placeholder or one.is_over_a_limit)]
+    staying = dict.fromkeys(kept, "of the same queue")
+    if field == "short":
+        lost = sorted((one.job.priority, one.job.queue) for one in found.lost if one.job.queue in plan.short)
+        highest = {queue: priority for priority, queue in lost}
+        above = (one for one in kinds if one.priority > highest.get(one.queue, inf) and not one.is_over_a_limit)
+        staying |= {one: OF_HIGHER_PRIORITY for one in above if one.harm is not Harm.END}
+        yield SearchLimits(staying=staying, keeps_quotas=True)
+        return
+    limits = SearchLimits(staying=staying, keeps_quotas=not damage.short)
+    if field == "outages":
+        running = [one for one in kinds if one.state is OccupantState.RUNNING]
+        highest_lost = max(unit.tier.priority for unit in found.units if unit.tier.state is OccupantState.RUNNING)
+        stopped = max(one.job.priority for one in _stopped(cluster, found))
+        for most, priority in dict.fromkeys(product((0, damage.outages - 1), (highest_lost, stopped))):
+            last = {one: LAST_REPLICA for one in kinds if one.harm is Harm.OUTAGE and not most}
+            above = (one for one in running if one.priority > priority)
+            yield limits._replace(staying=staying | last | dict.fromkeys(above, OF_HIGHER_PRIORITY), most_outages=most)
+        return
+    limits = limits._replace(most_outages=damage.outages)
+    if field == "slowness":
+        yield limits._replace(gone_by=now + max(seconds_to_leave(found, now) / 2, SLOW_SECONDS))
+        return
+    if job.is_within_quota(cluster):
+        limits = limits._replace(gone_by=now + SLOW_SECONDS * 2**damage.slowness)
+    if field == "exceeds_branch":
+        yield limits._replace(within_branch=True)
+    if field == "is_unfair":
+        yield limits._replace(within_branch=not damage.exceeds_branch, keeps_shares=True)
+
+
+def seconds_to_leave(found: Victims, now: float) -> float:
+    """Return how long the last victim may take. A nominee has nothing to end."""
+    return max((end_of(one.pod, now) - now for one in found.pods if one.pod.spec.node_name), default=0.0)
+
+
+def _is_work(one: Occupant) -> bool:
+    return one.attributes.state is OccupantState.RUNNING and not one.job.is_placeholder
+
+
+def _stopped(cluster: Cluster, found: Victims) -> list[Occupant]:
+    """Return the victims whose services stop."""
+    replicas = ((one, cluster.jobs.services.replica_of(one.pod)) for one in found.pods)
+    return [one for one, replica in replicas if replica and replica.service in found.outages]
+
+
+def _is_too_dear_for_service(cluster: Cluster, other: Plan, first: Plan, spared: Collection[Occupant]) -> bool:
+    """Whether the `spared` replicas are not worth the other victims, or one of those would reclaim their place."""
+    priority = max(one.job.priority for one in _stopped(cluster, first.victims))
+
+    def dearer(found: Victims) -> tuple[int, bool]:
+        paid = [one for one in found.pods if not one.is_leaving]
+        is_in_time = any(found.ground_of(one.uid) not in OVERRUNS for one in paid)
+        return sum(one.job.priority > priority for one in paid), is_in_time
+
+    if any(mine > theirs for mine, theirs in zip(dearer(other.victims), dearer(first.victims), strict=True)):
+        return True
+    return bool((reclaim := other.rights.reclaim) and reclaim.would_be_reclaimed(spared, other.victims.lost))
