@@ -340,7 +340,7 @@ class _Searches(msgspec.Struct):
             if (narrower := rights.limited(limits)).tiers:
                 other = self._search(narrower, steps if limits.keeps_shares else self.budget.steps)
                 if isinstance(other, Plan) and is_better(cluster, other, plan):
-                    return other
+                    return other._replace(replaced=(*plan.replaced, *plan.victims.pods))
         return None
 
     def _search(self, rights: Rights, steps: int, skip: int = 0) -> Plan | NoVictims:
@@ -358,12 +358,9 @@ class _Searches(msgspec.Struct):
         if not (cluster.charges.optional_models(job.needed_pods) and job.is_within_quota(cluster)):
             return None
         if job.domains is not None:
-            models, quotas = (
-                cluster.queues.models,
-                cluster.shares.current().deserved(cluster.queues.leaf(job.job.queue)),
-            )
+            models, leaf = cluster.queues.models, cluster.queues.leaf(job.job.queue)
             demand = cluster.charges.preferred_demand(job.needed_pods)
-            names = {*models.judged(demand), *filter(quotas.get, models.with_quota)}
+            names = {*models.judged(demand), *filter(cluster.shares.current().deserved(leaf).get, models.with_quota)}
             domains = [some for nodes in job.domains if (some := cluster.charges.nodes_with(names, nodes))]
             job = msgspec.structs.replace(job, domains=domains)
         with cluster.limits.borrowing_no_model(job.job.queue):

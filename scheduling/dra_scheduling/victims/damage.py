@@ -52,6 +52,8 @@ class Plan(NamedTuple):
     rights: Rights
     damage: Damage
     short: Collection[str]
+    replaced: tuple[Occupant, ...] = ()
+    """The victims of the plans that it has replaced, and which it may have spared."""
 
     @property
     def is_grave(self) -> bool:
@@ -88,12 +90,13 @@ def is_better(cluster: Cluster, other: Plan, first: Plan) -> bool:
         return mine < theirs
     if other.victims.moves and reclaim and reclaim.would_undo_move(other.victims.units, other.victims.moves):
         return False
-    spared = [one for one in first.victims.pods if one not in other.victims.pods and not one.is_leaving]
-    taken = [one for one in other.victims.pods if one not in first.victims.pods and not one.is_leaving]
+    before, after = set(first.victims.pods), set(other.victims.pods)
+    spared = [one for one in before.union(first.replaced) - after if not one.is_leaving]
+    taken = [one for one in after - before if not one.is_leaving]
     if mine.short < theirs.short:
         spared = [one for one in spared if one.job.queue in first.short]
     elif mine.outages < theirs.outages:
-        spared = [one for one in _stopped(cluster, first.victims) if one in spared]
+        spared = [one for one in _stopped(cluster, first.victims) if one not in after]
         if _is_too_dear_for_service(cluster, other, first, spared):
             return False
     # The replacement of a victim would preempt the spared pod, so that both would lose their work.

@@ -61,8 +61,17 @@
 - name: no higher priority goes for the quota, since it would preempt the lower one
   nodes: *large
   quotas: *tight
-  pods: {big: *big, t: {<<: *big, gpus: 2, priority: 50}, s: {<<: *big, gpus: 1, priority: 100}, h: {gpus: 3, queue: p}}
+  pods:
+    big: *big
+    t: {<<: *big, gpus: 2, priority: 50, moves: true}
+    s: {<<: *big, gpus: 1, priority: 100, moves: true}
+    h: {gpus: 3, queue: p}
   victims: [big]
+- name: a higher priority goes for the quota if nothing replaces it
+  nodes: *large
+  quotas: *tight
+  pods: {big: *big, t: {<<: *big, gpus: 2, priority: 50}, s: {<<: *big, gpus: 1, priority: 100}, h: {gpus: 3, queue: p}}
+  victims: [s, t]
 - name: another borrower goes where only a higher priority would leave the queue its quota
   nodes: {a: {gpus: 8}, b: *node}
   quotas: {p: 3, q: 5, r: 0}
@@ -112,8 +121,13 @@
 - name: a quick victim stays if its replacement would preempt the slow one
   nodes: *two
   quotas: *lent
-  pods: {x: {<<: *whole, priority: 50}, y: *hour, h: *plain}
+  pods: {x: {<<: *whole, priority: 50, moves: true}, y: *hour, h: *plain}
   victims: [y]
+- name: a quick victim of a higher priority goes if nothing replaces it
+  nodes: *two
+  quotas: *lent
+  pods: {x: {<<: *whole, priority: 50}, y: *hour, h: *plain}
+  victims: [x]
 - name: no service stops to save a wait
   nodes: *two
   quotas: *lent

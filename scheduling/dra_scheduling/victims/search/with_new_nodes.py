@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.fit.rules import static_refusal
-from dra_scheduling.model.crds.bindrequests import RECLAIM
+from dra_scheduling.model.crds.bindrequests import IDLE, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult
 from dra_scheduling.provisioning.pending_pod import PendingPod
@@ -205,7 +205,8 @@ class NodesWithVictims:
 
 def _is_at_work(unit: Unit, found: Victims) -> bool:
     first = unit.occupants[0]
-    return unit.tier.state is OccupantState.RUNNING and not (first.attributes.is_placeholder or first.uid in found.idle)
+    is_spare = first.attributes.is_placeholder or found.ground_of(first.uid) == IDLE
+    return unit.tier.state is OccupantState.RUNNING and not is_spare
 
 
 def _cheapest_nodes_first(units: Sequence[Unit], now: float) -> list[list[Unit]]:
