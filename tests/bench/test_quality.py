@@ -63,6 +63,19 @@ def test_a_wait_behind_a_starved_job_of_the_queue_counts_apart(late, held_back, 
     assert (found.quota_wait, found.held_back, round(found.held_back_wait)) == (0, held_back, hours)
 
 
+def test_so_does_a_wait_behind_one_that_borrows():
+    rows = (
+        JobRow(name="other", submit=0, duration=60, gpus=4, queue="b"),
+        JobRow(name="first", submit=0, duration=5 * HOUR, gpus=1, queue="a"),
+        JobRow(name="large", submit=10, duration=HOUR, gpus=8, queue="a"),
+        JobRow(name="late", submit=3 * HOUR, duration=HOUR, gpus=1, queue="a"),
+    )
+
+    found = weeks.played(weeks.Week(rows, 1, has_equal_quotas=True))
+
+    assert (found.quota_wait, found.held_back) == (0, 1)
+
+
 def test_the_table_of_queues_has_the_wait_within_quota_and_the_work_lost_since_a_checkpoint():
     rows = (
         JobRow(name="borrower", submit=0, duration=2 * HOUR, gpus=8, queue="a"),

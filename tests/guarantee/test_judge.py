@@ -51,7 +51,12 @@ RAISED = [*running("old", "b", 1, 1, 1, 1, minimum=2, is_semi=True), ev.Needs("o
 AGAIN = [ev.Created("v0", "v", "v0", 1), 1, ev.Bound("v0", "n"), 1, ev.Evicted("v0", "Preempt", "p0"), ev.Gone("v0")]
 MOVABLE = [SECOND, A._replace(quota=4), B._replace(quota=4), *running("y", "b", 1, on="m")]
 WHOLE = waiting("new", "a", 4)
+BORROWER = [*running("own", "a", 1), *waiting("big", "a", 4), reserved("big0"), 7200]
 PLANTED = {
+    "a borrower holds back its queue beside another queue's pod": (
+        "late",
+        [*running("other", "b", 1), *BORROWER, *waiting("new", "a", 1)],
+    ),
     "a small job is not moved": ("unmoved", [*MOVABLE, *running("x", "b", 1, comes_back=True), *WHOLE]),
     "an old job is not moved after a long wait": (
         "unmoved",
@@ -137,6 +142,7 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "a borrower holds back its queue, which alone is in its way": [*BORROWER, *waiting("new", "a", 1)],
     "borrowers go": [*LENT, *NEW, *evicting("old0", "old1")],
     "victims take their grace period": [*LENT, *NEW, *evicting("old0", "old1", seconds=3000)],
     "one indivisible job goes": [*running("old", "b", 2, 2, minimum=2), *NEW, *evicting("old0", "old1")],

@@ -32,7 +32,7 @@ _Key = tuple[str, str, str]
 BRIEF_SECONDS = 600.0
 """While nobody knows when the room is free, it is lent to pods with a time limit of at most this."""
 HOLD_BACK_SECONDS = 7_200.0
-"""After so long, a job that fits its queue's quota keeps its room from that queue's later jobs within the quota."""
+"""After so long, a starved job keeps its room from that queue's later jobs within the quota."""
 HELD_BACK_SECONDS = 3 * 86_400.0
 """A job of this age is held back no longer."""
 
@@ -94,6 +94,8 @@ class Holder(NamedTuple):
     priority: int = 0
     queued_at: float = inf
     """Its time in line. That is before `since` if it has lost its pods, and waits again."""
+    awaits_own_queue: bool = False
+    """As in `ReservationTerms`."""
 
 
 def job_rank(
@@ -498,6 +500,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
             only_waits=self._only_waits(holder),
             priority=terms.priority,
             queued_at=seconds_of(self._arrivals_of(holder)[1]),
+            awaits_own_queue=terms.awaits_own_queue,
         )
 
     def is_owed_at(self, now: float, job: Job, pod: Pod, rank: JobRank, since: float, holder: Holder) -> bool:
@@ -522,15 +525,23 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         return rank.is_owed_room_of(holder.rank) or own < other
 
     def _is_starved(self, holder: Holder, now: float) -> bool:
-        """Whether the job has waited long, although its queue's quota and all limits are large enough for it."""
+        """Whether the job has waited long, and would start if its queue's later jobs let the earlier ones end.
+
+        One that fits the quota can then reclaim. A larger one cannot, so no other queue's work may be in its way.
+        """
         if now < holder.since + HOLD_BACK_SECONDS:
             return False
         tree = self.sources.tree
-        path = [tree.terms(one) for one in tree.path(holder.queue)]
-        return all(
-            amount <= min(path[0].allowance(name).quota, *(one.allowance(name).limit for one in path))
-            for name, amount in tree.models.judged(holder.demand).items()
-        )
+        path, demand = [tree.terms(one) for one in tree.path(holder.queue)], tree.models.judged(holder.demand)
+        if any(amount > one.allowance(name).limit for one in path for name, amount in demand.items()):
+            return False
+        return holder.awaits_own_queue or not self.is_larger_than_quota(holder.queue, holder.demand)
+
+    def is_larger_than_quota(self, queue: str, demand: Amounts) -> bool:
+        """Whether a job with this demand borrows even if its queue holds nothing else."""
+        tree = self.sources.tree
+        terms = tree.terms(queue)
+        return any(amount > terms.allowance(name).quota for name, amount in tree.models.judged(demand).items())
 
     def only_waits(self, job: Job, pod: Pod) -> bool:
         """Whether the job may not evict, although others may. Without a reservation, that is its own terms."""

@@ -6,6 +6,7 @@ from random import Random
 from dra_histories.autoscaler import FIRST_AUTOSCALED, with_autoscaler
 from dra_histories.blocked_plans import with_obstacle
 from dra_histories.checker.events import SMALL_SECONDS, NodeSet, QueueSet
+from dra_histories.checker.promise.late import HOLD_BACK_SECONDS
 from dra_histories.day_two_plans import FIRST_DAY_TWO, with_day_two
 from dra_histories.failed_starts import FIRST_UNLUCKY, with_failed_starts
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
@@ -116,6 +117,11 @@ def mixed_plan(seed: int) -> Plan:
         # The large job has to reclaim, and its own queue's stream takes the quota for that.
         residents = [*residents[:1], Wish("borrower", "Deployment", leaves[1], "train", size=1 + seed % 3)]
         streams[0] = streams[0]._replace(queue=home)
+    elif seed % 20 == 15 and leaves:
+        # The large job needs all nodes, whatever its quota, and its own queue's stream outlasts the hold-back's delay.
+        size = int(HOLD_BACK_SECONDS + STREAM_SECONDS) // streams[0].every
+        streams[0] = streams[0]._replace(queue=home, priority="train", size=size)
+        large = large._replace(priority="train", size=len(nodes), in_one_rack=False)
     late = [resident(dice, index, leaves) for index in range(5, 5 + dice.choice([0, 1, 2]))]
     residents, streams, late = ([_on(dice, one, nodes) for one in some] for some in (residents, streams, late))
     wishes, steps, start = [*residents, *streams, large, *late], [], 0
@@ -124,6 +130,9 @@ def mixed_plan(seed: int) -> Plan:
         steps, start = [Step(0, "submit", "old")], MONTH
     steps += (Step(start + dice.choice([0, 5, 20]), "submit", one.name) for one in (*residents, *streams))
     steps.append(Step(start + dice.choice([30, 250, 450]), "submit", large.name))
+    if (end := streams[0].size * streams[0].every) > STREAM_SECONDS:
+        # A history has to come to rest within hours of its last step.
+        steps.append(Step(start + end, "cancel", streams[0].name))
     steps += (Step(start + dice.choice([500, 1500, 2500]), "submit", one.name) for one in late)
     for verb in dice.choices([*VERBS], [*VERBS.values()], k=dice.randint(0, 3)):
         step = Step(start + dice.choice([40, 100, 300, 700, 1400, 3000]), verb)

@@ -41,7 +41,7 @@ class QuotaWaits:
             return []
         rows, used, ages = replay.rows, Counter[str](), dict[int, float]()
         for name, pod in {one.metadata.annotations[POD_GROUP_ANNOTATION]: one for one in replay.api.of(Pod)}.items():
-            row = rows[job := int(name.removeprefix("job-"))]
+            row = rows[job := _number(name)]
             if job in waiting and pod.spec.node_name:
                 # It is being evicted.
                 continue
@@ -51,14 +51,30 @@ class QuotaWaits:
                 ages[job] = replay.time - seconds_of(pod.metadata.creation_timestamp)
         room = {queue: quota - used[queue] for queue, quota in self._quotas.items()}
         owed = [job for job in ages if rows[job].gpus <= room[rows[job].queue]]
+        awaited = _awaited(replay) if owed else {}
         starved = {
             rows[job].queue
-            for job in (_reserving(replay).intersection(ages).difference(owed) if owed else ())
-            if ages[job] >= STARVED_SECONDS and rows[job].gpus <= self._quotas[rows[job].queue]
+            for job in (awaited.keys() & ages.keys()).difference(owed)
+            if ages[job] >= STARVED_SECONDS
+            and (
+                rows[job].gpus <= self._quotas[rows[job].queue]
+                or all(rows[one].queue == rows[job].queue for one in awaited[job])
+            )
         }
         return [(job, rows[job].queue in starved and ages[job] < HELD_BACK_SECONDS) for job in owed]
 
 
-def _reserving(replay: JobReplay) -> set[int]:
-    holds = (hold for one in replay.api.of(HoldSet) for hold in one.spec.holds if hold.reservation or hold.quota)
-    return {int(one.beneficiary.name.removeprefix("job-")) for one in holds}
+def _awaited(replay: JobReplay) -> dict[int, set[int]]:
+    """Return, for each job that has reserved, the jobs whose pods it awaits. Terminating ones are left out."""
+    pods = (one for one in replay.api.of(Pod) if not one.metadata.is_deleting)
+    jobs = {one.metadata.uid: _number(one.metadata.annotations[POD_GROUP_ANNOTATION]) for one in pods}
+    found: dict[int, set[int]] = {}
+    for hold in (hold for one in replay.api.of(HoldSet) for hold in one.spec.holds):
+        if room := hold.reservation or hold.quota:
+            awaited = found.setdefault(_number(hold.beneficiary.name), set())
+            awaited.update(jobs[uid] for uid in room.awaited if uid in jobs)
+    return found
+
+
+def _number(group: str) -> int:
+    return int(group.removeprefix("job-"))

@@ -14,7 +14,7 @@ from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.holds.reservation_record import NO_NODES, ReservationRecord, ReservationState, RoomToReserve
 from dra_scheduling.fit.plugins.reservation import amount_left_over, is_other_way
 from dra_scheduling.fit.reserved_devices import devices_of
-from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.priority_classes import has_default_class
 from dra_scheduling.model.crds.holds import (
     QUOTA,
@@ -27,9 +27,11 @@ from dra_scheduling.model.crds.holds import (
     ReservedRoom,
     whole_amounts,
 )
+from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.node_state import NodeState, charge_of
 from dra_scheduling.victims.actions import ineligible
+from dra_scheduling.victims.occupants import OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.room_times import FreeRoom, PodEnd
 
@@ -83,8 +85,24 @@ def _terms(cluster: Cluster, preemptor: Preemptor, claims: RoomToReserve) -> Res
         is_in_quota=claims.quota.is_in_quota or reserved.is_firm_without_devices(job, preemptor.pods[0]),
         spares_unnamed=not cluster.queues and has_default_class(job),
         may_reclaim=reserved.fits_quota(job.queue, whole_amounts(dict(demand)), ending),
+        awaits_own_queue=_awaits_own_queue(cluster, job, whole_amounts(dict(demand)), claims),
     )
     return lent_until_end_of(terms, awaited, claims.fit.opens_at)
+
+
+def _awaits_own_queue(cluster: Cluster, job: Job, demand: Amounts, claims: RoomToReserve) -> bool:
+    """Whether the job needs more than its quota, and neither a closed node nor another queue's work is in its way.
+
+    It is false for a job that fits the quota. That holds back its queue in any case, so a change would be a vain write.
+    """
+    if job.manager or claims.fit.opens_at > -inf or not cluster.reservations.is_larger_than_quota(job.queue, demand):
+        return False
+    return all(
+        one.attributes.state is OccupantState.LEAVING
+        or (one.job.is_placeholder and time == -inf)
+        or (one.job.charged_queue == job.queue and one.attributes.state is not OccupantState.FOREIGN)
+        for time, one, *_ in (*claims.nodes.ends, *claims.fit.ends, *claims.quota.awaited)
+    )
 
 
 def _store_quota(cluster: Cluster, record: ReservationRecord, claims: RoomToReserve, terms: ReservationTerms) -> None:
@@ -181,7 +199,7 @@ def is_more_open(terms: ReservationTerms, before: ReservationTerms) -> bool:
     """Whether a job that was kept out may pass now."""
     is_later = (terms.lent_until or 0.0) > (before.lent_until or 0.0)
     is_weaker = terms.is_end_known < before.is_end_known or terms.is_in_quota < before.is_in_quota
-    is_weaker |= terms.spares_unnamed < before.spares_unnamed
+    is_weaker |= terms.spares_unnamed < before.spares_unnamed or terms.awaits_own_queue < before.awaits_own_queue
     if is_weaker or terms.takes_back != before.takes_back or terms.may_reclaim > before.may_reclaim:
         return True
     return is_later or (terms.priority, terms.queue, terms.demand) != (before.priority, before.queue, before.demand)

@@ -9,7 +9,7 @@ Fair shares and past usage stay as they are, no room is lent to possible victims
 is not taken into account for other jobs. A maintenance closes and opens its nodes, but ends no pod.
 """
 
-from bisect import insort
+from bisect import bisect_right, insort
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -96,6 +96,8 @@ class _Room(NamedTuple):
     nodes: _Nodes
     lent_until: float
     free_at: float
+    others_until: float
+    """When the last pod of another queue that it awaits has ended. Those that pass it later are not foreseen."""
 
 
 @old_arguments(line="waiting")
@@ -196,8 +198,19 @@ class _Forecaster:
         for attempt in (attempt for attempts in self._queues.values() for attempt in attempts):
             if attempt.job.key not in seen and (found := self._cluster.reservations.of(attempt.job.key)):
                 seen.add(attempt.job.key)
-                room = _Room(attempt, frozenset(found.nodes), found.terms.lent_until or -inf, found.free_at or -inf)
-                self._reserved.setdefault(attempt.line, room)
+                times = found.terms.lent_until or -inf, found.free_at or -inf
+                others_until = -inf if found.terms.awaits_own_queue else self._end_of_awaited_others(attempt.job)
+                self._reserved.setdefault(attempt.line, _Room(attempt, frozenset(found.nodes), *times, others_until))
+
+    def _end_of_awaited_others(self, job: Job) -> float:
+        cluster = self._cluster
+        rooms = filter(None, (one.reservation for one in cluster.reservations.holds_of(job.key)))
+        uids = filter(cluster.placements.takes_room, (uid for room in rooms for uid in room.awaited))
+        others = (pod for pod in map(cluster.placements.pod_with, uids) if pod and self._is_of_other_queue(pod, job))
+        return max((_end(cluster, pod, self._time) for pod in others), default=-inf)
+
+    def _is_of_other_queue(self, pod: Pod, job: Job) -> bool:
+        return self._cluster.jobs.job_of(pod).charged_queue != job.queue
 
     def _release(self, first: int, until: float) -> int:
         """Let what ends by then be gone, from an index of the ends on; return the next index."""
@@ -277,7 +290,7 @@ class _Forecaster:
         end, job, pod = attempt.run_time.end(self._time), attempt.job, attempt.pods[0]
         closed: _Nodes = frozenset()
         blocking = self._cluster.jobs.blocking_jobs_if_needed(pod) if self._reserved else None
-        for other, nodes, lent_until, _ in self._reserved.values():
+        for other, nodes, lent_until, _, others_until in self._reserved.values():
             is_needed = blocking is not None and other.job.key not in blocking
             is_ahead = partial(self._is_ahead, attempt, other)
             tie = partial(self._cluster.reservations.wins_tie, job, pod, other.job.key)
@@ -294,7 +307,7 @@ class _Forecaster:
                     is_ahead,
                     is_needed=is_needed,
                     wins_tie=tie,
-                    is_owed=partial(self._is_owed, attempt, other),
+                    is_owed=partial(self._is_owed, attempt, other, others_until),
                 )
             )
             if not passes:
@@ -308,13 +321,14 @@ class _Forecaster:
             return attempt.job.priority > other.job.priority
         return self._rank(self._shares, attempt).is_ahead_of(self._rank(self._shares, other))
 
-    def _is_owed(self, attempt: ForecastAttempt, other: ForecastAttempt) -> bool:
+    def _is_owed(self, attempt: ForecastAttempt, other: ForecastAttempt, others_until: float) -> bool:
         if (shares := self._shares) is None or not (rank := self._rank(shares, attempt)).is_guaranteed:
             return False
         reserved = self._cluster.reservations
         only_waits = reserved.only_waits(other.job, other.pods[0])
         place = other.job.priority, seconds_of(self._cluster.jobs.queued_at(other.pods[0]))
         holder = Holder(other.job.queue, self._rank(shares, other), other.demand, other.created, only_waits, *place)
+        holder = holder._replace(awaits_own_queue=others_until <= self._time)
         return reserved.is_owed_at(self._time, attempt.job, attempt.pods[0], rank, attempt.created, holder)
 
     def _rank(self, shares: ShareTable, attempt: ForecastAttempt) -> JobRank:
@@ -399,13 +413,19 @@ class _Forecaster:
         closed = frozenset[str]().union(*(one.nodes for one in self._reserved.values()))
         # A job that never fits must leave steps for the others.
         start, index, floor = self._trial.checkpoint(), 0, self._steps * 3 // 4
+        others_until: dict[str, float] = {}
         while index < len(self._ends) and self._steps > floor and attempt.line not in self._reserved:
             time = self._ends[index][0]
+            for _, what in self._ends[index : bisect_right(self._ends, time, key=itemgetter(0))]:
+                if isinstance(what, Pod) and self._is_of_other_queue(what, attempt.job):
+                    others_until[self._cluster.placements.node_of(what.key)] = time
             index = self._release(index, time)
             with self._cluster.clock.starting_at(time):
                 assignments = self._place(attempt, closed) if self._has_node(attempt, closed) else ()
             if assignments:
-                self._reserved[attempt.line] = _Room(attempt, frozenset(one.node for one in assignments), time, -inf)
+                nodes = frozenset(one.node for one in assignments)
+                last = max(others_until.get(node, -inf) for node in nodes)
+                self._reserved[attempt.line] = _Room(attempt, nodes, time, -inf, last)
         self._trial.rollback(start)
         if attempt.line not in self._reserved:
             self._cannot_reserve.add(attempt.kind)

@@ -76,6 +76,8 @@ class ReservationTerms(Value, frozen=True, kw_only=True):
     """Whether the job is within all its quotas once the awaited pods have ended."""
     spares_unnamed: bool = False
     """Whether the job evicts only pods that name a priority, as a default class does without Queues."""
+    awaits_own_queue: bool = False
+    """Whether the job is larger than its queue's quota, and only that queue's pods are in its way."""
 
 
 class Backfills(Value, frozen=True, kw_only=True):

@@ -63,11 +63,70 @@ no job is held back once it is three days old:
     - {wait: 1, started: {late: a}}
   restarts: [never, stored]
 
-a job that is larger than the quota holds back nobody within it:
+a job that is larger than the quota holds them back while only its own queue is in its way:
+  nodes: {a: {gpus: 8}}
+  quotas: &four-each {q: 4, r: 4}
+  pods: &borrows {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 8, queue: q}}
+  steps:
+    - {wait: 119}
+    - *passes
+    - {wait: 2}
+    - &held {add: {pods: {late: {gpus: 1, queue: q}}}, says: {late: reserved for Pod default/big}}
+    - {end: [x, small], started: {big: a}}
+
+it does so in the queue's limit too:
   nodes: {a: {gpus: 8}}
   quotas: {q: {quota: 2, limit: 4}}
   pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps: [{wait: 121}, *held, {end: [x], started: {big: a}}]
+
+but not while another queue has a part of their parent's limit:
+  nodes: {a: {gpus: 8}}
+  quotas: {top: {quota: 4, limit: 4}, q: {quota: 2, parent: top}, r: {quota: 2, parent: top}}
+  pods: {x: {gpus: 1, runs: a, queue: r}, big: {gpus: 4, queue: q}}
   steps: [{wait: 121}, *passes]
+
+it begins when the last pod of another queue has left its room:
+  nodes: {a: {gpus: 8}}
+  quotas: *four-each
+  pods: {<<: *borrows, other: {gpus: 1, runs: a, queue: r}}
+  steps: [{wait: 121}, *passes, {end: [other]}, *held]
+
+it ends when another queue takes some of that room:
+  nodes: {a: {gpus: 8}}
+  quotas: *four-each
+  pods: *borrows
+  steps: [{wait: 121}, *held, {add: {pods: {other: {gpus: 1, queue: r}}}, wait: 1, started: {other: a, late: a}}]
+
+another queue's pod beside its room changes nothing:
+  nodes: {a: {gpus: 8}, b: {gpus: 1}}
+  quotas: *four-each
+  pods: {<<: *borrows, other: {gpus: 1, runs: b, queue: r}}
+  steps: [{wait: 121}, *held]
+
+nor does another queue's placeholder in it:
+  nodes: {a: {gpus: 8}}
+  quotas: *four-each
+  pods: {<<: *borrows, spare: {gpus: 1, runs: a, queue: r, priority: -10}}
+  steps: [{wait: 121}, *held]
+
+a job that is larger than the cluster holds back nobody:
+  nodes: {a: {gpus: 8}}
+  quotas: *four-each
+  pods: {<<: *borrows, big: {gpus: 9, queue: q}}
+  steps: [{wait: 121}, *passes]
+
+nor does one that may not borrow:
+  nodes: {a: {gpus: 8}}
+  quotas: *four-each
+  pods: {<<: *borrows, big: {gpus: 8, queue: q, is: non-preemptible}}
+  steps: [{wait: 121}, *passes]
+
+the hold-back ends when the limit is lowered below the job:
+  nodes: {a: {gpus: 8}}
+  quotas: *four-each
+  pods: *borrows
+  steps: [{wait: 121}, *held, {add: {quotas: {q: {quota: 4, limit: 7}}}, wait: 1, started: {late: a}}]
 
 an unlimited quota gives no such right:
   nodes: {a: {gpus: 8}}

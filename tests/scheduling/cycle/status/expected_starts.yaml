@@ -148,6 +148,18 @@ but not once that holds it back:
   pods: {<<: *behind-large, big: {gpus: 4, hours: 1, queue: q, waited: 121}}
   starts: {big: 1, a: 2}
 
+a job that borrows holds it back too:
+  nodes: {n: {gpus: 4}}
+  quotas: {q: 2, r: 2}
+  pods: &behind-borrower {<<: *behind-large, big: {gpus: 4, hours: 1, queue: q, waited: 121}}
+  starts: {big: 1, a: 2}
+
+unless another queue is in its way:
+  nodes: {n: {gpus: 4}}
+  quotas: {q: 2, r: 2}
+  pods: {<<: *behind-borrower, other: {gpus: 1, runs: n, hours: 1, queue: r}}
+  starts: {big: 3, a: 0}
+
 it passes an earlier job within quota that may not evict:
   nodes: {n: {gpus: 4}}
   quotas: {q: 4, r: 2}

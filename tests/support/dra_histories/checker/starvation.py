@@ -7,6 +7,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, can_start, is_in_quota, victims_of
 from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.kept_room import goes_first
+from dra_histories.checker.promise.late import HELD_BACK_SECONDS, HOLD_BACK_SECONDS, may_evict
 from dra_histories.checker.room import serves
 from dra_histories.checker.shares import fair_parts
 
@@ -80,6 +81,7 @@ def _may_pass(books: Books, pod: Member, node: str, ask: Ask) -> bool:
         return True
     running = [one for one in books.pods.values() if one.runs]
     has_quota = other.queue in books.queues and is_in_quota(books, Ask(pod.gang, [pod.made.gpus]), running)
+    has_quota = has_quota and not _holds_back(books, ask, pod)
     if has_quota and not (
         job.queue in books.queues and is_in_quota(books, ask, running) and not books.has_yielded(job)
     ):
@@ -92,6 +94,21 @@ def _may_pass(books: Books, pod: Member, node: str, ask: Ask) -> bool:
         return False
     queue = books.queues.get(other.queue)
     return queue is None or (bool(pod.made.gpus) and _is_within_share(books, queue, pod, node))
+
+
+def _holds_back(books: Books, ask: Ask, pod: Member) -> bool:
+    """Whether the job surely keeps its room from the pod, be it above its quota: no other queue is in its way."""
+    job, since = ask.job, max(one.created_at for one in ask.gang.members)
+    nodes = {node for node, gang in books.reserving.items() if gang is ask.gang}
+    if not nodes or pod.gang.workload.queue != job.queue or not may_evict(books, job):
+        return False
+    if not since + HOLD_BACK_SECONDS < pod.created_at <= books.now < pod.created_at + HELD_BACK_SECONDS:
+        return False
+    others = (one for one in books.pods.values() if one.gang.workload.queue != job.queue)
+    return not any(
+        one.is_nominated or one.node in nodes or (one.node and books.share_a_queue(job, one.gang.workload))
+        for one in others
+    )
 
 
 def _is_within_share(books: Books, queue: ev.QueueSet, pod: Member, node: str) -> bool:

@@ -1,9 +1,10 @@
 """Finds the jobs within their quota that borrowed work could make room for, and that do not start."""
 
 from collections.abc import Collection, Iterator
+from math import inf
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.asks import Ask, ask_of
+from dra_histories.checker.asks import Ask, ask_of, can_start
 from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus
 from dra_histories.checker.exemptions import troubled_nodes
 from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, names, overrun_at
@@ -97,7 +98,7 @@ def _is_earlier(books: Books, one: Gang, other: Gang) -> bool:
 
 
 def _is_held_back(books: Books, quotas: Quotas, ask: Ask) -> bool:
-    """Whether an earlier job of its queue has waited for two hours, fits the quota, and has reserved."""
+    """Whether an earlier job of its queue has waited for two hours, has reserved, and fits the quota or `_is_alone`."""
     waiting = (one.created_at for one in ask.gang.members if not one.node)
     if books.now > min(waiting, default=books.now) + HELD_BACK_SECONDS:
         return False
@@ -107,9 +108,17 @@ def _is_held_back(books: Books, quotas: Quotas, ask: Ask) -> bool:
             continue
         other = ask_of(books, gang)
         most = min(quotas.most[job.queue], *(one.limit for one in books.path(job.queue)))
-        if other and _is_earlier(books, gang, ask.gang) and sum(other.sizes) <= most:
+        if other and _is_earlier(books, gang, ask.gang) and (sum(other.sizes) <= most or _is_alone(books, other)):
             return True
     return False
+
+
+def _is_alone(books: Books, ask: Ask) -> bool:
+    """Whether the job could start in the room that it has reserved, beside all that other queues run."""
+    running = ((one, one.gang.workload) for one in books.pods.values() if one.node and not one.is_leaving)
+    others = [one for one, job in running if job.queue != ask.job.queue and job.priority >= 0]
+    own = {node for node, gang in books.reserving.items() if gang is ask.gang and node in books.nodes}
+    return can_start(books, ask, others, dict.fromkeys(books.nodes.keys() - own if own else (), inf))
 
 
 class Lateness:
