@@ -306,6 +306,11 @@ class ReclaimRights:
         path = self.charged_for(victim)
         return path[: path.index(self.payer(victim)) + 1]
 
+    def paid_from(self, victim: VictimCharge) -> list[tuple[str, str]]:
+        """Return the `losers`, each with the first resource that may justify the eviction; devices come first."""
+        names = sorted(self._at_stake(victim), key=_OF_NODES.__contains__)[:1]
+        return [(queue, name) for name in names for queue in self.losers(victim)]
+
     def charged_for(self, victim: VictimCharge) -> tuple[str, ...]:
         """Return the victim's queue and all its ancestors."""
         return self._path(victim.queue)

@@ -88,6 +88,15 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
         )
 
 
+class Draw(NamedTuple):
+    """What a unit takes of one allowance. A set of victims may take as much as the highest `ceiling` among them."""
+
+    unit: Unit
+    key: Hashable
+    amount: int
+    ceiling: int
+
+
 def occupants_of(units: Iterable[Unit]) -> list[Occupant]:
     """Return the pods of the units, each once."""
     return list({one: None for unit in units for one in unit.occupants})

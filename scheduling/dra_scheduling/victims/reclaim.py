@@ -1,14 +1,16 @@
 """The rights to reclaim from other queues, applied to units of victims."""
 
-from collections.abc import Collection, Hashable, Mapping, Sequence
+from bisect import bisect_left
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from copy import copy
 from functools import partial
+from math import gcd
 from typing import Self
 
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.mappings import plus
+from dra_scheduling.basics.mappings import grouped, plus
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.protection import Protection
 from dra_scheduling.charges.quota_position import placeholder_charges
@@ -26,7 +28,7 @@ from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally, last_part
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import has_idle_devices
-from dra_scheduling.victims.eviction_units import FREE, Unit, occupants_of, units_of
+from dra_scheduling.victims.eviction_units import FREE, Draw, Unit, occupants_of, units_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes, job_key_of
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights, SearchLimits
@@ -164,6 +166,24 @@ class Reclaim(Rights):
     def reclaimed(self, units: Sequence[Unit]) -> list[Unit]:
         """Return the units that go because their queue holds too much."""
         return [unit for unit in units if unit.tier != FREE]
+
+    def draws(self, units: Sequence[Unit]) -> Iterator[Draw]:
+        """Yield what the units take from their queues. How much each can give is asked of the rules, by bisection."""
+        charges = ((unit, self._charge((unit,), unit.occupants)) for unit in self.reclaimed(units))
+        keyed = (((queue, name), (unit, one)) for unit, one in charges for queue, name in self._rights.paid_from(one))
+        for (queue, name), some in grouped(keyed).items():
+            sizes, ceilings = [one.amounts[name] for _, one in some], dict[Hashable, int]()
+            earlier = range(0, sum(sizes), gcd(*sizes))
+            for (unit, one), size in zip(some, sizes, strict=True):
+                if (kind := (one.queue, one.priority, size, one.surplus.get(name))) not in ceilings:
+                    refused = bisect_left(earlier, 1, key=partial(self._is_refused_after, one, queue, name))
+                    ceilings[kind] = (refused - 1) * earlier.step + size
+                yield Draw(unit, (queue, name), size, ceilings[kind])
+
+    def _is_refused_after(self, victim: VictimCharge, queue: str, name: str, taken: int) -> bool:
+        tally = self._tally(self._rights, ())
+        tally.write_off((VictimCharge(queue=queue, amounts={name: taken}),))
+        return self._take(tally, victim) is not None
 
     def is_sparing(self, reclaimed: Sequence[Unit]) -> bool:
         """Whether only queues above their fair share lose these units, and keep their quota."""

@@ -71,7 +71,7 @@
   nodes: *large
   quotas: *tight
   pods: {big: *big, t: {<<: *big, gpus: 2, priority: 50}, s: {<<: *big, gpus: 1, priority: 100}, h: {gpus: 3, queue: p}}
-  victims: [s, t]
+  victims: [t]
 - name: another borrower goes where only a higher priority would leave the queue its quota
   nodes: {a: {gpus: 8}, b: *node}
   quotas: {p: 3, q: 5, r: 0}

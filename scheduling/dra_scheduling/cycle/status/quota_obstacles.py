@@ -280,16 +280,16 @@ class _Trial:
         if not refused or (job := preemptor_of(self._cluster, refused)) is None:
             return None
         changes = {"job": replace(job.job, preemption_delay=0.0), "gain_factor": gain_factor}
-        job, attempt = _Permitted(**asdict(job) | changes), SearchAttempt()
+        job, attempt, gave_up = _Permitted(**asdict(job) | changes), SearchAttempt(), False
         for _ in range(SEARCH_ATTEMPTS):
             result = find_victims(self._occupants, job, self._settings, self._now, attempt)
             self._finder.steps += result.steps + len(self._cluster.nodes)
-            self._retry_at = result.retry_at
+            self._retry_at, gave_up = result.retry_at, gave_up or result.gave_up
             if found := result.victims:
                 return _Room(frozenset(one.node for one in found.assignments), found.pods)
             if not (attempt := SearchAttempt(searched=result.searched)).searched:
                 break
-        self._is_cut = bool(attempt.searched) or job.is_undecided
+        self._is_cut = bool(attempt.searched) or job.is_undecided or gave_up
         return None
 
     def _prohibition(self) -> _Obstacle | None:

@@ -18,6 +18,7 @@ from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit, cost_of, loss_by, occupants_of
 from dra_scheduling.victims.occupants import Occupant
 from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.search.allowances import AllowanceSearch
 from dra_scheduling.victims.search.bounds import RoomBound
 from dra_scheduling.victims.search.trials import Trials
 
@@ -111,6 +112,16 @@ class DomainSearch:
     def pruned(self, units: Sequence[Unit]) -> list[Unit]:
         """Return those of the `released` units that the bounds need, after putting back the others."""
         return self._needed(units, lambda: self.is_met)
+
+    def within(self, allowances: AllowanceSearch, units: Sequence[Unit], known: Cost | None) -> list[Unit]:
+        """Return a set that meets the bounds within the allowances, and costs less than `known`; else nothing."""
+        self._count_only(unit for unit in units if unit.tier == FREE)
+        # The largest class of pods has the fewest choices. All pods together are counted by the smallest.
+        for bound in (*self._bounds[1:], self._bounds[0]):
+            if (added := allowances.added_to([unit for unit in units if unit in self._counted], bound, known)) is None:
+                return []
+            self._count_only((*self._counted, *added))
+        return self.pruned(units)
 
     def shrink(self, found: Solution) -> Solution:
         """Return the solution without the units that it does not need. The end of the steps does not stop this."""

@@ -28,6 +28,7 @@ from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_units import (
     FREE,
     Cost,
+    Draw,
     Tier,
     Unit,
     beyond_surplus,
@@ -41,6 +42,7 @@ from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Budgets, Protections
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.search.allowances import AllowanceSearch
 from dra_scheduling.victims.search.bounds import NOT_HELPFUL
 from dra_scheduling.victims.search.candidates import Candidates, Domain
 from dra_scheduling.victims.search.domain_search import FEW_UNITS, DomainSearch, Solution
@@ -142,6 +144,8 @@ class VictimSearch:
         self._without_lone = FREE
         """Up to this tier there is none."""
         self._is_proof = preemptor.is_monotone
+        self._refusals, self._gave_up = 0, False
+        """How many sets made room and were refused, and whether others might have done where none was found."""
         self._is_limited = preemptor.is_undecided or not self._candidates.is_complete
 
     @property
@@ -165,7 +169,7 @@ class VictimSearch:
                     break
             elif self._trials.is_spent or self._trials.steps >= share:
                 self._is_limited = True
-                return msgspec.structs.replace(self._failure(skip + len(read)), is_cut=bool(skip or read))
+                return self._failure(skip + len(read), is_cut=bool(skip or read))
             read.append(nodes)
             result = self._among_cheapest(nodes) or self._in_domain(nodes, least)
             if isinstance(result, Victims):
@@ -350,7 +354,9 @@ class VictimSearch:
             return bound.shortage()
         if not units:
             return NO_VICTIMS
-        found = self._irreducible(search, units, nodes)
+        refusals, found = self._refusals, self._irreducible(search, units, nodes)
+        if len(units) > FEW_UNITS and refusals < self._refusals and not self._rights.has_moves:
+            found = self._within_allowances(search, units, found)
         if len(nodes) > 1 and len(units) > FEW_UNITS:
             return found
         if isinstance(found, Victims):
@@ -364,6 +370,38 @@ class VictimSearch:
         other = self._cheaper(search, units, found.cost)
         # No further pod is evicted only to spare a nominee.
         return found if other is None or _running(found) < _running(other) else other
+
+    def _within_allowances(
+        self, search: DomainSearch, units: list[Unit], found: Victims | Refusal
+    ) -> Victims | Refusal:
+        """Choose anew, knowing what each can give. Dropping the units that spoil a set never undoes a bad start."""
+        self._trials.steps += UNIT_STEPS * len(units)
+        allowances = AllowanceSearch(units, self._draws(units), self._trials, self._now)
+        known = found.cost if isinstance(found, Victims) else None
+        chosen = search.within(allowances, units, known) if allowances.is_binding or known is None else []
+        if chosen and (other := self._within(search, chosen)) and (known is None or other.cost < known):
+            return other
+        self._gave_up |= known is None and (bool(chosen) or not allowances.is_exhaustive)
+        return found
+
+    def _draws(self, units: list[Unit]) -> Iterator[Draw]:
+        """Yield what the units take from queues and budgets, and from what their gangs and services can spare."""
+        paid, replica_of = (
+            [unit for unit in units if unit.tier != FREE],
+            self._occupants.cluster.jobs.services.replica_of,
+        )
+        yield from self._rights.reclaim.draws(paid) if self._rights.reclaim else ()
+        yield from () if self._may_violate else self._budgets.draws(paid)
+        surplus = grouped((unit.job.key, unit) for unit in paid if unit.is_surplus)
+        for key, some in surplus.items():
+            spare = len(some) - len(list(beyond_surplus(self._occupants, some)))
+            yield from (Draw(unit, key, 1, spare) for unit in some)
+        replicas = (
+            (replica_of(unit.occupants[0].pod), unit) for unit in paid if unit.is_surplus or unit.job.key not in surplus
+        )
+        for service, some in grouped((one.service, unit) for one, unit in replicas if one).items():
+            spare = len(some) - len(self._rights.against_services(some))
+            yield from (Draw(unit, (service,), 1, spare) for unit in some)
 
     def _keeping_minimums(self, search: DomainSearch, found: Victims, units: list[Unit]) -> Victims:
         """Return the victims with a surplus in place of each gang whose minimum need not go."""
@@ -418,7 +456,7 @@ class VictimSearch:
             found = self._accepted(self._with_own(search, solution, left) if frees_quota else solution)
             if isinstance(found, Victims):
                 return found
-            self._is_proof = False
+            self._is_proof, self._refusals = False, self._refusals + 1
             left = self._without_offenders(left, solution, found)
             if self._trials.is_spent:
                 return NOT_TOGETHER
@@ -553,9 +591,10 @@ class VictimSearch:
             self._without_room.add(tried)
         return found
 
-    def _failure(self, searched: int) -> NoVictims:
+    def _failure(self, searched: int, *, is_cut: bool = False) -> NoVictims:
         refused, trials = self._candidates.refused, self._trials
-        if self._is_limited or trials.undecided or trials.is_spent:
+        gave_up = self._gave_up or bool(trials.undecided) or (trials.is_spent and not is_cut)
+        if self._is_limited or gave_up:
             forms = [f"{NONE_FOUND} {AT_THE_LIMIT}"]
         elif self._is_proof:
             folded = fold(refusal for _, refusal in refused)
@@ -576,7 +615,9 @@ class VictimSearch:
                 stay = f"{STAYING} {place}: {in_short(staying, SHOWN)}"
                 forms = [forms[0], stay, f"{forms[0]}; {stay}", f"{forms[-1]}; {stay}"]
         retry_at = min(self._protections.retry_at, self._rights.retry_at)
-        return NoVictims(message=forms[-1], retry_at=retry_at, searched=searched, forms=tuple(forms))
+        return NoVictims(
+            message=forms[-1], retry_at=retry_at, searched=searched, is_cut=is_cut, forms=tuple(forms), gave_up=gave_up
+        )
 
 
 def _awaiting_later(moved: Sequence[Unit], moves: Mapping[str, Assignment], later: Collection[str]) -> list[Unit]:
