@@ -335,7 +335,7 @@ class _Searches(msgspec.Struct):
         """Return a plan with less damage in this field. Only grave damage is a reason to give up an earlier kind."""
         if not getattr(plan.damage, field) or (plan is self.best and field not in GRAVE):
             return None
-        cluster, steps = self.occupants.cluster, SPARING_STEPS + 3 * self.steps
+        cluster, steps = self.occupants.cluster, SPARING_STEPS + 3 * min(self.steps, self.budget.steps // SMALLEST_PART)
         for limits in narrowings(cluster, rights, self.preemptor, plan, field, self.now):
             if (narrower := rights.limited(limits)).tiers:
                 other = self._search(narrower, steps if limits.keeps_shares else self.budget.steps)

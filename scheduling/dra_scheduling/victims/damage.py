@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.bindrequests import OVERRUNS, PREEMPT
+from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.lost_work import RESTART_SECONDS, SLOW_SECONDS, end_of
 from dra_scheduling.victims.occupants import Occupant, OccupantState
@@ -94,7 +95,8 @@ def is_better(cluster: Cluster, other: Plan, first: Plan) -> bool:
     spared = [one for one in before.union(first.replaced) - after if not one.is_leaving]
     taken = [one for one in after - before if not one.is_leaving]
     if mine.short < theirs.short:
-        spared = [one for one in spared if one.job.queue in first.short]
+        # A quota weighs more than the order among the priorities that would go in any case.
+        spared = _highest_of_short_queues(first)
     elif mine.outages < theirs.outages:
         spared = [one for one in _stopped(cluster, first.victims) if one not in after]
         if _is_too_dear_for_service(cluster, other, first, spared):
@@ -117,8 +119,7 @@ def narrowings(
     kept = [] if damage.own_work else [one for one in own if not (one.is_placeholder or one.is_over_a_limit)]
     staying = dict.fromkeys(kept, "of the same queue")
     if field == "short":
-        lost = sorted((one.job.priority, one.job.queue) for one in found.lost if one.job.queue in plan.short)
-        highest = {queue: priority for priority, queue in lost}
+        highest = {one.job.queue: one.job.priority for one in _highest_of_short_queues(plan)}
         above = (one for one in kinds if one.priority > highest.get(one.queue, inf) and not one.is_over_a_limit)
         staying |= {one: OF_HIGHER_PRIORITY for one in above if one.harm is not Harm.END}
         yield SearchLimits(staying=staying, keeps_quotas=True)
@@ -152,6 +153,12 @@ def seconds_to_leave(found: Victims, now: float) -> float:
 
 def _is_work(one: Occupant) -> bool:
     return one.attributes.state is OccupantState.RUNNING and not one.job.is_placeholder
+
+
+def _highest_of_short_queues(plan: Plan) -> list[Occupant]:
+    """Return a victim of the highest priority from each queue that falls below its quota."""
+    lost = sorted((unit for unit in plan.victims.lost if unit.tier != FREE), key=lambda unit: unit.job.priority)
+    return list({unit.job.queue: unit.occupants[0] for unit in lost if unit.job.queue in plan.short}.values())
 
 
 def _stopped(cluster: Cluster, found: Victims) -> list[Occupant]:

@@ -408,7 +408,10 @@ class VictimSearch:
         spare = grouped((one.job.key, one) for one in units if one.is_surplus) if found.stops_gang else {}
         for gang in [unit for unit in found.units if unit.is_gang]:
             if gang.job.key in spare:
-                kept = dict.fromkeys(one for one in (*spare[gang.job.key], *found.units) if one is not gang)
+                # With substitutes there are more than the gang can spare. Those on the job's nodes are of most use.
+                used = {one.node for one in found.assignments}
+                some = sorted(spare[gang.job.key], key=lambda unit: used.isdisjoint(one.node for one in unit.occupants))
+                kept = {*some, *found.units} - {gang, *beyond_surplus(self._occupants, some)}
                 with self._moving_only(found.moves), self._trials.with_steps(LONE_STEPS * bool(found.moves)):
                     fewer = self._least_allowed(search, sorted(kept, key=lambda one: one.order(self._now)))
                     other = fewer and self._accepted(fewer)
