@@ -17,6 +17,7 @@ def test_the_cheapest_fleet(pods, price):
 def test_the_best_merge_uses_free_room_and_at_most_one_new_node():
     small = Rented(ONE, (POD,))
     assert fleet_costs.best_merge([ONE, EIGHT], [small] * 5) == 0
+    assert fleet_costs.best_merge([ONE, EIGHT._replace(price=9.5)], [small] * 5) == 0
     assert fleet_costs.best_merge([ONE, EIGHT], [small] * 9) == 6
     assert fleet_costs.best_merge([ONE, EIGHT], [small, Rented(EIGHT, (Shape(7, 7),))]) == 2
     assert fleet_costs.best_merge([ONE, EIGHT], [Rented(EIGHT, (POD, POD))]) == 0

@@ -1,13 +1,21 @@
-"""A NodePool is over its limits, by a replacement or because they were lowered, or its budget forbids a merge."""
+"""A NodePool is over its limits, by a replacement or because they were lowered, or its budget forbids a merge.
+
+A pod that would not come back keeps its machine.
+"""
 
 from asyncio import sleep
 
 import pytest
 
-from dra_histories.manifests import GPU
+from dra_histories.checker.events import NodeSet, QueueSet
+from dra_histories.manifests import GPU, manifest, reference
+from dra_histories.plans import Step, Wish
 from dra_kube.api import MERGE_PATCH, Json
 from dra_scheduling.inventory.replacements import OVER_LIMITS
 from dra_soak.cluster_objects import MACHINE_GPUS, instance_type, node_pool
+from dra_soak.plans import SoakPlan
+from dra_soak.planted import PLANTED
+from dra_soak.play import play
 from dra_soak.small_site import SmallSite
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -123,11 +131,13 @@ def test_small_nodes_become_one_once_the_budget_allows_it(restart_after) -> None
     pool["spec"]["disruption"]["budgets"] = [{"nodes": "10%"}]
     for one in (priced_type("one", 1, "2"), pool):
         site.server.put(one)
+    site.server.put(app := manifest("v1", "ReplicationController", "app", {"namespace": "default"}))
+    movable = {"ownerReferences": [reference(app)], "labels": {"dra-scheduler.dev/serves": "false"}}
 
     async def story(site: SmallSite) -> None:
         names = {f"p{number}" for number in range(SMALL)}
         for name in sorted(names):
-            site.add_pod(name)
+            site.put_pod(name, 1, 0, movable, {})
         await sleep(20)
         site.server.put(priced_type("eight", 8, "10"))
         await sleep(60)
@@ -145,7 +155,17 @@ def test_small_nodes_become_one_once_the_budget_allows_it(restart_after) -> None
                 site.replicas[0].start()
             for name in sorted(names - replaced - {name for _, name in site.server.objects("pods")}):
                 replaced.add(name)
-                site.add_pod(f"{name}-next")
+                site.put_pod(f"{name}-next", 1, 0, movable, {})
         assert (site.bound(), types_of(site)) == ({f"{name}-next" for name in names}, ["eight"])
 
     site.run(story)
+
+
+def test_the_soak_finds_a_machine_that_is_consolidated_under_a_bare_pod() -> None:
+    wishes = (Wish("filler", "Pod", "a", gpus=4), Wish("bare", "Pod", "a"))
+    steps = (Step(5, "submit", "filler"), Step(10, "submit", "bare"), Step(90, "delete", "filler"))
+    plan = SoakPlan(0, (NodeSet("n0", 4, has_dra=True, rack=1),), (QueueSet("a", 8),), wishes, steps, machines=1)
+
+    assert play(plan).violation is None
+    with PLANTED["consolidated-bare-pod"].patched():
+        assert "which does not come back" in play(plan).violation.text

@@ -218,8 +218,7 @@ def _read(view: DisruptionView, claim: NodeClaim) -> _Reading | None:
         node=node,
         pool=claim.metadata.labels.get(NODE_POOL_LABEL, ""),
         moved=moved,
-        # Priced as what was launched: where the cloud calls it otherwise, a replacement would turn out the same.
-        price=view.prices.of(node.metadata.labels | claim.metadata.labels),
+        price=view.price_of(claim),
         whole_cost=sum(map(_cost_of, moved)),
         created=seconds_of(claim.metadata.creation_timestamp),
         lifetime=lifetime_of(claim),

@@ -16,6 +16,7 @@ from dra_scheduling.disruption.do_not_disrupt import asks_to_stay, consolidation
 from dra_scheduling.disruption.excess_nodes import excess_nodes, is_kept
 from dra_scheduling.disruption.methods import DRIFTED, EMPTY, Decision
 from dra_scheduling.disruption.next_decision import expired
+from dra_scheduling.disruption.savings import lost_pod, saving_of, together
 from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes, simulation
 from dra_scheduling.disruption.view import DisruptionView
@@ -218,14 +219,30 @@ def _objection(
     protection = cannot_be_moved(view, node.name, seconds_of(options.now))
     if protection and not (record.reason == DRIFTED and claim.spec.termination_grace_period):
         return protection
-    together = [name for name in (_staying_node(view, one) for one in record.node_claims) if name]
-    pin = consolidation_protection(view.cluster, view.moving_from(node.name), seconds_of(options.now))
-    if record.reason != DRIFTED and (why := pin or view.reserved_against(together) or _serving(view, together)):
-        return why
-    with simulation(view, together, options) as scenario:
+    nodes = [name for name in (_staying_node(view, one) for one in record.node_claims) if name]
+    if record.reason != DRIFTED:
+        now = seconds_of(options.now)
+        pin = consolidation_protection(view.cluster, view.moving_from(node.name), now)
+        if why := pin or view.reserved_against(nodes) or _serving(view, nodes) or _loss(view, record, nodes, now):
+            return why
+    with simulation(view, nodes, options) as scenario:
         if scenario.is_possible and scenario.opened:
             return "its pods would need another new node by now"
         return scenario.obstacle
+
+
+def _loss(view: DisruptionView, record: DecisionRecord, nodes: list[str], now: float) -> str:
+    """Return in words why the pods lose too much by now. They have gone on working while a replacement came up."""
+    cluster, claims = view.cluster, view.cluster.inventory.claims
+    if lost := lost_pod(cluster.jobs, (pod for node in nodes for pod in view.moving_from(node))):
+        return lost
+    staying = [claims[name] for name in record.node_claims if _staying_node(view, name)]
+    saving = together(
+        saving_of(cluster.jobs, view.moving_from(one.status.node_name), view.price_of(one), now) for one in staying
+    )
+    # Once a part of a merge is gone, its pods need the replacement whether or not the rest follows.
+    replacements = record.replacements if len(staying) == len(record.node_claims) else ()
+    return saving.objection(sum(view.price_of(claims[name]) or 0.0 for name in replacements))
 
 
 def _serving(view: DisruptionView, nodes: list[str]) -> str:

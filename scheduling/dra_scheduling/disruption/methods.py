@@ -17,12 +17,14 @@ import msgspec
 from dra_deprecated.old_members import old_arguments
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, consolidate_after
 from dra_scheduling.disruption.do_not_disrupt import consolidation_protection
 from dra_scheduling.disruption.drift import Difference
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed
 from dra_scheduling.disruption.pool_excess import PoolExcess
 from dra_scheduling.disruption.prices import keep_cheaper, lowest_price, price_of
+from dra_scheduling.disruption.savings import LEAST_PRICE, Saving, lost_pod, saving_of, together
 from dra_scheduling.disruption.simulate_scheduling import SchedulingSimulation, WhatIfOptions, simulation
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.instancetypes import ZONE_LABEL
@@ -39,8 +41,6 @@ MOST_TRIALS = 12
 """The simulations for one order of nodes."""
 MOST_KINDS = 3
 """So many kinds of node lead an order in one search."""
-LEAST_PRICE = 1e-6
-"""Stands for a price that is unknown or 0: such a node is still worth removing."""
 NO_CHEAPER_NODE = "no cheaper node would do"
 FORBIDDEN_MERGE = "merging"
 """The first word of the notice about a merge that a budget forbids."""
@@ -116,7 +116,10 @@ class Search(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     def pin(self, candidate: Candidate) -> str:
         """Return in words which pod may not move yet. It is asked only of nodes that are about to be simulated."""
         if (name := candidate.node.name) not in self._pins:
-            self._pins[name] = consolidation_protection(self.view.cluster, candidate.moved, self.now)
+            cluster, moved = self.view.cluster, candidate.moved
+            why = consolidation_protection(cluster, moved, self.now) or lost_pod(cluster.jobs, moved)
+            # A node that does not pay even for nothing must not ride on the saving of a merge.
+            self._pins[name] = why or _saving(self.view, candidate, self.now).objection()
         return self._pins[name]
 
     @cached_property
@@ -212,7 +215,7 @@ def _kind_of(one: Candidate) -> tuple[str, float, str]:
 def _best_merge(search: Search, order: Sequence[Candidate]) -> Decision | None:
     """Return the leading nodes whose merge saves most.
 
-    Savings rise and fall with the number of nodes, but the price of their pods' new places only rises. So each trial
+    Savings rise and fall with the number of nodes, but the cost of their pods' new places only rises. So each trial
     bounds the savings of all larger numbers, and only those that may beat the best are tried.
     """
     order = [one for one in order if not search.pin(one)]
@@ -220,8 +223,9 @@ def _best_merge(search: Search, order: Sequence[Candidate]) -> Decision | None:
     allowance, free = search.allowance(UNDERUTILIZED), [one for one in order if one.node.name not in later]
     allowed_now = {one.node.name for one in free if allowance.take(one)}
     nodes = sorted(free, key=lambda one: one.node.name not in allowed_now)
-    totals = list(accumulate((one.price or LEAST_PRICE for one in nodes), initial=0.0))
-    bounds = {size: totals[size] for size in range(2, len(nodes) + 1)}
+    savings = (_saving(search.view, one, search.now) for one in nodes)
+    totals = list(accumulate(savings, lambda some, one: together((some, one)), initial=Saving()))
+    bounds = {size: totals[size].net for size in range(2, len(nodes) + 1)}
     best, saved = None, 0.0
     for _ in range(MOST_TRIALS):
         sizes = [size for size, most in bounds.items() if most - saved > LEAST_PRICE / 2]
@@ -234,9 +238,9 @@ def _best_merge(search: Search, order: Sequence[Candidate]) -> Decision | None:
         if isinstance(result, Decision) and size > len(allowed_now):
             _note_forbidden(search, nodes[:size], price)
             break
-        if isinstance(result, Decision) and totals[size] - price > saved:
-            best, saved = result, totals[size] - price
-        bounds |= {more: min(bounds[more], totals[more] - price) for more in sizes if more > size}
+        if isinstance(result, Decision) and totals[size].after(price) > saved:
+            best, saved = result, totals[size].after(price)
+        bounds |= {more: min(bounds[more], totals[more].after(price)) for more in sizes if more > size}
         del bounds[size]
     return best
 
@@ -298,7 +302,7 @@ def with_forbidden_merges(search: Search, kept: Iterable[Ineligible]) -> Iterabl
 def consolidation(
     view: DisruptionView, group: Sequence[Candidate], options: WhatIfOptions, idle: Sequence[Candidate] = ()
 ) -> Decision | str:
-    """Return how these nodes can go for less money than they cost, or in words why they cannot.
+    """Return how these nodes can go for less money than they cost, lost work included, or in words why they cannot.
 
     There are no words where that may change by itself: a pod would go to a node that is not initialized yet or is
     reserved, or keep one of the `idle` ones for no less money, which go without an eviction. Or room in its queue is
@@ -312,6 +316,9 @@ def _trial(
 ) -> _Trial:
     if view.reserved_against(one.node.name for one in group):
         return _Trial("")
+    if lost := lost_pod(view.cluster.jobs, (pod for one in group for pod in one.moved)):
+        return _Trial(lost)
+    saving = together(_saving(view, one, seconds_of(options.now)) for one in group)
     with simulation(view, [one.node.name for one in group], options) as scenario:
         if not scenario.is_possible:
             return _Trial(scenario.obstacle if scenario.stuck else "")
@@ -323,13 +330,17 @@ def _trial(
         kept = _total(used)
         if kept is None or (used and kept >= (_total(group) or 0.0)):
             return _Trial("", inf if kept is None else kept)
-        return _consolidated(scenario, group, kept)
+        return _consolidated(scenario, group, kept, saving)
 
 
-def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate], kept: float) -> _Trial:
+def _saving(view: DisruptionView, one: Candidate, now: float) -> Saving:
+    return saving_of(view.cluster.jobs, one.moved, one.price, now)
+
+
+def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate], kept: float, saving: Saving) -> _Trial:
     opened = scenario.opened
     if not opened:
-        return _Trial(_with_places(UNDERUTILIZED, group, scenario), kept)
+        return _Trial(saving.objection(kept) or _with_places(UNDERUTILIZED, group, scenario), kept)
     if len(opened) > 1:
         return _Trial(f"its pods would need {len(opened)} new nodes")
     total = _total(group)
@@ -343,8 +354,10 @@ def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate], ke
     # Of spot capacity there is always something cheaper, and less certain.
     spared = SPOT_TYPES if any(one.is_spot for one in group) else ()
     lowest = lowest_price(host, but_not=spared)
-    if not keep_cheaper(host, limit, scenario.context, but_not=spared):
-        return _Trial(NO_CHEAPER_NODE, kept + lowest)
+    # The provider may launch any type that is left, so each of them has to pay for the lost work.
+    if not keep_cheaper(host, min(limit, saving.break_even - kept), scenario.context, but_not=spared):
+        why = saving.objection(kept + lowest) if lowest < limit else ""
+        return _Trial(why or NO_CHEAPER_NODE, kept + lowest)
     more = f"for {price_of(host):g} instead of {total:g} an hour; "
     return _Trial(_with_places(UNDERUTILIZED, group, scenario, more), kept + price_of(host))
 

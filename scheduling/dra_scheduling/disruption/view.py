@@ -61,6 +61,12 @@ class DisruptionView(OldOutlook):
         """How NodeClaims differ from their pools."""
         return Drift({one.instance_type for one in self.cluster.inventory.instance_types.values()}.__contains__)
 
+    def price_of(self, claim: NodeClaim) -> float | None:
+        """Return what the node of a NodeClaim costs by the hour, None if nobody knows."""
+        state = self.cluster.nodes.get(claim.status.node_name)
+        # Priced as what was launched: where the cloud calls it otherwise, a replacement would turn out the same.
+        return self.prices.of((state.node.metadata.labels if state else {}) | claim.metadata.labels)
+
     def nodes_counted_on(self) -> set[str]:
         """Return all nodes that have holds, are `held_by_others`, or may await slices."""
         return set(self.cluster.nodes) if self._awaited_nodes else {*self._held, *self.cluster.holds.nodes}

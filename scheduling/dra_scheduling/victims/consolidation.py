@@ -16,6 +16,7 @@ from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
+from dra_scheduling.cluster.restarts import return_risk, seconds_left
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.free_devices import NO_PROFILE
 from dra_scheduling.devices.pool_shares import ONE, PoolShares, part_of_profile, part_of_resource
@@ -25,10 +26,8 @@ from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.cpu_jobs import has_idle_members
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.jobs.services import Replica, ServiceKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.victims.eviction_units import FREE, Cost, Unit, occupants_of
 from dra_scheduling.victims.lost_work import STOP_WORK, lost_seconds, lost_work
@@ -153,8 +152,10 @@ class Consolidate(Rights):
         if any(one.hold for one in unit.occupants):
             return "held for a later pod"
         pods = [one.pod for one in unit.occupants]
-        if why := self._why_not_back(pods):
-            return why
+        if risk := return_risk(self._cluster.jobs, pods):
+            return risk.value
+        if any(map(self._cluster.opt_in.is_handed_back, pods)):
+            return "would come back as a pod of another scheduler"
         if any(entry.resource_claim_name for pod in pods for entry in pod.spec.resource_claims):
             return "tied to a named ResourceClaim"
         return ""
@@ -163,22 +164,10 @@ class Consolidate(Rights):
         """Return why the unit alone is not worth moving; empty if it may be."""
         return "" if self._gain.covers(self._lost((unit,)), unit.occupants) else NOT_WORTH
 
-    def _why_not_back(self, pods: Sequence[Pod]) -> str:
-        if any(pod.metadata.controller is None for pod in pods):
-            return "without a controller"
-        if any(map(self._cluster.opt_in.is_handed_back, pods)):
-            return "would come back as a pod of another scheduler"
-        if not all(map(self._cluster.jobs.keeps_a_retry, pods)) or any(map(self._cluster.jobs.is_vital, pods)):
-            is_back = all(map(self._cluster.jobs.comes_back, pods))
-            return "could use up the last retry of its Job" if is_back else "not known to come back"
-        return ""
-
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
         """Return all units if they lose more than the job gains until they end anyway."""
-        pods, now = occupants_of(units), self._occupants.now
-        end = last_end(self._cluster.jobs, (one.pod for one in pods), now)
-        # Nobody knows when a pod ends that is past its estimate.
-        left = inf if end is None or end.time < now else end.time - now
+        pods = occupants_of(units)
+        left = seconds_left(self._cluster.jobs, (one.pod for one in pods), self._occupants.now)
         if not units or self._gain.covers(self._lost(units), pods, left):
             return {}
         return dict.fromkeys(units, NOT_WORTH)

@@ -10,10 +10,11 @@ from math import ceil, inf, log2
 from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.restarts import RESTART_SECONDS
 from dra_scheduling.model.crds.bindrequests import OVERRUNS, PREEMPT
 from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.harm import Harm
-from dra_scheduling.victims.lost_work import RESTART_SECONDS, SLOW_SECONDS, end_of
+from dra_scheduling.victims.lost_work import SLOW_SECONDS, end_of
 from dra_scheduling.victims.occupants import Occupant, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import LAST_REPLICA, RANKED_ABOVE, Rights, SearchLimits

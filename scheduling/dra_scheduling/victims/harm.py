@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from enum import IntEnum
 
+from dra_scheduling.cluster.restarts import survives_eviction
 from dra_scheduling.jobs.families.family import TrafficShare
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.job_index import JobIndex
@@ -26,15 +27,14 @@ class Harm(IntEnum):
 
 
 def harm_of(jobs: JobIndex, pod: Pod, job: Job) -> Harm:
-    """Return the harm of evicting a running pod. A gang's Job needs a retry for each member."""
+    """Return the harm of evicting a running pod."""
     if (replica := jobs.services.replica_of(pod)) is not None:
         if replica.service in jobs.rollouts.mixed and _is_expendable(jobs, pod, replica):
             return Harm.UNREADY_REPLICA
         return Harm.OUTAGE if pod.key in jobs.services.indispensable(replica.service) else Harm.FEWER_REPLICAS
     if not (pod.metadata.owner_references or pod.metadata.labels):
         return Harm.END
-    is_back = jobs.comes_back(pod) if job.is_gang else jobs.is_replaced(pod) and not jobs.is_vital(pod)
-    return Harm.RESTART if is_back else Harm.END
+    return Harm.RESTART if survives_eviction(jobs, pod, job) else Harm.END
 
 
 def _is_expendable(jobs: JobIndex, pod: Pod, replica: Replica) -> bool:

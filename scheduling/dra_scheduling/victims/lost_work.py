@@ -2,41 +2,35 @@
 
 from collections.abc import Iterable
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import restarts
 from dra_scheduling.devices.pool_shares import ONE
-from dra_scheduling.model.pods import DEFAULT_GRACE_SECONDS, Pod
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.occupants import Occupant, OccupantState
 
 SLOW_SECONDS = 300.0
 """Victims that take longer to leave give way to quicker ones, if the job is within its quota."""
-RESTART_SECONDS = 1_800
-"""What even a pod loses that has just started: it is stopped, waits, starts again, and loads its data."""
 STOP_WORK = 1_200
 """What a job with devices loses besides if it is stopped, and not only shrinks."""
 ON_TIME = 10**12
 """So many times more weighs the work of a pod that is within its estimate than that of one that has outlived it."""
-LONGEST_GRACE_SECONDS = 365 * 86_400
-"""A longer grace period counts as this one, so that its end is a date that can be written."""
 
 
 def end_of(pod: Pod, now: float) -> float:
     """Return when the grace period of a pod ends that is evicted now, or was before."""
     end = seconds_of(pod.metadata.deletion_timestamp) or now + pod.grace_seconds
-    return min(end, now + LONGEST_GRACE_SECONDS)
+    return min(end, now + restarts.LONGEST_GRACE_SECONDS)
 
 
 def lost_seconds(one: Occupant, now: float) -> int:
-    """Return the time since the start or the last checkpoint, that of the restart, and of an unusually slow end."""
-    grace = one.pod.spec.termination_grace_period_seconds
-    slow = (
-        min(grace, LONGEST_GRACE_SECONDS) if grace and grace > DEFAULT_GRACE_SECONDS and one.pod.spec.node_name else 0
-    )
-    return RESTART_SECONDS + slow + int(max(now - one.works_since, 0))
+    """Return the time that the pod loses."""
+    return restarts.seconds_lost(one.pod, one.works_since, now)
 
 
 def lost_work(one: Occupant, now: float) -> int:
     """Return the work that has to be done again. Pods without devices are only counted, as kube-scheduler does."""
-    return 1 + one.weight * lost_seconds(one, now) // ONE
+    return 1 + one.weight * restarts.seconds_lost(one.pod, one.works_since, now) // ONE
 
 
 def loss_of(pods: Iterable[Occupant], now: float) -> int:
@@ -69,3 +63,6 @@ def fractional_loss(gains: Iterable[tuple[int, int]], amount: int, most: int) ->
             return total + loss * amount // gain
         total, amount = total + loss, amount - gain
     return total
+
+
+keep_old_names(__name__)

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from math import floor, inf
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.restarts import RESTART_SECONDS
 from dra_scheduling.devices.pool_shares import ONE
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.run_times import last_end
@@ -18,7 +19,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.idle_waits import UNSEEN_SECONDS
 from dra_scheduling.victims.eviction_backoff import is_set_back
 from dra_scheduling.victims.eviction_units import Cost
-from dra_scheduling.victims.lost_work import ON_TIME, RESTART_SECONDS, STOP_WORK
+from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK
 from dra_scheduling.victims.occupants import Occupant, Occupants
 
 GAINED_SECONDS = 3_600.0

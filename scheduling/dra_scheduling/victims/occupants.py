@@ -15,6 +15,7 @@ from dra_scheduling.basics.mappings import add_count, discard_member, grouped_by
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.protection import Protection, is_infrastructure
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.restarts import loses_work_since
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.devices.pool_shares import ONE, PARENT, part_of_resource, part_of_result
@@ -218,6 +219,11 @@ class Occupant:
 
     @cached_property
     def works_since(self) -> float:
+        """Since when its work would be lost; infinite if it has none to lose."""
+        return inf if self.hold else loses_work_since(self._cluster.jobs, self.pod, self._began)
+
+    @cached_property
+    def _began(self) -> float:
         """Its start or its last checkpoint; infinite if it has not started. `Ordinals` may give it another start."""
         pod = self.pod
         if self._counted is not None:
@@ -235,8 +241,8 @@ class Occupant:
     def age(self) -> float:
         """Orders pods that lose the same: one that is starting first, then the later start or checkpoint."""
         if self._counted is not None:
-            return -min(self.works_since, NEVER_STARTED) - self._counted.ordinal * ORDINAL_SECONDS
-        return -(self.started if self.works_since == inf and not self.is_starting else self.works_since)
+            return -min(self._began, NEVER_STARTED) - self._counted.ordinal * ORDINAL_SECONDS
+        return -(self.started if self._began == inf and not self.is_starting else self._began)
 
     @cached_property
     def devices(self) -> frozenset[DeviceID]:

@@ -35,7 +35,7 @@ def mergeable(objects: list[Json], pod: Json) -> Fleet:
     """Two nodes that cost more than one for both pods, which are a day old."""
     fleet = Fleet()
     fleet.show(*objects)
-    for name, more in (("a", pod), ("b", {"owner": "Job"})):
+    for name, more in (("a", pod), ("b", {"owner": "StatefulSet"})):
         fleet.node(name)
         fleet.pod(f"of-{name}", name, gpus=1, **more)
     return fleet

@@ -243,3 +243,11 @@ def test_the_setback_holds_although_an_older_crd_drops_it() -> None:
     world.put(replace(record, spec=replace(record.spec, setback=None)))
 
     assert victims_of_next_job(world) == []
+
+
+def test_a_replica_of_any_age_is_worth_moving_at_once() -> None:
+    replica = {"gpus": 2, "queue": "q", "replicaOf": "web", "started": 30 * DAY}
+    pods = {"peer": replica | {"runs": "a"}, "l": replica | {"runs": "b"}, "h": created(NOW)}
+    said = {"nodes": {name: {"gpus": 8} for name in "ab"}, "quotas": {"p": 8, "q": 8}, "pods": pods}
+
+    assert len(search(RestartedWorld(said, DEFAULT_SETTINGS, "never"), 0).victims.moves) == 1

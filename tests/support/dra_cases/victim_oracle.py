@@ -108,12 +108,13 @@ class RandomCluster:
     def lost_work(self, pods: Pods) -> int:
         """Return device seconds: from half an hour before the start, one for each pod, and 1,200 for each job.
 
-        Half a card counts half, and so does the stop of a job that has no more.
+        Half a card counts half, and so does the stop of a job that has no more. A replica loses only that half hour.
         """
         halves = {name: self._halves(self.pods[name]) for name in pods}
         whole = [{name} for name in pods - self.gang] + [self.gang] * self.stops_gang(pods)
         stopped = sum(min(sum(halves[name] for name in job), 2) for job in whole)
-        return 600 * stopped + sum(1 + n * (1800 + self.pods[name]["started"]) // 2 for name, n in halves.items())
+        worked = {name: 0 if "replicaOf" in self.pods[name] else self.pods[name]["started"] for name in pods}
+        return 600 * stopped + sum(1 + n * (1800 + worked[name]) // 2 for name, n in halves.items())
 
     def stops_gang(self, pods: Pods) -> bool:
         """Whether the whole gang is among the pods."""

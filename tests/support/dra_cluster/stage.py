@@ -29,6 +29,7 @@ class Stage:
         self.world = scene.world
         self._specs: dict[str, tuple[int, Json]] = {}
         self._numbers: dict[str, int] = {}
+        self._owners: dict[str, Json] = {}
         scene.open_pool(disruption={"consolidateAfter": "Never", "budgets": [EVERY_NODE]})
 
     def pod(self, name: str, *, cpu: int = 1, **devices: int) -> str:
@@ -138,12 +139,18 @@ class Stage:
     def _begin(self, name: str, cpu: int, entry: Json) -> None:
         self._specs[name] = (cpu, entry)
         self._numbers[name] = 0
+        # Only a pod that comes back is moved to a cheaper node. No controller runs for this kind, so the stage acts.
+        template = {"metadata": {"labels": {"app": name}}, "spec": manifests.pod(name)["spec"]}
+        kind = {"apiVersion": "v1", "kind": "ReplicationController"}
+        made = self.world.create(kind | {"metadata": {"name": name}, "spec": {"replicas": 1, "template": template}})
+        self._owners[name] = kind | {"name": name, "uid": made["metadata"]["uid"], "controller": True}
         self._create(name)
 
     def _create(self, name: str) -> None:
         cpu, entry = self._specs[name]
         pod = manifests.pod(self._called(name), entry, limits={"cpu": cpu})
-        pod["metadata"]["labels"] = {"app": name}
+        pod["metadata"]["labels"] = {"app": name, "dra-scheduler.dev/serves": "false"}
+        pod["metadata"]["ownerReferences"] = [self._owners[name]]
         self.world.create(pod)
 
     def _called(self, name: str) -> str:

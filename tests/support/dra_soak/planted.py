@@ -284,6 +284,9 @@ PLANTED = {
         _no_guest_for("do_not_disrupt"),
         FIRST_WITH_GUESTS,
     ),
+    "consolidated-bare-pod": Plant(
+        "every pod is taken to come back", {"dra_scheduling.disruption.savings.return_risk": _nothing}
+    ),
     "silent-fraction": Plant("no fraction under Kueue gets a warning", {_IS_WARNED: _nothing}, FIRST_WITH_GUESTS),
     "any-fraction": Plant("every pod gets the warning for fractions", {_IS_WARNED: lambda *_: True}, FIRST_WITH_GUESTS),
     "unrefused-fraction": Plant(

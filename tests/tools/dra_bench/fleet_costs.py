@@ -33,6 +33,8 @@ QUIET_SECONDS = 1_200
 """`consolidateAfter`: nothing is consolidated while pods still arrive."""
 REST_SECONDS = QUIET_SECONDS + 8 * SEARCH_SECONDS
 ROUNDING = 1e-6
+LOST_PART = 0.1
+"""A merge pays if it saves this part of its nodes' price. Over a day that covers a restart and two hours of work."""
 TYPE_LABEL = "node.kubernetes.io/instance-type"
 COLUMNS = ("price of a GPU", "fleets", "ratio before", "ratio at rest", "worst", "with a merge left", "moves a pod")
 T = TypeVar("T")
@@ -179,8 +181,9 @@ def best_merge(offers: Sequence[Offer], fleet: Sequence[Rented]) -> float:
         rooms = [_without(one.offer.room, one.pods) for one in _others(fleet, chosen)]
         pods = sorted((pod for one in gone for pod in one.pods), reverse=True)
         for new in (Offer(Shape(0, 0), 0.0), *offers):
-            if _price(gone) - new.price > best + ROUNDING and _fit(pods, [*rooms, new.room]):
-                best = _price(gone) - new.price
+            saved = _price(gone) - new.price
+            if saved > max(best, LOST_PART * _price(gone)) + ROUNDING and _fit(pods, [*rooms, new.room]):
+                best = saved
     return best
 
 

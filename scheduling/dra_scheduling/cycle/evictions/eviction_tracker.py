@@ -11,12 +11,12 @@ from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.restarts import loses_work_since
 from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, EvictionRequest
 from dra_scheduling.cycle.evictions.awaited_starts import AwaitedStarts
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import DisruptionMode, JobKey
-from dra_scheduling.jobs.run_times import work_since
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.crds import eviction_records
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUN
@@ -210,7 +210,7 @@ class DecidedEvictions(LoopPart):
             self.note_overrun(pod, now)
         elif reason == IDLE:
             self.note_idle(pod, now, has_yielded=True)
-        elif reason == CONSOLIDATE and now - work_since(cluster.jobs, pod, now) > eviction_backoff.SETBACK_SECONDS:
+        elif reason == CONSOLIDATE and now - loses_work_since(cluster.jobs, pod) > eviction_backoff.SETBACK_SECONDS:
             key = eviction_backoff.record_key(cluster, pod)
             spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(cluster, pod))
             self._set(key, eviction_backoff.with_setback(spec, now), now)

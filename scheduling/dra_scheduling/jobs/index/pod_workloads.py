@@ -147,6 +147,14 @@ class PodWorkloads(JobLookup):
         """Whether a known pod is part of a replica of a service."""
         return self.services.replica_of(pod) is not None
 
+    def is_stateless(self, pod: Pod) -> bool:
+        """Whether the pod has no progress to lose: it never ends, and is neither a notebook nor labelled a worker."""
+        if self.lifetime(pod) is not Lifetime.SERVICE:
+            return False
+        lineage = self._owners.lineage(pod)
+        is_worker = (lineage.terms.serves or OwnerTerms.of(pod.metadata).serves) == "false"
+        return not (is_worker or is_notebook(pod.metadata, lineage.top))
+
     def is_exempt_from_idle_time(self, pod: Pod) -> bool:
         """Whether it is the pod's task to wait: it serves and is no notebook, or is a placeholder or a node's agent."""
         lineage, job = self._owners.lineage(pod), self.job_of(pod)

@@ -188,6 +188,17 @@ class Safety:
             node = old["metadata"]["name"]
             if not self._stored.is_ours and all(_is_protected(books, node) for books in self._views()):
                 yield "right", f"the NodeClaim {node} is deleted under a running gang, a guest or a pod of Kueue"
+            if not self._stored.is_ours and _reason_to_go(old) == "Underutilized":
+                for name in self._lone_pods_on(node):
+                    yield "right", f"the NodeClaim {node} is consolidated under {name}, which does not come back"
+
+    def _lone_pods_on(self, node: str) -> list[str]:
+        """Return the pods without a controller that run on the node in every view that the scheduler may have."""
+        bare = (one["metadata"] for one in self._stored.running_pods() if not one["metadata"].get("ownerReferences"))
+        names = [one["name"] for one in bare]
+        for books in self._views():
+            names = [name for name in names if (pod := books.pods.get(name)) and pod.runs and pod.node == node]
+        return names
 
 
 def _is_reserved(claim: dict, pod: dict) -> bool:
@@ -196,6 +207,11 @@ def _is_reserved(claim: dict, pod: dict) -> bool:
 
 def _bind_failure(pod: dict) -> dict | None:
     return next((one for one in pod.get("status", {}).get("conditions", ()) if one.get("reason") == "BindFailed"), None)
+
+
+def _reason_to_go(claim: dict) -> str:
+    text = claim["metadata"].get("annotations", {}).get("dra-scheduler.dev/disruption")
+    return json.loads(text)["reason"] if text else ""
 
 
 def _replaced_by(claim: dict) -> list[str]:
