@@ -52,7 +52,21 @@ AGAIN = [ev.Created("v0", "v", "v0", 1), 1, ev.Bound("v0", "n"), 1, ev.Evicted("
 MOVABLE = [SECOND, A._replace(quota=4), B._replace(quota=4), *running("y", "b", 1, on="m")]
 WHOLE = waiting("new", "a", 4)
 BORROWER = [*running("own", "a", 1), *waiting("big", "a", 4), reserved("big0"), 7200]
+FOUR = [SECOND, A._replace(quota=4), B._replace(quota=4)]
+
+
+def spread(unready=(), **terms):
+    """Return four replicas on two nodes, of which the quota covers two, and a job that needs a whole node."""
+    bound = (ev.Bound(f"old{at}", node, is_ready=at not in unready) for at, node in enumerate("nmnm"))
+    return [*FOUR, *waiting("old", "b", 2, 2, 2, 2, **SERVICE, **terms), *bound, 10, *WHOLE]
+
+
 PLANTED = {
+    "safe replicas pin every node": ("late", spread()),
+    "a replica that is not ready stays in place of a ready one": (
+        "protected",
+        [*spread(unready=(3,)), *evicting("old0", "old2")],
+    ),
     "a borrower holds back its queue beside another queue's pod": (
         "late",
         [*running("other", "b", 1), *BORROWER, *waiting("new", "a", 1)],
@@ -143,6 +157,9 @@ PLANTED = {
 }
 RIGHT = {
     "a borrower holds back its queue, which alone is in its way": [*BORROWER, *waiting("new", "a", 1)],
+    "the safe number of replicas stays": [*spread(), *evicting("old0", "old2")],
+    "the spare replicas are not ready": spread(unready=(2, 3)),
+    "a StatefulSet would wait for its first ordinals": spread(is_ordered=True),
     "borrowers go": [*LENT, *NEW, *evicting("old0", "old1")],
     "victims take their grace period": [*LENT, *NEW, *evicting("old0", "old1", seconds=3000)],
     "one indivisible job goes": [*running("old", "b", 2, 2, minimum=2), *NEW, *evicting("old0", "old1")],

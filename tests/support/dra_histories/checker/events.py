@@ -168,6 +168,8 @@ class Submitted(NamedTuple):
     """Of each pod, in GiB. Only a job with `cpus` names any."""
     is_bare: bool = False
     """Nobody replaces its pods."""
+    is_ordered: bool = False
+    """It is a StatefulSet with the policy `OrderedReady`."""
 
 
 SMALL_SECONDS = 600

@@ -72,6 +72,7 @@ class Workload:
                 user=wish.user,
                 is_pinned=wish.is_pinned,
                 is_notebook=wish.kind == "Notebook",
+                is_ordered=wish.kind == "StatefulSet" and wish.is_staged,
                 serves=self.serves,
                 never_ends=wish.kind in SERVICES - GANGS,
                 names_priority=bool(wish.priority),

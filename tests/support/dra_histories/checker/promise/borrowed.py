@@ -68,6 +68,7 @@ class Borrowed:
             return None
         self._room.demand(program, goes)
         self._add_services(program, goes, whole)
+        self._add_numbers(program, choice, goes)
         for quotas in self._quotas.by_model:
             self._add_pools(program, quotas, goes, whole)
         costs = Counter[int]()
@@ -124,6 +125,17 @@ class Borrowed:
                 stops.append(program.variable())
                 program.at_most([*((whole[one], 1) for one in gangs), (stops[-1], -1)], len(gangs) - 1)
         program.at_most(((one, 1) for one in stops), self._terms.outages)
+
+    def _add_numbers(self, program: Program, choice: Choice, goes: dict[Member, int]) -> None:
+        """Keep enough equal replicas wherever a safe one goes."""
+        for claim in (one for one in choice if one.equals):
+            lost = []
+            for replica in claim.equals:
+                lost.append((program.variable(), 1))
+                for pod in replica & goes.keys():
+                    program.at_most([(goes[pod], 1), (lost[-1][0], -1)], 0)
+            for pod in (one for one in claim.pods & goes.keys() if not self._is_unwanted(one)):
+                program.at_most([*lost, (goes[pod], claim.number)], len(claim.equals))
 
     def _add_pools(self, program: Program, quotas: Quotas, goes: dict[Member, int], whole: dict[Gang, int]) -> None:
         """Let each pool lose what it has above its quota, and unless that is kept, one indivisible job more."""

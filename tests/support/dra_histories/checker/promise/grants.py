@@ -2,6 +2,9 @@
 
 Where a quota is too small for all that ask for its protection, the promise leaves a choice. So every choice is tried:
 a job is owed a start only if each leaves it victims, and an eviction is wrongful only if none allows it.
+
+Of a service's equal replicas only a number is safe. So a choice also leaves a job those victims after which as many
+ready ones stay, unless another workload waits for the same quota and could get it in their place.
 """
 
 from collections.abc import Collection, Iterator
@@ -10,20 +13,25 @@ from typing import NamedTuple
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus, has
-from dra_histories.checker.promise.quotas import Quotas, is_placeholder
+from dra_histories.checker.promise.quotas import Quotas, has_models, is_placeholder
 
 
 class Claim(NamedTuple):
-    """A service's replica, which is these `pods`; or without pods, so many members of a semi-preemptible gang."""
+    """A service's replica, which is these `pods`; or without pods, so many members of a semi-preemptible gang.
+
+    A replica may go while `number` of its `equals` stay.
+    """
 
     gang: Gang
     gpus: float
     pods: frozenset[Member] = frozenset()
     members: tuple[tuple[str, int], ...] = ()
+    equals: frozenset[frozenset[Member]] = frozenset()
+    number: int = 1
 
     def is_broken_by(self, gone: Collection[Member]) -> bool:
         if self.pods:
-            return not self.pods.isdisjoint(gone)
+            return not self.pods.isdisjoint(gone) and sum(one.isdisjoint(gone) for one in self.equals) < self.number
         left, minimum = [one for one in self.gang.running if one not in gone], dict(self.members)
         has_lost = len(left) < len(self.gang.running)
         return has_lost and (not has(left, minimum) or gpus(core_of(left, minimum)) > self.gpus)
@@ -84,13 +92,15 @@ class Grants:
     def generous(self, quotas: Quotas) -> Iterator[Choice]:
         """Yield the ways to protect as much as a user could expect."""
         per_pool = []
-        for pool, claims in self._claims(quotas).items():
+        for pool, claims in (by_pool := self._claims(quotas)).items():
             choices = self._choices(claims, quotas.most[pool] - self._taken(quotas, pool))
             granted = frozenset(one for one in claims if one in self._granted)
             if not any(granted <= one for one in choices):
                 # Above a lowered quota no other member could take over a grant, so the members that have it stay.
                 choices = [*choices, granted, granted | {_as_bound(one) for one in granted if not one.pods}]
-            per_pool.append(choices)
+            top = quotas.pools(claims[0].gang.workload)[-1:] if claims else ()
+            related = [one for its in by_pool.values() for one in its if quotas.pools(one.gang.workload)[-1:] == top]
+            per_pool.append([self._as_numbers(one, related) for one in choices])
         without_gpus: dict[ev.Submitted, list[Choice]] = {}
         for gang in running_gangs(self._books):
             if asks_to_be_safe(gang.workload) and self._books.has_only_cpus(gang.workload):
@@ -115,11 +125,52 @@ class Grants:
         rooms |= dict.fromkeys(one - self._raised_by(quotas, pool) for one in rooms)
         claims = self._claims(quotas).get(pool, [])
         found = [choice for one in rooms for choice in self._choices(claims, one)]
+        found = [one for one in found if not self._prefers_unready(one, claims)] or found
         # A minimum that was granted may keep its quota although that has been lowered.
         if kept := frozenset(one for one in claims if not one.pods and one in self._granted):
             rest, used = [one for one in claims if one not in kept], sum(one.gpus for one in kept)
             found += [kept | choice for one in rooms if used > one for choice in self._choices(rest, 0)]
         return found
+
+    def _as_numbers(self, choice: Choice, related: list[Claim]) -> Choice:
+        """Return the choice with replicas that equal ones may replace. The `related` claims share a quota with it."""
+        found = set(choice)
+        for job in {one.gang.workload for one in choice}:
+            own, others = (
+                [one for one in choice if one.gang.workload is job],
+                [one for one in related if one not in choice],
+            )
+            # Any replica of a service comes before the second one of another.
+            has_rivals = own[1:] and (any(one.gang.workload is not job for one in others) or self._any_raised(related))
+            if not has_rivals and (equals := self._equals(job, related)):
+                ready = frozenset(one.pods for one in equals if all(map(self._is_sound, one.pods)))
+                found.difference_update(own)
+                found.update(one._replace(equals=ready, number=len(own)) for one in own)
+        return frozenset(found)
+
+    def _any_raised(self, claims: list[Claim]) -> bool:
+        """Whether members of a semi-preemptible gang may be waiting for quota. They come before any replica."""
+        return any(not one.pods and one.gang.floor != one.gang.needs.minimum for one in claims)
+
+    def _equals(self, job: ev.Submitted, claims: list[Claim]) -> list[Claim]:
+        """Return the replicas of a service that may borrow, if they are all alike and none has to go first."""
+        books, own = self._books, [one for one in claims if one.gang.workload is job]
+        if not job.serves or job.is_ordered or (_has_firm_priority(job) and not job.is_semi):
+            return []
+        pods = [pod for one in own for pod in one.pods]
+        models = {books.nodes[one.node].model for one in pods if one.node in books.nodes} if has_models(books) else ()
+        is_alike = len({one.gpus for one in own}) == len({one.made.revision for one in pods}) == 1 and len(models) <= 1
+        return own if is_alike else []
+
+    def _is_sound(self, pod: Member) -> bool:
+        node = self._books.nodes.get(pod.node)
+        return pod.is_ready and node is not None and not node.is_cordoned and not self._books.is_faulty(pod)
+
+    def _prefers_unready(self, choice: Choice, claims: list[Claim]) -> bool:
+        """Whether it protects a replica of which no pod is ready, and not an equal one that is."""
+        unready = {one.gang.workload for one in choice if one.pods and not any(pod.is_ready for pod in one.pods)}
+        left_out = (one for job in unready for one in self._equals(job, claims) if one not in choice)
+        return any(all(pod.is_ready for pod in one.gang.running) for one in left_out)
 
     def _raised(self, quotas: Quotas) -> list[Claim]:
         """Return the raised minimums that the quota has covered, and that may have been granted anew."""
