@@ -172,8 +172,9 @@ class RoomBound:
     def short_on(self, node: str, candidates: Iterable[Occupant]) -> list[str]:
         """Return the resources that the node lacks for as many pods as would fit without the candidates."""
         need, free = self._rooms[node].need, self._free[node]
-        most = min(self.count, pods_within(need, sum_of([free, *(one.gain for one in candidates)])))
-        return [name for name, each in need.items() if free.get(name, 0) < each * most]
+        gains = sum_of([one.gain for one in candidates])
+        most = min(self.count, pods_within(need, {name: free[name] + gains.get(name, 0) for name in need}))
+        return [name for name, each in need.items() if free[name] < each * most]
 
     def open_gaps(self) -> list[dict[str, int]]:
         """Return, if the only node lacks a device, what each of its devices still lacks."""
