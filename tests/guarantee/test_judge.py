@@ -61,7 +61,13 @@ def spread(unready=(), **terms):
     return [*FOUR, *waiting("old", "b", 2, 2, 2, 2, **SERVICE, **terms), *bound, 10, *WHOLE]
 
 
+ONE_NODE_LEFT = [SECOND._replace(is_cordoned=True), A._replace(quota=4), B._replace(quota=4), *LENT]
 PLANTED = {
+    "a batch job shares the loss of a node": ("quota", [*ONE_NODE_LEFT, *NEW, *evicting("old0", "old1")]),
+    "a service takes a queue's part of the remaining nodes": (
+        "quota",
+        [*ONE_NODE_LEFT, *waiting("new", "a", 3, serves=True), *evicting("old0", "old1", "old2")],
+    ),
     "safe replicas pin every node": ("late", spread()),
     "a replica that is not ready stays in place of a ready one": (
         "protected",

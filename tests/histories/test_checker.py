@@ -213,6 +213,13 @@ def beside_tainted(size):
     return [*NO_QUOTAS, NODE._replace(gpus=size - 2), node, *pods, *reclaimed("v0")]
 
 
+def after_drain(**terms):
+    """Queue a has all of its quota, and that of b was on a node that is cordoned."""
+    pods = (event for name in "vwxy" for event in running(name, queue="a"))
+    node = ev.NodeSet("m", 4, is_cordoned=True)
+    return [A._replace(quota=4), B._replace(quota=4), node, *pods, *pending("p", queue="b", **terms)]
+
+
 def trickle(seconds):
     """Small jobs without GPUs overlap, and keep the CPUs from a job that borrows."""
     events = stream(seconds, *NO_QUOTAS, queue="b", gpus=0, cpus=30)
@@ -647,6 +654,10 @@ CASES = SERVICE_CASES | {
     ),
     "its next job waits": ("start", [A, *GANG, A._replace(parent="x"), *pending("p", queue="a"), ev.Stopped()]),
     "it was idle at the edit": ("", [A, A._replace(parent="x"), *pending("p", queue="a"), 400, ev.Stopped()]),
+    "a service bears the loss of a node alone": ("loss", [*after_drain(serves=True), 200, LATER]),
+    "a batch job does": ("", [*after_drain(), 200, LATER]),
+    "the service shares it": ("", [*after_drain(serves=True), *evicted("v0", reason="Reclaim")]),
+    "the batch job shares it": ("quota", [*after_drain(), *evicted("v0", reason="Reclaim")]),
     "a job within its quota waits for a pod without GPUs": ("strand", [*stranded(), 200, LATER]),
     "that pod is not preemptible": ("", [*stranded(priority=100), 400, ev.Stopped()]),
     "the job is above its quota": ("", [*stranded(gpus=3), 400, ev.Stopped()]),

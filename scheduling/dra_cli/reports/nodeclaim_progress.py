@@ -100,14 +100,14 @@ def nodeclaim_progress(claim: NodeClaim, expanded: Expanded | None, around: Node
     )
 
 
-def age_text(since: str, now: str) -> str:
-    """Return how long ago that was, as kubectl says it; empty where either time is not known."""
+def age_text(since: str, now: str, *, is_rounded: bool = False) -> str:
+    """Return how long ago that was; empty where either time is not known. kubectl cuts off what is not rounded."""
     try:
         seconds = int((datetime.fromisoformat(now) - datetime.fromisoformat(since)).total_seconds())
     except (TypeError, ValueError):
         return ""
     unit = next(((size, name) for size, name in UNITS if seconds >= ENOUGH * size), (1, "s"))
-    return f"{max(seconds, 0) // unit[0]}{unit[1]}"
+    return f"{(max(seconds, 0) + is_rounded * unit[0] // 2) // unit[0]}{unit[1]}"
 
 
 def phase_of(claim: NodeClaim) -> str:

@@ -100,7 +100,8 @@ def start_text(start: str, now: str, *, is_brief: bool = False) -> str:
         return ""
     if seconds_of(start) <= seconds_of(now) + 1:
         return "now"
-    return f"in {age_text(now, start)}" if is_brief else f"{start} (in {age_text(now, start)})"
+    wait = age_text(now, start, is_rounded=True)
+    return f"in {wait}" if is_brief else f"{start} (in {wait})"
 
 
 def not_shown(jobs: int) -> list[str]:

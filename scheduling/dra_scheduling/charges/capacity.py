@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.validation import class_selector_texts
-from dra_scheduling.basics.mappings import add_count, exchange
+from dra_scheduling.basics.mappings import add_amounts, add_count, exchange
 from dra_scheduling.charges.device_measure import (
     ONE_DEVICE,
     DeviceMeasure,
@@ -29,7 +29,7 @@ from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import Device
-from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts, DeviceResource
+from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, DeviceResource
 from dra_scheduling.state.node_state import NodeState
 from kube_cel import CompileError
 
@@ -51,6 +51,8 @@ class _NodeCapacity(NamedTuple):
     barrier: NodeBarrier = OPEN
     uncounted: tuple[ResourceView, ...] = ()
     """Of a node that is down, or whose device plugin announces these devices too."""
+    lost: Amounts | None = None
+    """What would be its `own`, if it is down."""
 
 
 class Capacity:
@@ -68,6 +70,8 @@ class Capacity:
         self.total: dict[str, int] = {}
         self.behind: dict[NodeBarrier, dict[str, int]] = {}
         """The parts of the total that are on cordoned or tainted nodes."""
+        self.closed: set[str] = set()
+        """The nodes that are down, or are being emptied."""
         self.shareable: set[ResourceView] = set()
         """Those of `all_views` that have shareable devices."""
         self.shareable_changes = 0
@@ -105,9 +109,19 @@ class Capacity:
             before = exchange(self._by_node, name, now)
             if before != now:
                 is_changed = True
+                is_closed = now is not None and (now.barrier.is_closed or now.lost is not None)
+                (self.closed.add if is_closed else self.closed.discard)(name)
                 self._count(now or _NodeCapacity(), 1)
                 self._count(before or _NodeCapacity(), -1)
         return is_changed
+
+    def devices_on(self, name: str) -> Amounts:
+        """Return the devices that only this node has, even if it is down."""
+        node = self._by_node.get(name, _NodeCapacity())
+        own, views = (node.own, node.views) if node.lost is None else (node.lost, node.uncounted)
+        cards = {card for view in views if not self.pools.is_shared(view[1].key) for card in self._cards_of(*view)}
+        found = {resource: amount for resource, amount in own.items() if amount and resource not in NODE_RESOURCES}
+        return add_amounts(found, ((one.resource, ONE_DEVICE) for one in cards))
 
     def all_views(self) -> list[ResourceView]:
         """Return the `views` of all resources."""
@@ -133,7 +147,7 @@ class Capacity:
         of_plugin = () if state.has_separate_devices else own
         views = tuple((one, view) for one in served if one.name not in of_plugin for view in pools)
         if is_down(state.node):
-            return _NodeCapacity(uncounted=views)
+            return _NodeCapacity(uncounted=views, lost=own)
         twins = tuple((one, view) for one in served if one.name in own for view in pools) if state.twice else ()
         return _NodeCapacity(own, views, barrier_of(state.node, self._maintenance), twins)
 

@@ -119,6 +119,14 @@ class ClusterCharges:
             self._usable = revision, usable
         return self._usable[1]
 
+    def closed_nodes(self) -> Collection[str]:
+        """Return the nodes that are down, cordoned or have a maintenance ahead; none without Queues."""
+        return self._capacity.closed if self.book() and self._capacity else ()
+
+    def devices_on(self, node: str) -> Amounts:
+        """Return the devices that only this node has, even if it is down."""
+        return self._capacity.devices_on(node) if self.book() and self._capacity else NO_AMOUNTS
+
     def smallest_parts(self) -> Amounts:
         """Return the smallest part of a device that a pod has or is expected to get, where there is one."""
         book = self.book()

@@ -116,7 +116,8 @@ class WaitingRequests:
         while self._unsized:
             unit = self._unsized.pop()
             now = self._sizes(unit, self._members.get(unit, {}))
-            step = plus(now, exchange(self._sizes_of_unit, unit, now or None) or {}, -1)
+            before = exchange(self._sizes_of_unit, unit, now or None) or {}
+            step = plus(now, before, -1)
             exchange(self._sizes_of_queue, unit[0], plus(self._sizes_of_queue.get(unit[0], {}), step) or None)
         own = Counter(self.users[key] for key in pods if key in self.users)
         needs = [one for user in own for one in self._lines_of(user) if one[0].resource == resource]

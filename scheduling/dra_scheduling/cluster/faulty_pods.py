@@ -37,6 +37,8 @@ class FaultyPods:
         self.pods: dict[ObjectKey, tuple[DeviceFault, ...]] = {}
         self.marks = FaultMarks()
         """To be set before any node is seen."""
+        self.limit_percent = 10.0
+        """The `fault_limit_percent` of the settings."""
         self.nodes: dict[str, tuple[Taint, ...]] = {}
         """The nodes that report a fault."""
         self.evicting: set[ObjectKey] = set()

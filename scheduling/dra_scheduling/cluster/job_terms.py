@@ -28,14 +28,16 @@ class JobTerms(Struct, frozen=True, array_like=True):
     manager: str
     has_default_class: bool
     """Without Queues, such a job spares pods that name no priority either."""
+    serves: bool = False
+    """While nodes are missing, only a service reclaims within other queues' quotas."""
 
 
-def job_terms(job: Job, *, is_preemptible: bool) -> JobTerms:
+def job_terms(job: Job, *, is_preemptible: bool, serves: bool = False) -> JobTerms:
     """Return the terms of those of a job's pods that need no quota, or of the others."""
     quota = QuotaTerms(job.queue, is_preemptible)
-    return JobTerms(quota, job.priority, job.preemptibility, job.manager, has_default_class(job))
+    return JobTerms(quota, job.priority, job.preemptibility, job.manager, has_default_class(job), serves)
 
 
 def waiting_terms(cluster: Cluster, job: Job, pod: Pod) -> JobTerms:
     """Return the terms on which a pod of the job waits."""
-    return job_terms(job, is_preemptible=cluster.charges.is_preemptible(pod, job))
+    return job_terms(job, is_preemptible=cluster.charges.is_preemptible(pod, job), serves=cluster.jobs.serves(pod))

@@ -100,6 +100,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
         cluster.reservations.may_evict = self.eviction.mode is EvictionMode.ON
         cluster.maintenance.lead_seconds = self.maintenance_lead_seconds
         cluster.faults.marks = FaultMarks(self.eviction.fault_taints, self.eviction.fault_conditions)
+        cluster.faults.limit_percent = self.eviction.fault_limit_percent
         launches = self.plan is not None and not self.plan.is_trial
         cluster.driver_admission.to_come = room = LaunchableRoom(cluster) if launches else None
         cluster.limits.can_be_launched = room.cover if room else None

@@ -61,6 +61,8 @@ class JobRank(NamedTuple):
     """Whether it is within a finite quota."""
     takes_remainder: bool = False
     """Whether it has no written quota. Such jobs share what the others leave, and owe each other none of it."""
+    shares_loss: bool = False
+    """Whether it is a service within its part of what missing nodes leave."""
 
     def is_owed_room_of(self, other: "JobRank") -> bool:
         """Whether the job is within its quota and the other is not, be it of the same queue."""
@@ -212,6 +214,8 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         """Whether nothing in a pod's own terms keeps it from evicting others. `inform_reservations` sets it."""
         self.is_overrun: Callable[[str], bool] | None = None
         """Whether the pod with a UID has outrun its queue's `maxRunTime`. `inform_reservations` sets it."""
+        self.is_within_part: Callable[[str, Amounts], bool] = lambda _queue, _demand: False
+        """Whether nodes are missing, and a queue stays within its part of the rest. `inform_reservations` sets it."""
         self.may_evict = False
         """Whether eviction is on."""
         self.wait_seconds = -1.0
@@ -580,7 +584,14 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         if job.priority != terms.priority and self._is_placeholder(job if job.priority < terms.priority else terms):
             # No quota protects a placeholder.
             return job.priority > terms.priority
-        return not terms.is_in_quota and self.job_rank_of(job, pod).is_ahead_of(self._holder_rank(terms))
+        if (rank := self.job_rank_of(job, pod)).shares_loss:
+            # An earlier job within its quota, such as the service's own victim, would reserve all that is left.
+            jobs = self.sources.jobs
+            pods = (one for key in self._holders(terms) for one in jobs.members(Job(key=JobKey(*key))))
+            waiting = next((one for one in pods if not one.spec.node_name), None)
+            if waiting is None or not self.job_rank_of(jobs.job_of(waiting), waiting).shares_loss:
+                return True
+        return not terms.is_in_quota and rank.is_ahead_of(self._holder_rank(terms))
 
     def _is_placeholder(self, job: Job | ReservationTerms) -> bool:
         if isinstance(job, Job) or job.priority >= 0:
@@ -620,6 +631,8 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         if key not in self._ranks:
             demand, gives_way = self.demand_of(job, pod), gives_way_to_devices(self.sources.jobs, job, pod)
             self._ranks[key] = self._rank(job, demand, gives_way=gives_way)
+            if self._ranks[key].is_guaranteed and self.sources.jobs.serves(pod):
+                self._ranks[key] = self._ranks[key]._replace(shares_loss=self.is_within_part(job.queue, demand))
             protection = self._charges.protection
             if protection.may_borrow(pod, job) and (book := self._charges.book()):
                 is_in_quota = pod.key in protection.in_quota or protection.has_room(book, job, demand)

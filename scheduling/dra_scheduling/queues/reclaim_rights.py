@@ -4,7 +4,8 @@ Two queues are compared by their `QueueTree.diverging_ancestors`. The rules are 
 right to take its place back, which is what keeps reclaim from looping. Only `staying` charges count: a queue that is
 already losing pods does not pay for them twice.
 
-A job above its quota reclaims only if the shares get more even (`share_balance`).
+A job above its quota reclaims only if the shares get more even (`share_balance`). While nodes are
+missing, a service within its quota leaves other queues only their part of what is left (`shortage`).
 
 Work without a written quota gives way only to a job within quota, and only as far as all of it exceeds the remainder.
 
@@ -48,6 +49,7 @@ from dra_scheduling.queues.share_balance import (
     no_other_jobs,
     passed_on,
 )
+from dra_scheduling.queues.shortage import Shortage, parts_of
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
 _OF_NODES = frozenset(NODE_RESOURCES)
@@ -71,6 +73,8 @@ class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
     """Whether what its siblings borrow counts against it even within its own quota."""
     others: OtherJobs = no_other_jobs
     lower: LowerJobs = no_lower_jobs
+    shortage: Shortage | None = None
+    """Is given for a service, while nodes are missing."""
 
 
 class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
@@ -84,6 +88,7 @@ class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
     is_cpu_job: bool = False
     """Whether no pod of their job has devices."""
     priority: int = 0
+    serves: bool = False
 
 
 class _Position(msgspec.Struct, frozen=True):
@@ -136,6 +141,31 @@ class ReclaimRights:
             leaf = table.tree.leaf(reclaimer.queue)
             own = _Position(leaf, self._held_again(leaf), table.deserved(leaf), table.entitled(leaf))
             self._leaf = _with_pools(table, reclaimer, own)
+        self._parts = self._parts_of_rest(reclaimer.shortage) if reclaimer.shortage and pairs and self._ways else {}
+
+    def _parts_of_rest(self, shortage: Shortage) -> dict[str, Mapping[str, int]]:
+        """Return all queues' parts, by each missing resource in which the service is within its own queue's quota."""
+        table, leaf = self._table, self._table.tree.leaf(self._reclaimer.queue)
+        wanted, quotas = plus(plus(self._held_again(leaf), self._released, -1), self._demand), table.deserved(leaf)
+        names = (name for name in self._demand if name in shortage.missing and wanted.get(name, 0) <= quotas[name])
+        return {name: parts for name in names if leaf in (parts := parts_of(table, shortage, name))}
+
+    def _kept(self, victim: VictimCharge, queue: str, deserved: Amounts) -> Amounts:
+        """Return what a queue keeps from the job: what it has `deserved`, or only its part of what is left.
+
+        Another service keeps the quota. It could lose its last replica otherwise, or take the place back.
+        """
+        if not self._parts or victim.serves:
+            return deserved
+        parts = {name: some[queue] for name, some in self._parts.items() if queue in some}
+        return {**deserved, **parts} if self._is_within_quota(self._pairs[victim.queue][0], parts) else deserved
+
+    def _nothing_left(self, queue: str, kept: Amounts) -> Refusal:
+        is_cut = any(
+            kept[name] == some.get(queue) != self._table.deserved(queue)[name] for name, some in self._parts.items()
+        )
+        what = "its part of the remaining nodes" if is_cut else "its quota left to reclaim"
+        return _refusal("WithinQuota", f"queue {queue} has nothing above {what}")
 
     @property
     def demand(self) -> Amounts:
@@ -169,7 +199,7 @@ class ReclaimRights:
         own, other = self._pairs[victim.queue]
         rests, over = self._above_quota(victim, taken)
         if not over:
-            return _refusal("WithinQuota", f"queue {other.name} has nothing above its quota left to reclaim")
+            return self._nothing_left(other.name, self._kept(victim, other.name, other.deserved))
         is_unwritten = self._is_unwritten(victim, over)
         # A queue that has to keep to its quota of cpu can ask the same of the job.
         if self._is_within_quota(own, set(over) - _OF_NODES if is_unwritten else over):
@@ -184,7 +214,8 @@ class ReclaimRights:
         other, last = self._pairs[victim.queue][1], last_part(victim)
         rests = plus(plus(other.held, taken, -1) if taken else other.held, victim.amounts, -1)
         left = ((name, rests.get(name, 0) + last.get(name, 0)) for name in self._at_stake(victim))
-        return rests, {name: amount for name, amount in left if amount > other.deserved[name]}
+        kept = self._kept(victim, other.name, other.deserved)
+        return rests, {name: amount for name, amount in left if amount > kept[name]}
 
     def _is_unwritten(self, victim: VictimCharge, names: Iterable[str]) -> bool:
         return victim.queue in self._unwritten and self._unwritten[victim.queue].issuperset(names)
@@ -262,9 +293,9 @@ class ReclaimRights:
             if not self._guaranteed_by(parent).issuperset(at_stake):
                 return None
             rests = plus(plus(self._held_below[queue], taken.get(queue, NO_AMOUNTS), -1), victim.amounts, -1)
-            deserved = self._table.deserved(queue)
+            deserved = self._kept(victim, queue, self._table.deserved(queue))
             if all(rests.get(name, 0) + last.get(name, 0) <= deserved[name] for name in at_stake):
-                return _refusal("WithinQuota", f"queue {queue} has nothing above its quota left to reclaim")
+                return self._nothing_left(queue, deserved)
         return None
 
     def hardship(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Refusal | None:

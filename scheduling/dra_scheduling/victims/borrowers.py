@@ -4,6 +4,7 @@ from functools import partial
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.missing_nodes import is_within_part
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.eviction_backoff import has_yielded, record_key
@@ -15,6 +16,7 @@ def inform_reservations(cluster: Cluster) -> None:
     reserved = cluster.reservations
     reserved.is_protected, reserved.may_preempt = partial(is_protected, cluster), partial(may_preempt, cluster)
     reserved.is_overrun = partial(_is_overrun, cluster)
+    reserved.is_within_part = partial(is_within_part, cluster)
 
 
 def is_protected(cluster: Cluster, pod: Pod, now: float) -> bool:

@@ -20,6 +20,7 @@ from typing import NamedTuple
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.missing_nodes import FEW_DEVICES, WINDOW_SECONDS, NodeWaves
 from dra_scheduling.cluster.node_gpus import NodeGpus, card_of
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.model.device_faults import DeviceFault, GuardState
@@ -27,10 +28,6 @@ from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionSettings
 
-WINDOW_SECONDS = 600.0
-"""Taints that were added at most so long before or after one count as added together with it."""
-FEW_DEVICES = 2
-"""So many are never too many, however small the cluster is."""
 NODES = "the GPU nodes"
 MANY_FAULTS = "too many devices turned faulty at once"
 MANY_FAULTY_NODES = "too many nodes turned faulty at once"
@@ -116,19 +113,15 @@ class FaultWaves:
         )
 
     def _of_nodes(self, time: float) -> MassFault | None:
-        times = ([seconds_of(one.time_added) for one in some] for some in self._cluster.faults.nodes.values())
-        wave = sum(any(not (one and time) or abs(one - time) <= WINDOW_SECONDS for one in some) for some in times)
-        if wave <= 1:
-            return None
-        total, percent = self._gpu_nodes, self._settings.fault_limit_percent
-        is_within = wave <= max(min(FEW_DEVICES, total / 2), total * percent / 100)
-        return None if is_within else MassFault(NODES, wave, total, percent)
+        wave = self._nodes.above_limit(time)
+        return MassFault(NODES, wave, self._nodes.total, self._settings.fault_limit_percent) if wave else None
 
     @cached_property
-    def _gpu_nodes(self) -> int:
-        # A faulty node may have lost its GPUs.
-        faulty = self._cluster.faults.nodes
-        return sum(name in faulty or self.gpus.has_any(state) for name, state in self._cluster.nodes.items())
+    def _nodes(self) -> NodeWaves:
+        times = {
+            name: [seconds_of(one.time_added) for one in some] for name, some in self._cluster.faults.nodes.items()
+        }
+        return NodeWaves(self._cluster, times, self._settings.fault_limit_percent)
 
     def _judged(self, driver: str, time: float) -> MassFault | None:
         if driver not in self._drivers:

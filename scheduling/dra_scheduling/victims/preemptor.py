@@ -62,6 +62,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether it was evicted for an overrun. If it evicted in turn, such jobs would restart each other for ever."""
     was_idle: bool = False
     """Whether that overrun was of the `maxIdleTime`."""
+    serves: bool = False
     has_overruns: bool = False
     """Whether pods have backfilled in its reservation, and outlived their estimates."""
     displaces: Amounts = {}
@@ -110,7 +111,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         is_special = job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage or self.has_overruns
         own = job.key if is_special else None
         policy = self.outranks_equals, self.prohibition, self.is_system, self.ties
-        return own, self.classes, self.count, job_terms(job, is_preemptible=self.is_preemptible), policy
+        terms = job_terms(job, is_preemptible=self.is_preemptible, serves=self.serves)
+        return own, self.classes, self.count, terms, policy
 
     @property
     def never_preempts(self) -> bool:
@@ -202,6 +204,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         is_suspect=any(map(cluster.rejections.is_suspect, pods)),
         has_yielded=has_yielded(cluster, pods[0]),
         was_idle=was_idle(cluster, pods[0]),
+        serves=cluster.jobs.serves(pods[0]),
         has_overruns=job.key in cluster.reservations.overruns,
         ties=tuple(_ties(cluster, pods[0])),
         gains_for=limiting_run_time(cluster, pods),

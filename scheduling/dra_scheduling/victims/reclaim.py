@@ -15,6 +15,7 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.protection import Protection
 from dra_scheduling.charges.quota_position import placeholder_charges
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.missing_nodes import MissingNodes
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_job
 from dra_scheduling.model.crds.bindrequests import RECLAIM
@@ -60,6 +61,7 @@ class Reclaim(Rights):
             others=partial(cluster.charges.waiting_beside, self._demanding),
             lower=occupants.lower_jobs,
             counts_siblings=self.limits.within_branch,
+            shortage=MissingNodes(cluster).shortage() if preemptor.serves else None,
         )
         self._protections: dict[Hashable, str] = {}
         """By what a unit is charged, which most have in common."""
@@ -126,7 +128,8 @@ class Reclaim(Rights):
         pods = dict.fromkeys([*unit.occupants, *self._consumers(unit)])
         charge = self._charge((unit,), list(pods))
         doubts = self._doubts_binds((unit,))
-        key = job.queue, job.priority, (*charge.amounts.items(),), (*charge.surplus.items(),), charge.is_cpu_job, doubts
+        terms = job.queue, job.priority, charge.is_cpu_job, charge.serves
+        key = terms, (*charge.amounts.items(),), (*charge.surplus.items(),), doubts
         if key not in self._protections:
             refusal = self._take(self._tally(self._rights, (unit,)), charge)
             self._protections[key] = "" if refusal is None else self._message(refusal, charge)
@@ -379,7 +382,8 @@ class Reclaim(Rights):
 
     def _charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
         if (key := (*units, *pods)) not in self._charged:
-            charge = replace(self._new_charge(units, pods), priority=units[0].job.priority)
+            serves = any(self._cluster.jobs.serves(one.pod) for one in pods) if self._reclaimer.shortage else False
+            charge = replace(self._new_charge(units, pods), priority=units[0].job.priority, serves=serves)
             if all(map(self._is_of_cpu_job, pods)):
                 charge = replace(charge, is_cpu_job=True)
             guessed = self._guessed and self._cluster.charges.guessed(one.pod for one in pods).get(charge.queue)

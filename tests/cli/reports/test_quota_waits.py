@@ -99,7 +99,7 @@ def test_the_tables_have_the_cause_and_its_remedy():
     ("change", "is_advised"),
     [
         ({}, True),
-        ({"quotas": {"a": 0, "b": 0}}, True),
+        ({"quotas": {"a": 0, "b": {"weight": 3}}, "pods": {"job": {"gpus": 6}}}, True),
         ({"pods": {"x": {"priority": 0}, "job": {"queue": "a", "priority": 9}}}, True),
         ({"quotas": {"a": 8, "b": 0}}, False),
     ],

@@ -24,6 +24,7 @@ from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import NON_PREEMPTIBLE_PRIORITY, JobKey
 from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, absent_template
+from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.holds import Hold
@@ -192,8 +193,13 @@ def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
     job = cluster.jobs.job_of(trial.lead)
     reserved = {one.node for one in cluster.holds.held_for(job.key)}
     usable = (one for one in groups if all(each.reason != NODE_RESERVED for each in one.view.refusals))
+
+    def first_end(node: str) -> float:
+        ends = (last_end(cluster.jobs, (pod,), cluster.clock.now) for pod in cluster.placements.pods_on(node))
+        return min((one.time for one in ends if one), default=math.inf)
+
     lacks = {
-        name: (name not in reserved, missing_of(one.view.requests), len(one.view.refusals))
+        name: (name not in reserved, missing_of(one.view.requests), len(one.view.refusals), first_end(name))
         for one in usable
         if is_only_busy(cluster, trial.lead, one)
         for name in one.names
@@ -201,7 +207,7 @@ def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
     domains = required_domains(cluster, job) or {"": list(lacks)}
     nearest = {name: sorted(lacks.keys() & nodes, key=lambda n: (lacks[n], n)) for name, nodes in domains.items()}
 
-    def distance(name: str) -> tuple[int, ...]:
+    def distance(name: str) -> tuple[float, ...]:
         nodes = nearest[name][:needed]
         return -len(nodes), *map(sum, zip(*map(lacks.__getitem__, nodes), strict=True))
 
@@ -213,11 +219,19 @@ def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
             # These jobs may have pods in another domain too.
             room = room._replace(domain=next((one for one in domains if placed[0].node in domains[one]), name))
             smaller = Room(room.domain, {key: pods for key, pods in room.jobs.items() if key in used})
-            room = smaller if smaller.jobs and smaller != room and trial.fits(smaller.change) else room
-            # The last are kept, and an idle job is the one whose end is in sight.
-            is_yielding = {key: bool(_gives_way_at(trial, pods)) for key, pods in reversed(room.jobs.items())}
-            return _without_needless(trial, room, sorted(is_yielding, key=is_yielding.__getitem__), kept_effort)
+            # The last are kept: those whose end is nearest.
+            ends = {key: _end_of(trial, pods) for key, pods in reversed(room.jobs.items())}
+            is_soonest = all(ends[one] == min(ends.values()) for one in smaller.jobs)
+            room = smaller if smaller.jobs and smaller != room and is_soonest and trial.fits(smaller.change) else room
+            keys = sorted((one for one in ends if one in room.jobs), key=lambda one: -ends[one])
+            return _without_needless(trial, room, keys, kept_effort)
     return None
+
+
+def _end_of(trial: JobTrial, pods: Sequence[Pod]) -> float:
+    """Return when a job is expected to end, or to give way for its idleness; infinite if that is unknown."""
+    end = last_end(trial.cluster.jobs, pods, trial.cluster.clock.now)
+    return min(end.time if end else math.inf, _gives_way_at(trial, pods) or math.inf)
 
 
 def awaited_cooldowns(trial: JobTrial, *, has_victims: bool) -> list[Hold]:

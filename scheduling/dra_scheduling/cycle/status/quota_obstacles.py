@@ -26,6 +26,7 @@ from dra_scheduling.charges.protection import Protection
 from dra_scheduling.charges.queue_limits import OVER_LIMIT
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.missing_nodes import MissingNodes
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.attempts.lost_room import written_loss
 from dra_scheduling.cycle.holds.lent_holds import passing_reservations, places_for
@@ -472,11 +473,13 @@ class _Trial:
         }
         if not nodes:
             return None
+        is_guarded = self._cluster.jobs.serves(self._pods[0]) and MissingNodes(self._cluster).guarded
+        remark = ", and too many are missing at once to share the loss" if is_guarded else ""
         self._lifted.enter_context(self._cluster.shares.assuming(self._demand))
         self._pods = _tolerating(self._pods, UNAVAILABLE)
         return lambda room: _Obstacle(
             QuotaWaitCause.NODES_UNAVAILABLE,
-            f"node {in_short(sorted(nodes & room.nodes or nodes), SHOWN)} is cordoned or not ready",
+            f"node {in_short(sorted(nodes & room.nodes or nodes), SHOWN)} is cordoned or not ready{remark}",
         )
 
     def _free_behind_taints(self) -> list[str]:

@@ -13,6 +13,7 @@ from dra_histories.checker.rivals import collisions
 from dra_histories.checker.room import packs, serves
 from dra_histories.checker.run_limits import idleness_faults, overrun_faults, return_faults
 from dra_histories.checker.services import is_safe, is_safe_in_quota, may_cede, may_surge
+from dra_histories.checker.shortage import least_kept
 
 GRACE_SECONDS = 60.0
 DELAY_SECONDS = 3600.0
@@ -170,7 +171,7 @@ class Evictions:
         else:
             accounts = books.accounts_of([one for one in pod.gang.running if one in self._victims])
             for queue in dict.fromkeys([_side(books, victim, job)[0], books.queues[victim.queue]]):
-                if not any(self._is_above_quota(queue, one, preemptor) for one in accounts):
+                if not any(self._is_above_quota(queue, one, preemptor, victim) for one in accounts):
                     yield "quota", f"for {preemptor.made.pod}, though queue {queue.name} is within its quota"
         own = (one for one, by in self._victims.items() if by.preemptor == preemptor.made.pod)
         if must_spare(books, preemptor.gang, filter(self._is_reclaimed, own)):
@@ -179,7 +180,7 @@ class Evictions:
             if books.used(queue) - gpus(books.below(queue, self._victims)) + preemptor.made.gpus > queue.limit:
                 yield "right", f"for {preemptor.made.pod}, which is over the limit of queue {queue.name}"
 
-    def _is_above_quota(self, queue: ev.QueueSet, account: str, preemptor: Member) -> bool:
+    def _is_above_quota(self, queue: ev.QueueSet, account: str, preemptor: Member, victim: ev.Submitted) -> bool:
         """Whether it is so until the last victim goes. Only that may take its queue below the quota."""
         books, lost = self._books, Counter[Gang]()
         for one in books.below(queue, self._victims, account):
@@ -191,7 +192,9 @@ class Evictions:
             if books.is_preemptible(one.gang.workload):
                 charged += one.made.gpus
                 lost[one.gang] += one.made.gpus
-        return charged - lost.total() + max(lost.values(), default=0) > books.quota(queue, account)
+        kept = least_kept(books, queue, account, preemptor.gang.workload, self._victims)
+        kept = books.quota(queue, account) if victim.serves else kept
+        return charged - lost.total() + max(lost.values(), default=0) > kept
 
     def _is_reclaimed(self, pod: Member) -> bool:
         eviction = self._victims[pod]
@@ -273,7 +276,7 @@ def _may_take(books: Books, job: ev.Submitted, gang: Gang) -> bool:
         return books.outranks(job, victim) or job.queue in books.queues
     side = _side(books, victim, job)[:1] if victim.queue != job.queue else ()
     borrows = any(
-        books.charged(one, account) + books.held_for_later(one) > books.quota(one, account)
+        books.charged(one, account) + books.held_for_later(one) > least_kept(books, one, account, job)
         for one in side
         for account in books.accounts_of(gang.running)
     )

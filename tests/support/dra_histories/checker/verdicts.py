@@ -172,6 +172,8 @@ class Verdicts:
             victims = Victims(books, there, staying, closed, is_sure=is_sure)
             if victims.by_priority_or_quota():
                 return Verdict("invert", f"{name} waits, though it may evict pods that would make room")
+            if victims.by_missing_node():
+                return Verdict("loss", f"{name} serves within its quota, and bears the loss of a node alone")
             if victims.by_stranded_gpus():
                 return Verdict("strand", f"{name} waits within its quota for preemptible pods without GPUs")
             if victims.has_room_in_other_queues and victims.by_share(fair_parts(books, there, self._claimants)):

@@ -9,6 +9,7 @@ from dra_histories.checker.asks import Ask, can_start, is_in_quota, min_runtime,
 from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.services import is_safe, may_be_safe
 from dra_histories.checker.shares import Parts
+from dra_histories.checker.shortage import sure_parts
 
 MOST_JOBS = 4
 """Every set of up to so many jobs is tried as the victims of a reclaim."""
@@ -51,6 +52,16 @@ class Victims:
         above = {one.gang for one in victims_of(books, ask, [one for one in self._staying if one.runs])}
         quotas = {name: books.quota(one, ask.account) for name, one in books.queues.items()}
         return self._makes_room(above & {*self._foreign}) or self._reclaims(quotas, books.nodes)
+
+    def by_missing_node(self) -> bool:
+        """Whether it is a service within its quota, and other queues hold more than their part of what is left."""
+        books, ask = self._books, self._ask
+        if not self._foreign or not is_in_quota(books, ask, self._charged):
+            return False
+        parts = sure_parts(books, ask.job, sum(ask.sizes))
+        return (
+            bool(parts) and not any(one.workload.serves for one in self._foreign) and self._reclaims(parts, books.nodes)
+        )
 
     def by_stranded_gpus(self) -> bool:
         """Whether it is within its quota, and pods without GPUs are in its way, alone or beside borrowers."""

@@ -20,6 +20,7 @@ PATIENCE = {
     "rollout": 300.0,
     "invert": 150.0,
     "strand": 150.0,
+    "loss": 150.0,
     "share": 300.0,
     "phantom": 300.0,
     "starve": 900.0 + 3 * ev.SMALL_SECONDS,

@@ -14,6 +14,7 @@ from dra_histories.checker.promise.grants import Grants, asks_to_be_safe, core_o
 from dra_histories.checker.promise.late import is_within_quota, later_sizes, room_behind_earlier_jobs
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas, is_placeholder
 from dra_histories.checker.promise.room import Room, ties
+from dra_histories.checker.shortage import least_kept
 
 Faults = Iterator[tuple[str, str]]
 
@@ -131,8 +132,16 @@ class Wrongs:
             if any(one.made.gpus and not its.counts(one) for gang in gangs for one in gang.running):
                 # It may have gone for what it borrows of another model.
                 continue
-            if after + max(self._indivisible(*one) for one in gangs.items()) <= its.least[pool]:
+            if after + max(self._indivisible(*one) for one in gangs.items()) <= self._least_kept(its, pool, lost):
                 yield "quota", f"{names(lost)} go, though {pool} is within its quota before the last of them"
+
+    def _least_kept(self, quotas: Quotas, pool: str, lost: list[Member]) -> float:
+        """Return the pool's quota, or its part of the remaining nodes if a service is among those that take from it."""
+        books, jobs = self.books, {self.taken_by[one].gang.workload for one in lost}
+        parts = (
+            least_kept(books, books.queues[pool], quotas.model, job, self._all) for job in jobs if pool in books.queues
+        )
+        return min([quotas.least[pool], *parts])
 
     def _may_be_within(self, pod: Member) -> bool:
         """Whether the pod fits a written quota: that of its queue, or of a queue above it."""
