@@ -411,7 +411,8 @@ class VictimSearch:
                 # With substitutes there are more than the gang can spare. Those on the job's nodes are of most use.
                 used = {one.node for one in found.assignments}
                 some = sorted(spare[gang.job.key], key=lambda unit: used.isdisjoint(one.node for one in unit.occupants))
-                kept = {*some, *found.units} - {gang, *beyond_surplus(self._occupants, some)}
+                free = (unit for unit in units if unit.tier == FREE and unit.occupants[0].node in used)
+                kept = {*some, *free, *found.units} - {gang, *beyond_surplus(self._occupants, some)}
                 with self._moving_only(found.moves), self._trials.with_steps(LONE_STEPS * bool(found.moves)):
                     fewer = self._least_allowed(search, sorted(kept, key=lambda one: one.order(self._now)))
                     other = fewer and self._accepted(fewer)
