@@ -13,14 +13,19 @@ from dra_scheduling.victims import reclaim_delay
 PLAN = Plan(
     (ev.NodeSet("n0", 4), ev.NodeSet("n1", 4)),
     (ev.QueueSet("a", 0), ev.QueueSet("b", 0)),
-    (Wish("large", "Deployment", "b", size=8), Wish("small", "Pod", "a")),
+    (Wish("large", "Deployment", "b", size=8, serves_label="false"), Wish("small", "Pod", "a")),
     (Step(0, "submit", "large"), Step(14400, "submit", "small"), Step(15300, "restart"), Step(16800, "restart")),
     reclaim_delay=1800.0,
 )
 WITHIN_QUOTA = PLAN._replace(queues=(ev.QueueSet("a", 4), ev.QueueSet("b", 4)))
+OF_SERVICE = PLAN._replace(wishes=(PLAN.wishes[0]._replace(serves_label=""), PLAN.wishes[1]))
 
 
-@pytest.mark.parametrize(("plan", "waits"), [(PLAN, 1800), (WITHIN_QUOTA, 0)], ids=["above", "within"])
+@pytest.mark.parametrize(
+    ("plan", "waits"),
+    [(PLAN, 1800), (WITHIN_QUOTA, 0), (OF_SERVICE, 0)],
+    ids=["above", "within", "replicas lose little"],
+)
 def test_only_a_job_above_its_quota_is_delayed(plan, waits):
     history, found = judged(plan)
 

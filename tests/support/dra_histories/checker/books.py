@@ -47,6 +47,11 @@ class Member:
     def runs(self) -> bool:
         return bool(self.node) and not self.is_leaving
 
+    def worked(self, now: float) -> float:
+        """Return the seconds of work that it would have to do again. A service has none, unless it is a notebook."""
+        job = self.gang.workload
+        return 0.0 if job.is_service and not job.is_notebook else max(now - self.bound_at, 0.0)
+
 
 class Edit(NamedTuple):
     """When a gang's needs last changed, and how it was before that."""

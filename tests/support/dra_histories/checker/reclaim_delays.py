@@ -51,4 +51,4 @@ def _is_above_quota(books: Books, gang: Gang) -> bool:
 
 
 def _lost(pods: Iterable[Member], now: float) -> float:
-    return sum(one.made.gpus * (max(now - one.bound_at, 0) + RESTART_SECONDS) for one in pods)
+    return sum(one.made.gpus * (one.worked(now) + RESTART_SECONDS) for one in pods)

@@ -244,7 +244,7 @@ def names(pods: Iterable[Member]) -> str:
 def lost_work(books: Books, pods: Iterable[Member]) -> float:
     """Return the GPU-seconds that these pods have run, and take to start again. A placeholder does no work."""
     working = (one for one in pods if not is_placeholder(one.gang.workload))
-    return sum(one.made.gpus * (books.now - one.bound_at + RESTART_SECONDS) for one in working)
+    return sum(one.made.gpus * (one.worked(books.now) + RESTART_SECONDS) for one in working)
 
 
 def stopped(running: Collection[Member], gone: Collection[Member]) -> list[ev.Submitted]:

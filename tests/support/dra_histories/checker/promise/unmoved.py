@@ -85,7 +85,7 @@ class Unmoved(Lateness):
         # A new scheduler counts from 0.
         since = max(self._idle_since.get(room.ask.gang, now), self._books.down_until)
         waited = now - max(came, since, *(one.bound_at for one in pods))
-        lost = sum(one.made.gpus * (HOUR + now - one.bound_at + one.gang.workload.grace) for one in pods)
+        lost = sum(one.made.gpus * (HOUR + one.worked(now) + one.gang.workload.grace) for one in pods)
         return gpus(pods) < sum(room.ask.sizes) and lost <= sum(room.ask.sizes) * (HOUR + waited / 2)
 
 
