@@ -77,23 +77,19 @@ class EqualReplicas:
         leaving: Callable[[ServiceKey], Collection[ObjectKey]],
         service_of: Callable[[Pod], ServiceKey | None],
     ) -> Iterator[Part]:
-        """Yield parts with `safe` pods, if the eviction of all parts would lower the safe number of their service.
+        """Yield the last parts with `safe` pods, so that the eviction of the others leaves each service its number.
 
-        `leaving` returns a service's pods that go in any case. The parts on the first nodes are the last to be yielded,
-        since a job has more use for one empty node than for a little room on two.
+        `leaving` returns a service's pods that go in any case.
         """
         lost = self.replicas_of(safe)
         freed = sum((Counter(one.own) for one in lost), Counter[tuple[str, str]]())
         by_service = grouped((one, part) for part, pods in parts.items() for one in set(map(service_of, pods)))
         for service in filter(None, dict.fromkeys(one.service for one in lost)):
-            by_node = grouped_by(by_service.get(service, ()), lambda part: parts[part][0].spec.node_name)
-            order = [part for some in by_node.values() for part in some]
+            order = sorted(by_service.get(service, ()), key=lambda part: any(pod.key in safe for pod in parts[part]))
             keys = [[pod.key for pod in parts[part]] for part in order]
             is_too_many = partial(self._lowers_number, keys, safe, leaving(service), freed)
             if is_too_many(len(order)):
-                first = bisect_left(range(1, len(order)), 1, key=is_too_many)
-                guarded = [at for at, some in enumerate(keys) if any(key in safe for key in some)]
-                yield from (order[at] for at in guarded if at >= min(first, guarded[-1]))
+                yield from order[bisect_left(range(1, len(order)), 1, key=is_too_many) :]
 
     def _lowers_number(
         self,

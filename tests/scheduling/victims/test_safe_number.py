@@ -113,6 +113,15 @@ def test_a_gang_takes_one_node_of_the_service_and_one_of_a_dearer_borrower():
     assert len(after(world_of(pods | gang, groups=gang_of(2))).victims) == 3
 
 
+@pytest.mark.parametrize("members", [5, 6])
+def test_a_large_gang_takes_no_more_of_the_service_than_it_can_spare_and_the_rest_of_others(members):
+    pods = spread("abcdefgh" * 2)
+    pods |= {f"train{at}": {"runs": at, "gpus": 2, "queue": "q", "priority": 9, "moves": True} for at in "xy"}
+    gang = {f"h{at}": HIGH | {"group": "g"} for at in range(members)}
+    world = after(world_of(pods | gang, quota=8, groups=gang_of(members)))
+    assert Counter(one[0] for one in world.victims) == {"w": 8, "t": members - 4}
+
+
 def test_a_spare_replica_goes_rather_than_a_safe_one_that_would_lose_less():
     pods = changed(spread("aaaa"), r0={"started": 1}, r1={"started": 1})
     assert after(world_of(pods | {"h": HIGH | {"gpus": 1}}, gpus=4)).victims == ["web-3"]
