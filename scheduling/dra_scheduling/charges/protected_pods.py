@@ -20,10 +20,10 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.charges.entries import ChargeSources
-from dra_scheduling.charges.equal_replicas import EqualReplicas
 from dra_scheduling.charges.protection import Protection, class_protects, is_infrastructure
 from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, Stage
-from dra_scheduling.charges.replica_quota import Needs, PlacedReplica, ReplicaQuota, ReplicaRank
+from dra_scheduling.charges.replicas.equal_replicas import EqualReplicas
+from dra_scheduling.charges.replicas.replica_quota import Needs, PlacedReplica, ReplicaQuota, ReplicaRank
 from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.members.granted_minimums import exchangeable, granted_and_moved_up, lowered
 from dra_scheduling.jobs.members.grants import preemptibility_of

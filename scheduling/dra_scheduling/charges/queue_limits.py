@@ -33,8 +33,8 @@ from dra_scheduling.charges.queue_sums import (
     QueueSums,
     Stage,
 )
+from dra_scheduling.charges.replicas.rollout_quota import RolloutQuota
 from dra_scheduling.charges.restricted_nodes import passes
-from dra_scheduling.charges.rollout_quota import RolloutQuota
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job
 from dra_scheduling.jobs.members.rollouts import RolloutRole

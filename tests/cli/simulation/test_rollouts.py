@@ -18,7 +18,7 @@ from dra_cases.played_services import (
     template,
     training,
 )
-from dra_scheduling.charges.rollout_quota import RolloutQuota
+from dra_scheduling.charges.replicas.rollout_quota import RolloutQuota
 from dra_scheduling.cycle.attempts.job_attempts import JobAttempts
 from dra_scheduling.gangs.lost_places import standing_in
 from dra_scheduling.grouping.pod_grouper import updated

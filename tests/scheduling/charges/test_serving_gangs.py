@@ -11,7 +11,7 @@ from dra_cases.gpu_clusters import cluster_with, gpus, objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges import protected_pods
-from dra_scheduling.charges.replica_quota import PlacedReplica, ReplicaQuota, ReplicaRank
+from dra_scheduling.charges.replicas.replica_quota import PlacedReplica, ReplicaQuota, ReplicaRank
 from dra_scheduling.jobs.members.minimum_and_surplus import minimum_and_surplus
 from dra_scheduling.jobs.members.rollouts import RolloutRole
 from dra_scheduling.model.ids import ObjectKey

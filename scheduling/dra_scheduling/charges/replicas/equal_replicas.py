@@ -14,7 +14,7 @@ from operator import attrgetter
 from typing import TypeVar
 
 from dra_scheduling.basics.mappings import discard_member, exchange, grouped, grouped_by, move_member
-from dra_scheduling.charges.replica_quota import Needs, PlacedReplica, ReplicaQuota
+from dra_scheduling.charges.replicas.replica_quota import Needs, PlacedReplica, ReplicaQuota
 from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
