@@ -17,10 +17,11 @@ from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_mess
 from dra_scheduling.victims.eviction_units import FREE, Draw, Tier, Unit
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.handover import evicting_nominees
+from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.lost_work import end_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.rights import BEING_BOUND, NOT_PREEMPTIBLE, RANKED_ABOVE, Rights
+from dra_scheduling.victims.rights import BEING_BOUND, IN_QUOTA, NOT_PREEMPTIBLE, RANKED_ABOVE, Rights
 
 OVERDUE_SECONDS = 30.0
 """So long after the end of its grace period, nobody counts on a pod to go."""
@@ -71,7 +72,7 @@ class Protections:
             elif verdict > highest:
                 measure = "priority" if verdict.queue_rank == highest.queue_rank else "their queue's share"
                 measure = "the harm to their workload" if verdict[:3] == highest[:3] else measure
-                found[f"{RANKED_ABOVE} {measure}"] += count
+                found[IN_QUOTA if attributes.harm is Harm.SAFE_REPLICA else f"{RANKED_ABOVE} {measure}"] += count
             elif verdict != FREE:
                 found["not needed: no victims were found that lose less work"] += count
         return found
