@@ -142,7 +142,8 @@ class SoakWorld:
                 self.drop(raw)
             self.after(seconds, self._driver_is_back, name)
 
-    def create(self, pod: LivePod, raw: dict) -> dict:
+    def create(self, pod: LivePod, raw: dict, place: tuple[str, int] | None = None) -> dict:
+        assert place is None, "in the soak, only the operator places pods"
         if (workload := pod.made.workload) in self._sharing:
             claim = self.save(shared_claim(workload, pod.key.namespace))
             entry = {"name": "link", "resourceClaimName": claim["metadata"]["name"]}
