@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import cluster_with, objects, objects_of
+from dra_cases.model_worlds import entries
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
@@ -151,7 +152,16 @@ def test_a_smaller_replica_of_a_new_template_does_not_stay_in_place_of_a_larger_
     assert not after(world_of(pods | {"h": HIGH | {"gpus": 3}}, quota=4, gpus=3)).victims
 
 
-def test_an_equal_replica_of_a_new_template_does():
+@pytest.mark.parametrize(("model", "victims"), [("big", ["web-0"]), ("small", [])])
+def test_nor_does_one_on_a_model_that_has_no_quota(model, victims):
+    nodes = {"a": {"model": "big", "fast": "yes"}, "b": {"model": model}}
+    nodes = {name: {"gpus": 1, "labels": labels} for name, labels in nodes.items()}
+    quotas = {"q": {"quota": 1, **entries(big={"quota": 1})}}
+    pods = spread("ab") | {"h": HIGH | {"gpus": 1, "selector": {"fast": "yes"}}}
+    assert after({"nodes": nodes, "quotas": quotas, "pods": pods}).victims == victims
+
+
+def test_an_equal_replica_of_a_new_template_stays_in_place_of_a_safe_one():
     labels = {"labels": {"pod-template-hash": "new"}}
     assert len(after(world_of(changed(spread(), r2=labels, r3=labels) | {"h": CLAIMANT})).victims) == 2
 
