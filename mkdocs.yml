@@ -72,6 +72,7 @@ nav:
       - develop/decisions.md
       - develop/binding.md
       - develop/order.md
+      - develop/victims.md
       - develop/reservations.md
       - develop/testing.md
       - develop/releasing.md

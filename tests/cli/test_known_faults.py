@@ -30,6 +30,8 @@ CASES = load_yaml(Path(__file__).with_name("known_faults.yaml").read_text())
 SETTINGS = SchedulerSettings(eviction=EvictionSettings(brake=False))
 PAUSES = (1, 10, 25, 80, 80, 80, 400)
 COMBINED = load_yaml(Path(__file__).with_name("combined_faults.yaml").read_text(encoding="utf-8"))
+NEEDLESS_HARM = load_yaml(Path(__file__).with_name("harm_faults.yaml").read_text(encoding="utf-8"))
+COMBINED |= {f"../{name}": case for name, case in NEEDLESS_HARM.items()}
 RESTARTS = {
     "steady": (),
     "early": (0, 2, 10, 35, 115, 195, 275, 1_000, 3_600),

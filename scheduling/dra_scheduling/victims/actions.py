@@ -14,7 +14,7 @@ from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import Consolidate, ConsolidateInTurn, is_queue_full, may_move
-from dra_scheduling.victims.damage import GRAVE, Damage, Plan, is_better, narrowings, plan_of
+from dra_scheduling.victims.damage import GRAVE, Damage, VictimPlan, is_better, narrowings, plan_of
 from dra_scheduling.victims.eviction_units import Cost
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants, OccupantState
@@ -181,7 +181,7 @@ def find_placeholders(
     budget = SearchBudget(steps=settings.steps // SMALLEST_PART + MEMBER_STEPS * preemptor.count, is_late=is_late)
     searches = _Searches(occupants, preemptor, settings, now, budget, turn)
     results = (searches.best_under(kind(occupants, preemptor)) for kind in kinds)
-    found = next((one.victims for one in results if isinstance(one, Plan)), None)
+    found = next((one.victims for one in results if isinstance(one, VictimPlan)), None)
     return SearchResult(victims=found, steps=searches.steps)
 
 
@@ -208,7 +208,7 @@ class _Searches(msgspec.Struct):
     is_delayed: bool = False
     """Whether victims were found, and spared for now."""
 
-    best: Plan | None = None
+    best: VictimPlan | None = None
 
     def result(self) -> SearchResult:
         """Return the victims under the first kind of rights that has any, else why each has none.
@@ -321,17 +321,17 @@ class _Searches(msgspec.Struct):
             reason=PREEMPT, pods=(), units=(), assignments=placed, cost=Cost(), violating=frozenset(), moves={}
         )
 
-    def best_under(self, rights: Rights) -> Plan | NoVictims:
+    def best_under(self, rights: Rights) -> VictimPlan | NoVictims:
         """Return the best plan so far, improved under these rights field by field. Without one, search a first."""
         if rights.refusal:
             return NoVictims(message=rights.refusal)
         plan = self.best or self._search(rights, self.budget.steps, self.attempt.searched.get(rights.title, 0))
         for field in Damage._fields:
-            while isinstance(plan, Plan) and (better := self._better(rights, plan, field)):
+            while isinstance(plan, VictimPlan) and (better := self._better(rights, plan, field)):
                 plan = better
         return plan
 
-    def _better(self, rights: Rights, plan: Plan, field: str) -> Plan | None:
+    def _better(self, rights: Rights, plan: VictimPlan, field: str) -> VictimPlan | None:
         """Return a plan with less damage in this field. Only grave damage is a reason to give up an earlier kind."""
         if not getattr(plan.damage, field) or (plan is self.best and field not in GRAVE):
             return None
@@ -339,11 +339,11 @@ class _Searches(msgspec.Struct):
         for limits in narrowings(cluster, rights, self.preemptor, plan, field, self.now):
             if (narrower := rights.limited(limits)).tiers:
                 other = self._search(narrower, steps if limits.keeps_shares else self.budget.steps)
-                if isinstance(other, Plan) and is_better(cluster, other, plan):
+                if isinstance(other, VictimPlan) and is_better(cluster, other, plan):
                     return other._replace(replaced=(*plan.replaced, *plan.victims.pods))
         return None
 
-    def _search(self, rights: Rights, steps: int, skip: int = 0) -> Plan | NoVictims:
+    def _search(self, rights: Rights, steps: int, skip: int = 0) -> VictimPlan | NoVictims:
         job, most = self.preemptor, self.budget.steps
         # In a fragmented cluster every job tries moves, mostly without success.
         steps = min(steps, most, most // SMALLEST_PART + MEMBER_STEPS * (job.count - 1) if rights.has_moves else most)

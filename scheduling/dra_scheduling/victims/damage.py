@@ -47,7 +47,7 @@ GRAVE = ("violations", "short", "outages", "slowness")
 """The fields for whose sake later kinds of rights are tried, although a plan is known."""
 
 
-class Plan(NamedTuple):
+class VictimPlan(NamedTuple):
     """Victims with the rights under which they were found. `short` has the queues that fall below their quotas."""
 
     victims: Victims
@@ -63,7 +63,7 @@ class Plan(NamedTuple):
         return any(getattr(self.damage, name) for name in GRAVE)
 
 
-def plan_of(cluster: Cluster, job: Preemptor, rights: Rights, found: Victims, now: float) -> Plan:
+def plan_of(cluster: Cluster, job: Preemptor, rights: Rights, found: Victims, now: float) -> VictimPlan:
     """Return the victims with their damage."""
     lost, reclaim = found.lost, rights.reclaim
     reclaimed = reclaim.reclaimed(lost) if reclaim else []
@@ -82,10 +82,10 @@ def plan_of(cluster: Cluster, job: Preemptor, rights: Rights, found: Victims, no
         exceeds_branch=bool(reclaim and reclaimed and reclaim.exceeds_branch(reclaimed, found.assignments)),
         is_unfair=is_unfair,
     )
-    return Plan(found, rights, damage, short)
+    return VictimPlan(found, rights, damage, short)
 
 
-def is_better(cluster: Cluster, other: Plan, first: Plan) -> bool:
+def is_better(cluster: Cluster, other: VictimPlan, first: VictimPlan) -> bool:
     """Whether `other` does less damage than `first`, and no veto stands against it."""
     mine, theirs, reclaim = other.damage, first.damage, other.rights.reclaim
     if mine >= theirs or mine.violations < theirs.violations:
@@ -108,7 +108,7 @@ def is_better(cluster: Cluster, other: Plan, first: Plan) -> bool:
 
 
 def narrowings(
-    cluster: Cluster, rights: Rights, job: Preemptor, plan: Plan, field: str, now: float
+    cluster: Cluster, rights: Rights, job: Preemptor, plan: VictimPlan, field: str, now: float
 ) -> Iterator[SearchLimits]:
     """Yield the limits that lessen one field of the plan's damage, and let none of the earlier fields grow."""
     damage, found, kinds = plan.damage, plan.victims, rights.victim_attributes
@@ -156,7 +156,7 @@ def _is_work(one: Occupant) -> bool:
     return one.attributes.state is OccupantState.RUNNING and not one.job.is_placeholder
 
 
-def _highest_of_short_queues(plan: Plan) -> list[Occupant]:
+def _highest_of_short_queues(plan: VictimPlan) -> list[Occupant]:
     """Return a victim of the highest priority from each queue that falls below its quota."""
     lost = sorted((unit for unit in plan.victims.lost if unit.tier != FREE), key=lambda unit: unit.job.priority)
     return list({unit.job.queue: unit.occupants[0] for unit in lost if unit.job.queue in plan.short}.values())
@@ -168,7 +168,9 @@ def _stopped(cluster: Cluster, found: Victims) -> list[Occupant]:
     return [one for one, replica in replicas if replica and replica.service in found.outages]
 
 
-def _is_too_dear_for_service(cluster: Cluster, other: Plan, first: Plan, spared: Collection[Occupant]) -> bool:
+def _is_too_dear_for_service(
+    cluster: Cluster, other: VictimPlan, first: VictimPlan, spared: Collection[Occupant]
+) -> bool:
     """Whether the `spared` replicas are not worth the other victims, or one of those would reclaim their place."""
     priority = max(one.job.priority for one in _stopped(cluster, first.victims))
 

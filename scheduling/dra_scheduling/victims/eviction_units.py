@@ -88,7 +88,7 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
         )
 
 
-class Draw(NamedTuple):
+class AllowanceDraw(NamedTuple):
     """What a unit takes of one allowance. A set of victims may take as much as the highest `ceiling` among them."""
 
     unit: Unit

@@ -14,7 +14,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.bindrequests import EVICTION_REFUSED
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
-from dra_scheduling.victims.eviction_units import FREE, Draw, Tier, Unit
+from dra_scheduling.victims.eviction_units import FREE, AllowanceDraw, Tier, Unit
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.handover import evicting_nominees
 from dra_scheduling.victims.harm import Harm
@@ -224,14 +224,16 @@ class Budgets:
             return False
         return bool(one.pod.spec.node_name and self._budgets.of(one.pod))
 
-    def draws(self, units: Iterable[Unit]) -> Iterator[Draw]:
+    def draws(self, units: Iterable[Unit]) -> Iterator[AllowanceDraw]:
         """Yield what the units take from budgets."""
         pods = ((unit, one) for unit in units for one in unit.occupants) if (budgets := self._budgets) else ()
         covered = grouped((budget.key, (unit, one)) for unit, one in pods if budgets for budget in budgets.of(one.pod))
         for key, some in covered.items():
             distinct = list(dict.fromkeys(one for _, one in some))
             allowed = len(distinct) - len(self.violations(distinct))
-            yield from (Draw(unit, key, count, allowed) for unit, count in Counter(unit for unit, _ in some).items())
+            yield from (
+                AllowanceDraw(unit, key, count, allowed) for unit, count in Counter(unit for unit, _ in some).items()
+            )
 
     def violations(self, victims: Iterable[Occupant]) -> dict[Occupant, str]:
         """Return the victims whose eviction, in this order, the API server would refuse, each with the reason."""

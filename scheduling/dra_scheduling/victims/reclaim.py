@@ -29,7 +29,7 @@ from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally, last_part
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import has_idle_devices
-from dra_scheduling.victims.eviction_units import FREE, Draw, Unit, occupants_of, units_of
+from dra_scheduling.victims.eviction_units import FREE, AllowanceDraw, Unit, occupants_of, units_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes, job_key_of
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights, SearchLimits
@@ -170,7 +170,7 @@ class Reclaim(Rights):
         """Return the units that go because their queue holds too much."""
         return [unit for unit in units if unit.tier != FREE]
 
-    def draws(self, units: Sequence[Unit]) -> Iterator[Draw]:
+    def draws(self, units: Sequence[Unit]) -> Iterator[AllowanceDraw]:
         """Yield what the units take from their queues. How much each can give is asked of the rules, by bisection."""
         charges = ((unit, self._charge((unit,), unit.occupants)) for unit in self.reclaimed(units))
         keyed = (((queue, name), (unit, one)) for unit, one in charges for queue, name in self._rights.paid_from(one))
@@ -181,7 +181,7 @@ class Reclaim(Rights):
                 if (kind := (one.queue, one.priority, size, one.surplus.get(name))) not in ceilings:
                     refused = bisect_left(earlier, 1, key=partial(self._is_refused_after, one, queue, name))
                     ceilings[kind] = (refused - 1) * earlier.step + size
-                yield Draw(unit, (queue, name), size, ceilings[kind])
+                yield AllowanceDraw(unit, (queue, name), size, ceilings[kind])
 
     def _is_refused_after(self, victim: VictimCharge, queue: str, name: str, taken: int) -> bool:
         tally = self._tally(self._rights, ())

@@ -11,7 +11,7 @@ from itertools import accumulate, chain, islice, zip_longest
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import grouped, grouped_by, summed
-from dra_scheduling.victims.eviction_units import FREE, Cost, Draw, Tier, Unit, loss_by
+from dra_scheduling.victims.eviction_units import FREE, AllowanceDraw, Cost, Tier, Unit, loss_by
 from dra_scheduling.victims.search.bounds import RoomBound
 from dra_scheduling.victims.search.trials import Trials
 
@@ -47,7 +47,7 @@ class _Choice(NamedTuple):
 class AllowanceSearch:
     """The choice in one domain. `units` are in order, the first victim first."""
 
-    def __init__(self, units: Sequence[Unit], draws: Iterable[Draw], trials: Trials, now: float) -> None:
+    def __init__(self, units: Sequence[Unit], draws: Iterable[AllowanceDraw], trials: Trials, now: float) -> None:
         self._trials, self._loss = trials, {unit: loss_by((unit,), now) for unit in units if unit.tier != FREE}
         by_key = grouped_by(draws, lambda one: one.key).values()
         binding = [some for some in by_key if sum(one.amount for one in some) > min(one.ceiling for one in some)]

@@ -27,8 +27,8 @@ from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_units import (
     FREE,
+    AllowanceDraw,
     Cost,
-    Draw,
     Tier,
     Unit,
     beyond_surplus,
@@ -384,7 +384,7 @@ class VictimSearch:
         self._gave_up |= known is None and (bool(chosen) or not allowances.is_exhaustive)
         return found
 
-    def _draws(self, units: list[Unit]) -> Iterator[Draw]:
+    def _draws(self, units: list[Unit]) -> Iterator[AllowanceDraw]:
         """Yield what the units take from queues and budgets, and from what their gangs and services can spare."""
         paid, replica_of = (
             [unit for unit in units if unit.tier != FREE],
@@ -395,13 +395,13 @@ class VictimSearch:
         surplus = grouped((unit.job.key, unit) for unit in paid if unit.is_surplus)
         for key, some in surplus.items():
             spare = len(some) - len(list(beyond_surplus(self._occupants, some)))
-            yield from (Draw(unit, key, 1, spare) for unit in some)
+            yield from (AllowanceDraw(unit, key, 1, spare) for unit in some)
         replicas = (
             (replica_of(unit.occupants[0].pod), unit) for unit in paid if unit.is_surplus or unit.job.key not in surplus
         )
         for service, some in grouped((one.service, unit) for one, unit in replicas if one).items():
             spare = len(some) - len(self._rights.against_services(some))
-            yield from (Draw(unit, (service,), 1, spare) for unit in some)
+            yield from (AllowanceDraw(unit, (service,), 1, spare) for unit in some)
 
     def _keeping_minimums(self, search: DomainSearch, found: Victims, units: list[Unit]) -> Victims:
         """Return the victims with a surplus in place of each gang whose minimum need not go."""

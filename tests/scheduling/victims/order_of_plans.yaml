@@ -1,0 +1,35 @@
+# Each field of `Damage` holds for every kind of rights, and each veto stops a better plan.
+- name: a placeholder and a borrower go together in place of a service
+  nodes: &two {a: &node {gpus: 4}, b: *node}
+  quotas: &lent {p: 4, q: 0}
+  pods: &service
+    spare: &spare {runs: a, gpus: 2, queue: q, priority: -10}
+    job: &job {runs: a, gpus: 2, queue: q, moves: true, started: 9000}
+    web: &web {runs: b, gpus: 4, queue: q, replicaOf: web, is: preemptible, started: 60}
+    h: &h {gpus: 4, queue: p}
+  victims: [job, spare]
+- name: the service goes if the borrower beside the placeholder has a higher priority
+  nodes: *two
+  quotas: *lent
+  pods: {<<: *service, job: {<<: *job, priority: 60}}
+  victims: [web]
+- name: a placeholder and a borrower go together in place of a slow borrower
+  nodes: *two
+  quotas: *lent
+  pods: {spare: *spare, job: *job, slow: {runs: b, gpus: 4, queue: q, spec: {terminationGracePeriodSeconds: 3600}}, h: *h}
+  victims: [job, spare]
+- name: a service goes before a queue falls below its quota
+  nodes: *two
+  quotas: {p: 4, q: 0, r: 3}
+  pods: {web: *web, large: {runs: a, gpus: 4, queue: r, moves: true, started: 30}, h: *h}
+  victims: [web]
+- name: a service is not spared by victims that would reclaim its place
+  nodes: *two
+  quotas: {lab: 8, p: {quota: 4, parent: lab}, r: {quota: 0, parent: lab}, q: 0}
+  pods:
+    x: &own {runs: a, gpus: 2, queue: r, moves: true, started: 60}
+    y: *own
+    z: {<<: *own, runs: b}
+    web: {<<: *web, gpus: 2}
+    h: *h
+  victims: [web, z]
