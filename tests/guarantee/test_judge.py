@@ -4,6 +4,8 @@ import pytest
 
 from dra_guarantee.judge import FINDINGS, findings
 from dra_histories.checker import events as ev
+from dra_histories.checker.invariants import violations
+from dra_histories.checker.promise.borrowed import RESTART_SECONDS
 
 NODE, SECOND = ev.NodeSet("n", 4), ev.NodeSet("m", 4)
 A, B = ev.QueueSet("a", 2), ev.QueueSet("b", 2)
@@ -62,7 +64,74 @@ def spread(unready=(), **terms):
 
 
 ONE_NODE_LEFT = [SECOND._replace(is_cordoned=True), A._replace(quota=4), B._replace(quota=4), *LENT]
+SPARING = [
+    *LARGE_AND_SMALL[:2],
+    *running("big", "b", 3),
+    *running("small", "b", 1, priority=1, is_bare=True),
+    *waiting("new", "a", 1),
+]
+BORROWING_SERVICE = [B._replace(quota=0), *running("chat", "b", 2, serves=True)]
+POOL = ev.PoolSet(1, ev.NodeSet("new", 2), tells_orders=True)
+MODELS = [
+    NODE._replace(model="h100"),
+    SECOND._replace(model="l4"),
+    A._replace(quota=3, models=(ev.ModelTerms("h100", 3),)),
+    B._replace(quota=5, models=(ev.ModelTerms("h100", 1), ev.ModelTerms("l4", 4))),
+]
+SHARED = [SECOND, A._replace(quota=1), B._replace(quota=1), *running("own", "a", 1, on="m")]
+ONE_MORE = [*running("x", "", 3, on="m", is_rivals=True), *waiting("new", "a", 1)]
+DRAINED = [SECOND, A._replace(quota=4), B._replace(quota=4), *LENT, SECOND._replace(is_cordoned=True)]
+
+
+def awaiting(seconds, **terms):
+    """Return how new0 waits for a pod that is terminating anyway, beside a borrower with these terms."""
+    pods = *running("slow", "b", 2, grace=seconds), *running("old", "b", 2, **terms), ev.Deleted("slow0")
+    return [
+        B._replace(quota=0),
+        *pods,
+        *NEW,
+        ev.Nominated("new0", "n"),
+        seconds,
+        ev.Gone("slow0"),
+        ev.Bound("new0", "n"),
+    ]
+
+
+def beside_a_pool(seconds):
+    """Return the same without a promise."""
+    return [POOL, *(one for one in awaiting(seconds) if not isinstance(one, ev.Nominated))]
+
+
+def behind(*sizes, **terms):
+    """Return a small job of a queue with a quota of 6, in which one with these pods has reserved for two hours."""
+    first = *waiting("big", "a", *sizes, minimum=len(sizes), may_evict=False), reserved("big0"), 7200
+    own = *running("own", "a", 1), *running("x", "b", 1)
+    return [SECOND, A._replace(quota=6), *own, *first, *waiting("new", "a", 1, **terms)]
+
+
 PLANTED = {
+    "a queue loses its quota to spare a pod that would not come back": ("quota", [*SPARING, *evicting("big0")]),
+    "a job waits an hour for a pod that is not its victim": ("late", awaiting(3600)),
+    "it does so beside a NodePool": ("late", beside_a_pool(3600)),
+    "a job is held back that leaves the earlier one its quota and nodes": ("late", behind(4)),
+    "a higher priority is held back": ("late", behind(3, 3, priority=1)),
+    "a job that could never start holds back": ("late", behind(6)),
+    "a service stops where a job would do": (
+        "outage",
+        [*BORROWING_SERVICE, *running("old", "b", 2), *NEW, *evicting("chat0")],
+    ),
+    "borrowers go before a new node": ("unbought", [POOL, *LENT, *NEW, *evicting("old0", "old1")]),
+    "borrowers of a model stay": ("late", [*MODELS, *LENT, *waiting("new", "a", 3, model="h100")]),
+    "borrowers of memory stay": (
+        "late",
+        [B._replace(quota=0), *running("old", "b", 1, cpus=1, memory=200), *waiting("new", "a", 1, cpus=1, memory=99)],
+    ),
+    "a service bears the loss of a node alone": ("late", [*DRAINED, *waiting("new", "a", 2, serves=True)]),
+    "a gang goes for one borrowed GPU": ("even", [*SHARED, *running("old", "b", 4), *ONE_MORE, *evicting("old0")]),
+    "a queue within its fair share pays a borrower": (
+        "fair",
+        [*SHARED, *running("old", "b", 2), *running("own2", "a", 2), *ONE_MORE, *evicting("old0")],
+    ),
     "a batch job shares the loss of a node": ("quota", [*ONE_NODE_LEFT, *NEW, *evicting("old0", "old1")]),
     "a service takes a queue's part of the remaining nodes": (
         "quota",
@@ -135,7 +204,7 @@ PLANTED = {
     ),
     "a queue within its quota pays": (
         "quota",
-        [*running("old", "b", 2), *waiting("new", "a", 4), *evicting("old0")],
+        [*running("old", "b", 2), *running("x", "", 2, is_rivals=True), *NEW, *evicting("old0")],
     ),
     "the large job goes where the small one would do": (
         "quota",
@@ -162,6 +231,23 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "a job waits 20 minutes for a pod that is not its victim": awaiting(1200),
+    "it does so beside a NodePool": beside_a_pool(1200),
+    "it waits an hour rather than stop a service": awaiting(3600, serves=True),
+    "a job is held back by an earlier one that needs its quota": behind(3, 3),
+    "a service stops rather than a higher priority": [
+        *BORROWING_SERVICE,
+        *running("old", "b", 2, priority=1),
+        *NEW,
+        *evicting("chat0"),
+    ],
+    "the NodePool's nodes are all ordered": [POOL, ev.Ordered(1), *LENT, *NEW, *evicting("old0", "old1")],
+    "the job has no quota of the model": [
+        *MODELS,
+        *running("old", "b", 4, on="m"),
+        *waiting("new", "a", 1, model="l4"),
+    ],
+    "a batch job waits for a drained node": [*DRAINED, *NEW],
     "a borrower holds back its queue, which alone is in its way": [*BORROWER, *waiting("new", "a", 1)],
     "the safe number of replicas stays": [*spread(), *evicting("old0", "old2")],
     "the spare replicas are not ready": spread(unready=(2, 3)),
@@ -268,6 +354,24 @@ def test_a_planted_fault_is_found(name):
 @pytest.mark.parametrize("name", RIGHT)
 def test_what_the_promise_allows_is_no_finding(name):
     assert findings(history(*RIGHT[name])) == []
+
+
+@pytest.mark.parametrize(("terms", "broken"), [({}, set()), ({"cpus": 60}, {"invert"})])
+def test_a_job_that_lost_its_victims_room_pauses_only_while_an_equal_pod_of_the_other_scheduler_waits(terms, broken):
+    theirs = *waiting("won", "", 2, is_rivals=True), *waiting("next", "", 2, is_rivals=True, **terms)
+    lost = *evicting("old0", "old1")[:-1], ev.Bound("won0", "n"), ev.Nominated("new0", "")
+
+    found = violations(history(B._replace(quota=0), *LENT, *NEW, *theirs, *lost))
+
+    assert {one.invariant for one in found} == broken
+
+
+def test_a_reclaim_is_compared_with_the_least_lost_work():
+    story, losses = (B._replace(quota=0), *running("old", "b", 2), 7190, *running("young", "b", 2), *NEW), []
+
+    findings(history(*story, *evicting("old0")), losses=losses)
+
+    assert losses == [(1, 2 * (7210 + RESTART_SECONDS), 2 * (10 + RESTART_SECONDS))]
 
 
 def test_each_finding_has_a_planted_fault():

@@ -24,6 +24,7 @@ def write_world(plan: Plan, finding: ev.Violation, path: Path) -> str:
 
     play(plan, watch)
     command = f"dra simulate {path} --now {time_of(START + state['now'] + 2)} --for 10m -o table"
+    command += " --launch" * bool(plan.machines)
     documents = yaml.dump_all([*map(write, state["values"]), *state["raw"]], Dumper=_WithoutAliases)
     path.write_text(f"# {finding.invariant}: {finding.text}\n# Run: {command}\n{documents}")
     return command

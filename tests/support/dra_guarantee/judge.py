@@ -2,15 +2,20 @@
 
 from collections import Counter
 from collections.abc import Iterator
+from functools import partial
 
 from dra_histories.checker import events as ev
+from dra_histories.checker.invariants import INVARIANTS
 from dra_histories.checker.promise import reader
 from dra_histories.checker.promise.unmoved import PromiseWithMoves
+from dra_histories.checker.promise.wrongful import Loss
 from dra_histories.failures import Judged, judged
 from dra_histories.plans import Plan
 
 FINDINGS = reader.FINDINGS | {
     "unmoved": "a job within its quota gets a move that is clearly worth it",
+    "fair": INVARIANTS["fair"],
+    "even": INVARIANTS["even"],
     "endless": "evictions come to an end",
 }
 OWED = "jobs were owed a start"
@@ -18,13 +23,15 @@ MOST_RETURNS = 2
 """So often each pod of a workload may start and be evicted again while nothing comes from outside."""
 
 
-def judge(plan: Plan, counts: Counter | None = None) -> Judged:
-    return judged(plan, counts, findings)
+def judge(plan: Plan, counts: Counter | None = None, losses: list[Loss] | None = None) -> Judged:
+    return judged(plan, counts, partial(findings, losses=losses))
 
 
-def findings(history: ev.History, counts: Counter | None = None) -> list[ev.Violation]:
-    """Return the first finding of each kind. The jobs that were owed a start are added to `counts`."""
-    promise, first = PromiseWithMoves(), {}
+def findings(
+    history: ev.History, counts: Counter | None = None, losses: list[Loss] | None = None
+) -> list[ev.Violation]:
+    """Return the first finding of each kind. `counts` gets the jobs that were owed a start, `losses` the reclaims."""
+    promise, first = PromiseWithMoves(losses), {}
     for one in (*promise.findings(history), *_loops(history)):
         first.setdefault(one.invariant, one)
     if counts is not None:

@@ -8,6 +8,7 @@ from random import Random
 
 from dra_guarantee.draft import REST_SECONDS
 from dra_histories.checker.events import NODE_CPUS, NODE_GIB, ModelTerms, NodeSet, QueueSet
+from dra_histories.checker.promise.late import PATIENCE_SECONDS
 from dra_histories.plans import INFERENCE, PLACEHOLDER, TRAIN, Plan, Step, Wish
 
 FEATURES = {
@@ -26,6 +27,7 @@ FEATURES = {
     "priorities": 0.5,
     "a terminating pod": 0.1,
     "a claim above quota": 0.35,
+    "a large job that has waited": 0.08,
 }
 """Each with the share of the worlds that draw it."""
 NOT_WITH_MODELS = {"MIG", "a NodePool", "missing nodes"}
@@ -68,7 +70,9 @@ class _Draft:
 
     def plan(self) -> Plan:
         dice, kinds = self.dice, self.kinds
-        lost = dice.sample(self.nodes, 1 + len(self.nodes) // 20) if "missing nodes" in kinds else []
+        lost = (
+            dice.sample(self.nodes, dice.choice([1, 1, 1 + len(self.nodes) // 16])) if "missing nodes" in kinds else []
+        )
         for model in self.models:
             self._fill(model)
         if "MIG" in kinds:
@@ -79,6 +83,11 @@ class _Draft:
             self.wishes[at] = self.wishes[at]._replace(linger=dice.choice([250, 1500, 5000]))
             self.steps.append(Step(CLAIMS_AT - 10, "cancel", self.wishes[at].name))
         queues, time = self._queues(), CLAIMS_AT
+        if "a large job that has waited" in kinds:
+            large = self._wish("large", "a", 4, min(max(self.quotas["a", self.models[0]] // 4, 1), 16), self.models[0])
+            self.wishes.append(large)
+            self.steps.append(Step(time, "submit", large.name))
+            time += 2 * HOUR + 100
         claims = ["a", *dice.sample(self.teams, dice.choice([0, 0, 1, 2]))]
         above = dice.randrange(len(claims)) if "a claim above quota" in kinds else None
         for at, team in enumerate(claims):
@@ -86,7 +95,8 @@ class _Draft:
             time += dice.choice([0, 3, 20, 100])
         steps = sorted(self.steps, key=lambda one: one.time)
         machines = dice.randint(1, 4) if "a NodePool" in kinds else 0
-        terms = {"has_brake": True, "optional_classes": (TRAIN, INFERENCE, PLACEHOLDER), "rest_seconds": REST_SECONDS}
+        rest = REST_SECONDS + PATIENCE_SECONDS * ("a terminating pod" in kinds)
+        terms = {"has_brake": True, "optional_classes": (TRAIN, INFERENCE, PLACEHOLDER), "rest_seconds": rest}
         return Plan(*map(tuple, (self.nodes, queues, self.wishes, steps)), machines=machines, **terms)
 
     def _nodes(self) -> list[NodeSet]:
@@ -195,7 +205,7 @@ class _Draft:
         wish = wish._replace(name=f"{wish.name}{len(self.wishes)}")
         self.wishes.append(wish)
         self.steps.append(Step(time, "submit", wish.name))
-        self.used[wish.queue, model] += wish.gpus * wish.size * (wish.priority != PLACEHOLDER or bool(wish.places))
+        self.used[wish.queue, model] += wish.gpus * wish.size
         self.safe[wish.queue, model] += wish.gpus * wish.size * (wish.is_semi or wish.priority == "build")
         self.replicas[wish.queue] += wish.size * (wish.is_semi and wish.kind == "Deployment")
 

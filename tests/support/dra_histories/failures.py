@@ -54,9 +54,14 @@ def story(plan: Plan, invariant: str, judge: Callable[[Plan], Judged] = judged) 
         str(one) for one in plan.steps if invariant == CRASH or one.verb == BLOCK
     ]
     before = [(time, one) for time, one in history if time <= violation.time and not isinstance(one, ev.Submitted)]
+    if plan.is_real_size:
+        # The wishes tell where the first work runs.
+        placed = {one.name for one in plan.wishes if one.places}
+        filled = max(one.time for one in plan.steps if one.target in placed and one.verb == "submit")
+        before = [(time, one) for time, one in before if not 0 < time <= filled]
     for (time, kind), run in groupby(before, key=lambda entry: (entry[0], type(entry[1]))):
         lines.append(f"{time:7.1f}s {kind.__name__:9} {', '.join(told(event) for _, event in run)}")
-    if len(lines) > MOST_LINES:
+    if len(lines) > MOST_LINES and not plan.is_real_size:
         lines[MOST_LINES - 20 : -20] = ["    ..."]
     return "\n".join([*lines, f"{violation.time:7.1f}s breaks '{invariant}': {violation.text}"])
 

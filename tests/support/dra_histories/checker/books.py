@@ -38,8 +38,8 @@ class Member:
     """When its gang started, and the maximum run time then."""
     idle: tuple[float, float] = (inf, inf)
     """From when until when its GPUs are known to be idle."""
-    lost_promise: tuple[float, float] = (-inf, 0)
-    """When the other scheduler last bound a pod on the node that was promised to it, and that pod's GPUs."""
+    lost_to: "Member | None" = None
+    """The last pod that the other scheduler bound on the node that was promised to it."""
     went_before: set["Gang"] = field(default_factory=set)
     """The gangs that had reserved its node, or room in one of its queues, when it was bound."""
 
@@ -394,7 +394,7 @@ class Books:
         self._note_holders(pod)
         for one in self.promised if pod.gang.workload.is_rivals else ():
             if one.nomination[1] == pod.node:
-                one.lost_promise = self.now, pod.made.gpus
+                one.lost_to = pod
         if holder := self.reserving.get(pod.node):
             holder.was_passed |= holder.workload.queue != pod.gang.workload.queue
 

@@ -29,9 +29,15 @@ def collisions(books: Books, pod: Member, plugin_gpus: int | None, excuse: Excus
 
 
 def has_lost_promise(books: Books, gang: Gang) -> bool:
-    """Whether its promised place went lately to a pod of the other scheduler, of whose size more are waiting."""
-    sizes = {size for since, size in (one.lost_promise for one in gang.members) if books.now < since + PAUSE_SECONDS}
-    return any(not one.node and one.gang.workload.is_rivals and one.made.gpus in sizes for one in books.pods.values())
+    """Whether its promised place went lately to a pod of the other scheduler, of whose kind more are waiting."""
+    winners = (one.lost_to for one in gang.members if one.lost_to)
+    kinds = {_kind(one) for one in winners if books.now < one.bound_at + PAUSE_SECONDS}
+    return any(not one.node and one.gang.workload.is_rivals and _kind(one) in kinds for one in books.pods.values())
+
+
+def _kind(pod: Member) -> tuple:
+    job = pod.gang.workload
+    return pod.made.gpus, job.cpus, job.model, job.needs_dra, job.needs_mig
 
 
 def collision_fault(pod: Member) -> tuple[str, str]:

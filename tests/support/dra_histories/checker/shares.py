@@ -115,7 +115,10 @@ def _most_gain(books: Books, gang: Gang, losers: list[ev.QueueSet]) -> float:
 
 def _is_within_quota(books: Books, branch: list[ev.QueueSet], staying: list[Member], pod: Member, account: str) -> bool:
     """Whether the pod is within the quota of its branch, or within its queue's while each parent covers that."""
-    fits = [gpus(books.below(one, staying, account)) + pod.made.gpus <= books.quota(one, account) for one in branch]
+    # A gang that starts is within a quota only with all of its minimum.
+    promised = sorted(one.made.gpus for one in pod.gang.members if one.is_nominated and not one.node)
+    amount = max(pod.made.gpus, 0 if pod.gang.running or account else sum(promised[: sum(pod.gang.floor.values())]))
+    fits = [gpus(books.below(one, staying, account)) + amount <= books.quota(one, account) for one in branch]
     given = {one: sum(books.quota(child, account) for child in books.children(one.name)) for one in branch[1:]}
     return fits[-1] or (fits[0] and all(amount <= books.quota(one, account) for one, amount in given.items()))
 

@@ -17,6 +17,7 @@ from dra_histories.checker.promise.solver import Program
 ROUNDING = 2.0
 """Objects have their times in whole seconds."""
 RESTART_SECONDS = 1_800.0
+MOST_PROPOSALS = 100
 SLIVER = 0.01
 """Less than any share of a GPU. It turns "more than" into "at least"."""
 Pods = tuple[Member, ...]
@@ -74,7 +75,9 @@ class Borrowed:
         costs = Counter[int]()
         for pod, variable in goes.items():
             costs[variable] += 1 + round(lost_work(self._books, [pod]) / 60)
-        while (values := program.solve(costs, is_least=is_least)) is not None:
+        for _ in range(MOST_PROPOSALS):
+            if (values := program.solve(costs, is_least=is_least)) is None:
+                return None
             gone = tuple(pod for pod, variable in goes.items() if values[variable])
             if not self._room.fits(gone):
                 # No part of this set makes room either, so the largest sets rule out the most.
@@ -84,7 +87,7 @@ class Borrowed:
                 return gone
             else:
                 program.at_least(((one, 1 - 2 * values[one]) for one in costs), 1 - sum(values[one] for one in costs))
-        return None
+        raise AssertionError(f"the integer program lacks a rule that matters for {self._room.ask.gang.name}")
 
     def _add_gangs(self, program: Program, choice: Choice) -> tuple[dict[Member, int], dict[Gang, int]]:
         """Return the variable that says whether each pod goes, and each gang: a surplus can, or else all of it."""

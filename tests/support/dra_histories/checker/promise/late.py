@@ -7,13 +7,17 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, ask_of, can_start
 from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus
 from dra_histories.checker.exemptions import troubled_nodes
-from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, names, overrun_at
+from dra_histories.checker.promise.borrowed import ANY, ROUNDING, Borrowed, Pods, Terms, names, overrun_at
 from dra_histories.checker.promise.grants import Grants
 from dra_histories.checker.promise.quotas import Quotas
 from dra_histories.checker.promise.room import Room
+from dra_histories.checker.services import may_be_safe
+from dra_histories.checker.shortage import sure_parts
 
 ALLOWANCE_SECONDS = 120.0
 """So long a job may be owed a start, beside the time in which its victims terminate."""
+PATIENCE_SECONDS, QUICK_SECONDS = 1800.0, 300
+"""So long a job waits for a pod that is terminating anyway, if it could have victims with this grace period."""
 HOLD_BACK_SECONDS = 7200.0
 HELD_BACK_SECONDS = 3 * 86_400.0
 
@@ -98,7 +102,10 @@ def _is_earlier(books: Books, one: Gang, other: Gang) -> bool:
 
 
 def _is_held_back(books: Books, quotas: Quotas, ask: Ask) -> bool:
-    """Whether an earlier job of its queue has waited for two hours, has reserved, and fits the quota or `_is_alone`."""
+    """Whether an earlier job of its queue has waited for two hours, has reserved, and fits the quota or `_is_alone`.
+
+    That holds back no higher priority, and no job that leaves it its quota. Its nodes are closed to that one anyway.
+    """
     waiting = (one.created_at for one in ask.gang.members if not one.node)
     if books.now > min(waiting, default=books.now) + HELD_BACK_SECONDS:
         return False
@@ -107,8 +114,13 @@ def _is_held_back(books: Books, quotas: Quotas, ask: Ask) -> bool:
         if job.queue != ask.job.queue or books.now < books.submitted_at[job.workload] + HOLD_BACK_SECONDS - ROUNDING:
             continue
         other = ask_of(books, gang)
+        if not (other and _is_earlier(books, gang, ask.gang) and can_start(books, other, ())):
+            continue
+        both = ask._replace(sizes=[*ask.sizes, *other.sizes])
+        if ask.job.priority > job.priority or is_within_quota(books, quotas, both, ask.gang.members):
+            continue
         most = min(quotas.most[job.queue], *(one.limit for one in books.path(job.queue)))
-        if other and _is_earlier(books, gang, ask.gang) and (sum(other.sizes) <= most or _is_alone(books, other)):
+        if sum(other.sizes) <= most or _is_alone(books, other):
             return True
     return False
 
@@ -150,17 +162,18 @@ class Lateness:
         yield books.down_until
         terms = {time for one in books.queues.values() for time in (one.preempt_after, one.reclaim_after) if time}
         for pod in books.pods.values():
-            yield pod.gang.waits_until
+            yield from (pod.gang.waits_until, pod.nomination[0] + PATIENCE_SECONDS)
             if pod.runs:
                 yield from (overrun_at(books, pod), *(pod.bound_at + one for one in terms))
 
     def _wait(self, seconds: float) -> Iterator[tuple[str, str]]:
         books = self._books
         before, self._clocks = self._clocks, {}
-        if books.now < books.down_until or not (waiting := books.waiting_gangs) or not (quotas := Quotas(books)).fit:
+        if books.now < books.down_until or not (waiting := books.waiting_gangs):
             return
-        for gang in waiting:
-            if self._awaits_grace_period(gang):
+        quotas = Quotas(books)
+        for gang in (one for one in waiting if quotas.fit or one.workload.serves):
+            if self._awaits_grace_period(gang, quotas):
                 self._clocks |= {gang: before[gang]} if gang in before else {}
             elif (victims := self.victims_for(gang, quotas)) is not None:
                 self._clocks[gang] = before.get(gang, 0) + seconds
@@ -172,28 +185,52 @@ class Lateness:
         way = f"{names(victims)} could leave" if victims else "it has room"
         return "late", f"{gang.name} waits within its quota, though {way}"
 
-    def _awaits_grace_period(self, gang: Gang) -> bool:
-        """Whether it is promised a place that a pod is still leaving, on a node or in a queue."""
+    def _awaits_grace_period(self, gang: Gang, quotas: Quotas) -> bool:
+        """Whether it is promised a place that a pod is still leaving, on a node or in a queue.
+
+        For pods that are not its victims it waits half an hour, and longer only if it has no harmless, quick ones.
+        """
         books = self._books
         if not (nodes := {one.nomination[1] for one in gang.members if one.is_nominated and not one.node}):
-            return False
+            return bool(books.pool) and self._fits_soon(gang, quotas)
         victims = {one for one, by in books.evictions if by and by.gang is gang}
         if later_sizes(gang):
             # Only the pods that it awaits show where its later members are promised their places.
             victims.update(books.pods.get(name) for one in gang.members if one.is_nominated for name in one.awaits)
-        return any(
-            one in victims or one.node in nodes or books.share_a_queue(gang.workload, one.gang.workload)
-            for one in books.pods.values()
-            if one.node and one.is_leaving
-        )
+        leaving = [one for one in books.pods.values() if one.node and one.is_leaving]
+        if not victims.isdisjoint(leaving):
+            return True
+        if not any(one.node in nodes or books.share_a_queue(gang.workload, one.gang.workload) for one in leaving):
+            return False
+        if books.now < min(one.nomination[0] for one in gang.members if one.is_nominated) + PATIENCE_SECONDS:
+            return True
+        terms = Terms(keep_quotas=True, outages=0, spared=lambda pod: pod.gang.workload.grace > QUICK_SECONDS)
+        return self._borrowed_for(gang, quotas, terms) is None
+
+    def _fits_soon(self, gang: Gang, quotas: Quotas) -> bool:
+        """Whether pods that end in its first half hour make room. Beside a NodePool, no promise tells that."""
+        books, end = self._books, min(one.created_at for one in gang.members if not one.node) + PATIENCE_SECONDS
+        ending = [one for one in books.pods.values() if one.node and one.leaving_since + one.gang.workload.grace <= end]
+        room = self._room_for(gang, quotas) if ending and books.now < end else None
+        return room is not None and not room.fits(()) and room.fits(ending)
 
     def victims_for(self, gang: Gang, quotas: Quotas) -> Pods | None:
         """Return the borrowed pods, perhaps none, whose room the job is owed now."""
+        return self._borrowed_for(gang, quotas, ANY)
+
+    def _borrowed_for(self, gang: Gang, quotas: Quotas, terms: Terms) -> Pods | None:
         if (room := self._room_for(gang, quotas)) is None:
             return None
+        if not quotas.fit:
+            # While a node is missing, a service is owed the preemptible jobs above their queues' parts of the rest.
+            if not (parts := sure_parts(self._books, gang.workload, sum(room.ask.sizes))):
+                return None
+            quotas, is_spared = Quotas(self._books), terms.spared
+            quotas.most |= parts
+            terms = terms._replace(spared=lambda pod: may_be_safe(self._books, pod.gang) or is_spared(pod))
         if not may_evict(self._books, gang.workload):
             return () if room.fits(()) else None
-        return Borrowed(self._books, quotas, self._grants, room).victims()
+        return Borrowed(self._books, quotas, self._grants, room, terms).victims()
 
     def _room_for(self, gang: Gang, quotas: Quotas) -> Room | None:
         """Return the room of a job that is within its quota, and that no earlier one holds back."""

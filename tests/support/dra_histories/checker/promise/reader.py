@@ -17,6 +17,8 @@ FINDINGS = {
     "protected": "no pod is evicted that is non-preemptible, or that a quota has granted",
     "quota": "a queue falls below its quota only by its own priorities, or by one job when nothing else would do",
     "own": "a job within its quota preempts its queue's work only if borrowed work would not do",
+    "outage": "no service stops where other victims would do",
+    "unbought": "a new node comes before victims",
     "part": "no gang is left in part",
     "moved": "a moved pod runs again",
 }
@@ -72,7 +74,7 @@ class Promise:
         """Take in events of this moment. The evictions of one decision have to come together."""
         if (evicted := [one for one in events if isinstance(one, ev.Evicted)]) and self._applies():
             wrongs = Wrongs(self.books, self._grants, evicted, self._held_at.get(self.books.now, ()), self._deleted)
-            yield from wrongs.faults()
+            yield from self._faults(wrongs, evicted)
             self.owed.update(one.gang for one in wrongs.decisions if one.is_within_quota)
             self._moves.evicting(evicted)
         for event in events:
@@ -83,6 +85,9 @@ class Promise:
                 self._deleted.add(event[1])
             if isinstance(event, ev.Bound):
                 self._lateness.started(self.books.pods[event.pod].gang)
+
+    def _faults(self, wrongs: Wrongs, _evicted: list[ev.Evicted]) -> Faults:
+        return wrongs.faults()
 
     def _applies(self) -> bool:
         """Bring the grants up to date, and return whether there are Queues that can be judged."""

@@ -6,7 +6,7 @@ from math import ceil, inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, fits, free_gpus
-from dra_histories.checker.books import Books, Member, gpus
+from dra_histories.checker.books import Books, Member, card, gpus, loads
 from dra_histories.checker.packing import model_room, taken_by
 from dra_histories.checker.promise.solver import Program
 
@@ -74,7 +74,7 @@ class Room:
         return is_allowed and fits(self._books, both, [*staying, *self._cpus], self._kept)
 
     def demand(self, program: Program, goes: Mapping[Member, int]) -> None:
-        """Add that the job has room once the pods are gone whose variables are 1. Shares count as gone anyway."""
+        """Add that the job has room once the pods are gone whose variables are 1."""
         books, ask = self._books, self.ask
         staying = [*(one for one in self._bound if one not in goes), *self._cpus]
         for queue in books.path(ask.job.queue):
@@ -89,7 +89,8 @@ class Room:
             for node, room in free.items():
                 there = {pod: variable for pod, variable in goes.items() if pod.node == node.name}
                 left = room, ev.NODE_CPUS - taken[0][node.name], ev.NODE_GIB - taken[1][node.name]
-                for variable, size in self._place(program, wanted, there, left):
+                frees = self._frees(program, node, there, staying)
+                for variable, size in self._place(program, wanted, frees, left):
                     placed[size].append((variable, 1))
                     by_model.setdefault(node.model, []).append((variable, size))
             for size, count in wanted.items():
@@ -100,23 +101,38 @@ class Room:
                 terms, max(min(model_room(books, ask.job, model, staying), dict(ask.most).get(model, inf)), 0)
             )
 
+    def _frees(
+        self, program: Program, node: ev.NodeSet, goes: Mapping[Member, int], staying: list[Member]
+    ) -> list[Counter[int]]:
+        """Return the GPUs, the CPUs and the GiB that each variable frees. A shared GPU is free once all shares go.
+
+        For a job that asks for a share itself, they count as gone anyway.
+        """
+        cards, cpus, memory, shared = Counter[int](), Counter[int](), Counter[int](), {}
+        for pod, variable in goes.items():
+            cards[variable] += 0 if self._books.has_tainted_gpu(pod) else int(pod.made.gpus)
+            cpus[variable] += pod.gang.workload.cpus
+            memory[variable] += pod.gang.workload.memory
+            if pod.made.gpus < 1 and pod.devices and not (self.ask.is_fraction or node.has_plugin):
+                shared.setdefault(card(pod.devices[0]), []).append(variable)
+        for name in (one for one in shared if one not in {*node.tainted, *loads(staying, node.name)}):
+            cards[free := program.variable()] = 1
+            for variable in shared[name]:
+                program.at_most([(free, 1), (variable, -1)], 0)
+        return [cards, cpus, memory]
+
     def _place(
-        self, program: Program, wanted: Counter[float], goes: Mapping[Member, int], left: tuple[float, ...]
+        self, program: Program, wanted: Counter[float], frees: list[Counter[int]], left: tuple[float, ...]
     ) -> list[tuple[int, float]]:
         """Return a variable for each pod that the node may get, with its size.
 
-        So many GPUs, CPUs and GiB are `left` with all these pods gone. To say for each further pod what has to go for
+        So many GPUs, CPUs and GiB are `left` once all is freed. To say for each further pod what has to go for
         it shows the solver early that half a victim frees nothing.
         """
         job, found = self.ask.job, []
         # Of pods that differ in size, the room counts CPUs as for a part of the largest.
         parts = {size: ceil(size) / ceil(max(wanted)) for size in wanted}
         needs = {size: (ceil(size), job.cpus * part, job.memory * part) for size, part in parts.items()}
-        frees = [dict.fromkeys(goes.values(), 0.0) for _ in left]
-        for pod, variable in goes.items():
-            whole = 0 if self._books.has_tainted_gpu(pod) else int(pod.made.gpus)
-            for its, amount in zip(frees, (whole, pod.gang.workload.cpus, pod.gang.workload.memory), strict=True):
-                its[variable] += amount
         for size, need in needs.items():
             most = min(wanted[size], *(int(room / each + 1e-9) for room, each in zip(left, need, strict=True) if each))
             variables = [program.variable() for _ in range(most)]

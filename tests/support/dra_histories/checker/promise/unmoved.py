@@ -4,14 +4,17 @@ from collections.abc import Iterator
 from itertools import combinations
 from math import inf
 
+from dra_histories.checker import events as ev
 from dra_histories.checker.asks import min_runtime
 from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus, has
 from dra_histories.checker.promise.borrowed import Pods
 from dra_histories.checker.promise.grants import Grants
 from dra_histories.checker.promise.late import Lateness, may_evict
 from dra_histories.checker.promise.quotas import Quotas, is_placeholder
-from dra_histories.checker.promise.reader import Promise
+from dra_histories.checker.promise.reader import Faults, Promise
 from dra_histories.checker.promise.room import Room, ties
+from dra_histories.checker.promise.wrongful import Loss, Wrongs
+from dra_histories.checker.shares import unfair_reclaims
 
 HOUR = 3_600.0
 MOST_PODS = 3
@@ -32,7 +35,7 @@ class Unmoved(Lateness):
 
     def victims_for(self, gang: Gang, quotas: Quotas) -> Pods | None:
         borrowed = super().victims_for(gang, quotas)
-        return self._moves_for(gang, quotas) if borrowed is None else borrowed
+        return self._moves_for(gang, quotas) if borrowed is None and quotas.fit else borrowed
 
     def _finding(self, gang: Gang, victims: Pods) -> tuple[str, str]:
         if super().victims_for(gang, Quotas(self._books)) is not None:
@@ -90,13 +93,23 @@ class Unmoved(Lateness):
 
 
 class PromiseWithMoves(Promise):
-    """The promise and the clear moves. That takes settings which allow moves, and quotas of all models or of none."""
+    """The promise, the clear moves and the fair shares.
+
+    That takes settings which allow moves, and quotas of all models or of none.
+    """
 
     judges_models = True
 
-    def __init__(self) -> None:
+    def __init__(self, losses: list[Loss] | None = None) -> None:
+        """Each reclaim is compared with the best plan and added to `losses`, if there is such a list."""
         super().__init__()
-        self._lateness = Unmoved(self.books, self._grants)
+        self._lateness, self._losses = Unmoved(self.books, self._grants), losses
+
+    def _faults(self, wrongs: Wrongs, evicted: list[ev.Evicted]) -> Faults:
+        yield from wrongs.faults()
+        yield from unfair_reclaims(self.books, evicted)
+        if self._losses is not None:
+            self._losses += filter(None, (one.loss() for one in wrongs.decisions))
 
 
 def _has_run_time(books: Books, gang: Gang) -> bool:

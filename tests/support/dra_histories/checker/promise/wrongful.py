@@ -1,6 +1,6 @@
 """Finds the evictions of one moment that break the promise, in the cluster as it was before them."""
 
-from collections.abc import Callable, Collection, Container, Iterator, Sequence
+from collections.abc import Collection, Container, Iterator, Sequence
 from functools import cached_property
 from itertools import product
 from typing import NamedTuple
@@ -9,14 +9,30 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
 from dra_histories.checker.exemptions import troubled_nodes
-from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, Terms, names
+from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, Terms, lost_work, names, stopped
 from dra_histories.checker.promise.grants import Grants, asks_to_be_safe, core_of, pieces_of
-from dra_histories.checker.promise.late import is_within_quota, later_sizes, room_behind_earlier_jobs
+from dra_histories.checker.promise.late import (
+    is_within_quota,
+    later_sizes,
+    placed_beside,
+    quota_left,
+    room_behind_earlier_jobs,
+)
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas, is_placeholder
 from dra_histories.checker.promise.room import Room, ties
 from dra_histories.checker.shortage import least_kept
 
 Faults = Iterator[tuple[str, str]]
+MOST_WAYS = 100
+"""So many placements of other jobs' moved pods are all tried. Of more, those on the nodes that get a hold."""
+
+
+class Loss(NamedTuple):
+    """The GPU-seconds that a reclaim for so many pods has lost, and the least that would have done."""
+
+    pods: int
+    ours: float
+    least: float
 
 
 class Fall(NamedTuple):
@@ -48,8 +64,8 @@ class Wrongs:
         self._all = {books.pods[one.pod]: one for one in evicted}
         self.taken_by = {pod: books.known[one.preemptor] for pod, one in self._all.items() if one.preemptor}
         self.moved = [pod for pod in self.taken_by if self._all[pod].reason == ev.MOVED]
-        self._wanted = [pod for pod, by in self.taken_by.items() if self._is_wanted(pod, by.gang.workload)]
-        self.lost = [one for one in self._wanted if one not in self.moved]
+        self.wanted = [pod for pod, by in self.taken_by.items() if self._is_wanted(pod, by.gang.workload)]
+        self.lost = [one for one in self.wanted if one not in self.moved]
         """The victims that a quota or a priority has to justify."""
 
     def faults(self) -> Faults:
@@ -93,11 +109,11 @@ class Wrongs:
 
     def _protected(self) -> Faults:
         books, grants = self.books, self.grants
-        for pod in self._wanted:
+        for pod in self.wanted:
             if why := self._protection(pod):
                 yield "protected", f"{pod.made.pod} is evicted, though {why}"
         # A replica that is safe only by default may move, and so may any pod of a gang that has failed.
-        gone = [one for one in self._wanted if one in self.lost or one.gang.workload.is_semi]
+        gone = [one for one in self.wanted if one in self.lost or one.gang.workload.is_semi]
         gone += [pod for pod, one in self._all.items() if one.reason == ev.STALE and pod.gang.lost_at > books.now]
         pools = {pool for one in gone for pool in self.quotas.pools(one.gang.workload)[:1]}
         for pool in sorted(pools) if self.quotas.add_up else ():
@@ -226,35 +242,80 @@ class Decision:
             yield "needless", f"{name} would also have room if {names(needless)} stayed"
         if not (wrongs.quotas.fit and self.is_within_quota):
             return
-        own = [
-            one for one in self._victims if one in wrongs.lost and wrongs.is_own(one) and not wrongs.has_backfilled(one)
-        ]
-        if own and (instead := self._instead(lambda _: False)) is not None:
-            yield "own", f"{name} preempts {names(own)} within the quota, though {names(instead) or 'nobody'} would do"
-        # Another job's victims of this moment may have been chosen later.
-        fallen = [
+        if not needless and self._books.unordered:
+            working = (one for one in self._units() if one[0] in wrongs.wanted)
+            if unit := next((one for one in working if self._is_needless(one, self._books.unordered)), None):
+                yield "unbought", f"{name} evicts {names(unit)}, though a new node would spare that"
+        for finding, harm, terms in self._harms():
+            if (instead := self._instead(terms)) is not None:
+                yield finding, f"{harm}, though {names(instead) or 'nobody'} would do"
+
+    def _harms(self) -> Iterator[tuple[str, str, Terms]]:
+        """Yield what the order of plans ranks above the choice of victims, each with the terms of a better plan."""
+        wrongs, name, lost = self._wrongs, self.gang.name, self._lost
+        if own := [one for one in lost if wrongs.is_own(one) and not wrongs.has_backfilled(one)]:
+            yield "own", f"{name} preempts {names(own)} within the quota", Terms(keep_quotas=True)
+        elif services := self._stopped:
+            least = min(one.priority for one in services)
+
+            def is_spared(pod: Member) -> bool:
+                is_higher = pod not in self._victims and pod.gang.workload.priority > least
+                return is_higher or self._would_pass_on(pod, lost)
+
+            terms = Terms(keep_quotas=True, outages=len(services) - 1, spared=is_spared)
+            yield "outage", f"{name} stops {' '.join(one.workload for one in services)}", terms
+        if fallen := self._fallen:
+            terms = Terms(keep_quotas=True, spared=lambda pod: self._would_pass_on(pod, fallen))
+            yield "quota", f"{names(fallen)} leave a queue below its quota", terms
+
+    def loss(self) -> Loss | None:
+        """Compare a plain reclaim with the cheapest that keeps quotas and services as well as it does."""
+        wrongs, books = self._wrongs, self._books
+        is_plain = self._lost and not (wrongs.moved or wrongs.untold or any(map(wrongs.is_own, self._lost)))
+        if not (is_plain and wrongs.quotas.fit and self.is_within_quota and (ours := lost_work(books, self._victims))):
+            return None
+        borrowed = self._beside([], Terms(keep_quotas=not self._fallen, outages=len(self._stopped)))
+        if (least := borrowed and borrowed.victims(is_least=True)) is None:
+            return None
+        # The judge allows only the victims that are beyond doubt, so the scheduler may know cheaper ones.
+        return Loss(len(self._own), ours, min(lost_work(books, least), ours))
+
+    @cached_property
+    def _lost(self) -> list[Member]:
+        return [one for one in self._victims if one in self._wrongs.lost]
+
+    @cached_property
+    def _stopped(self) -> list[ev.Submitted]:
+        return stopped([one for one in self._books.pods.values() if one.runs and one not in self._others], self._lost)
+
+    @cached_property
+    def _fallen(self) -> list[Member]:
+        """The victims whose pools end below their quotas. Another job's of this moment may have been chosen later."""
+        return [
             one
-            for quotas, pool, after, lost in wrongs.fallen
+            for quotas, pool, after, lost in self._wrongs.fallen
             if after + gpus(pod for pod in lost if pod not in self._victims) < quotas.least[pool]
             for one in lost
             if one in self._victims
         ]
-        if fallen and (instead := self._instead(lambda pod: self._would_pass_on(pod, fallen))) is not None:
-            yield (
-                "quota",
-                f"{names(fallen)} leave a queue below its quota, though {names(instead) or 'nobody'} would do",
-            )
 
-    def _instead(self, spared: Callable[[Member], bool]) -> Pods | None:
-        """Return borrowed pods that would make room and leave every queue its quota."""
-        found = self._beside([], spared)
+    def _instead(self, terms: Terms) -> Pods | None:
+        """Return borrowed pods that would make room on these terms."""
+
+        def beside(nodes: Sequence[str]) -> Pods | None:
+            return (borrowed := self._beside(nodes, terms)) and borrowed.victims()
+
+        if (found := beside([])) is None:
+            return None
         # The places of other jobs are fixed, but on nodes that the history does not tell yet.
-        nodes = [one for one in self._books.nodes.values() if not one.is_cordoned] if found is not None else ()
-        options = [[one.name for one in nodes if one.gpus >= size] for size in self._for_others]
-        return found if all(self._beside(way, spared) is not None for way in product(*options) if way) else None
+        nodes = [one for one in self._books.nodes.values() if not one.is_cordoned]
+        if len(nodes) ** len(self._for_others) > MOST_WAYS:
+            nodes = [one for one in nodes if one.name in self._wrongs.destinations] or nodes
+        ways = product(*([one.name for one in nodes if one.gpus >= size] for size in self._for_others))
+        return found if all(beside(way) is not None for way in ways if way) else None
 
-    def _beside(self, nodes: Sequence[str], spared: Callable[[Member], bool]) -> Pods | None:
-        """Return such pods if the places of other jobs are on these nodes, or without nodes wherever they suit."""
+    def _beside(self, nodes: Sequence[str], terms: Terms) -> Borrowed | None:
+        """Return the search if the places of other jobs are on these nodes, or without nodes wherever they suit."""
         books, quotas = self._books, self._wrongs.quotas
         room = room_behind_earlier_jobs(books, quotas, self._ask, self._own, self._others)
         if not room:
@@ -262,13 +323,13 @@ class Decision:
         for node, size in zip(nodes, self._for_others, strict=False):
             room.keep(node, size)
         room.ask = room.ask._replace(sizes=[*self._ask.sizes, *self._for_others[len(nodes) :]])
-        return Borrowed(books, quotas, self._wrongs.grants, room, Terms(keep_quotas=True, spared=spared)).victims()
+        return Borrowed(books, quotas, self._wrongs.grants, room, terms)
 
-    def _would_pass_on(self, pod: Member, fallen: list[Member]) -> bool:
-        """Whether the pod's replacement could take the place of one that has gone, by their queue's own priorities."""
+    def _would_pass_on(self, pod: Member, gone: list[Member]) -> bool:
+        """Whether the pod would have a replacement, which could preempt one of those that have gone."""
         pools, job = self._wrongs.quotas.pools, pod.gang.workload
-        return pod not in self._victims and any(
-            pools(one.gang.workload) == pools(job) and one.gang.workload.priority < job.priority for one in fallen
+        return not (job.is_bare or pod in self._victims) and any(
+            pools(one.gang.workload) == pools(job) and one.gang.workload.priority < job.priority for one in gone
         )
 
     def _units(self) -> Iterator[list[Member]]:
@@ -284,7 +345,8 @@ class Decision:
                 if has([*left, *unit], minimum) and all(one.made.parent in {"", *staying} for one in unit):
                     yield unit
 
-    def _is_needless(self, unit: list[Member]) -> bool:
+    def _is_needless(self, unit: list[Member], machines: int = 0) -> bool:
+        """Whether the job has room beside these victims, with so many new nodes."""
         books, wrongs = self._books, self._wrongs
         gone = [one for one in self._victims if one not in unit]
         moved = [one for one in wrongs.moved if one not in unit]
@@ -307,7 +369,11 @@ class Decision:
         if unit[0] in wrongs.moved and not moved:
             # A move is no way round a reservation.
             closed -= wrongs.destinations - {*troubled_nodes(books)}
-        room = Room(books, self._ask._replace(sizes=sizes), self._own, closed, self._others)
+        # Beyond its quota of a model, the job would have no right to its other victims.
+        left = quota_left(wrongs.quotas, self._ask.job, placed_beside(books, self._own)) if self.is_within_quota else ()
+        ask = self._ask._replace(sizes=sizes, most=tuple(one for one in left if one[0]))
+        room = Room(books, ask, self._own, closed, self._others)
+        room.open([one.name for one in books.all_nodes() if one.name not in books.nodes][:machines])
         for pod in (one for one in books.pods.values() if one.assumed_on and not one.node):
             # The scheduler may know of the other scheduler's decision, from a claim or a nomination.
             room.keep(pod.assumed_on, pod.made.gpus)
