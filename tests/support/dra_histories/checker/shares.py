@@ -61,7 +61,8 @@ def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[s
     """
     lost, fallen = Counter[tuple[Gang, str, str]](), dict[Gang, dict[tuple[str, str], float]]()
     victims = [books.pods[one.pod] for one in evicted]
-    staying = [one for one in books.pods.values() if one.runs and one not in victims]
+    # A pod that starts at this moment may have borrowed after the decision.
+    staying = [one for one in books.pods.values() if one.runs and one not in victims and one.bound_at < books.now]
     for pod, eviction in zip(victims, evicted, strict=True):
         if eviction.reason != "Reclaim" or not pod.made.gpus:
             continue
