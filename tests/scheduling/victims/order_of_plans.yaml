@@ -3,7 +3,7 @@
   nodes: &two {a: &node {gpus: 4}, b: *node}
   quotas: &lent {p: 4, q: 0}
   pods: &service
-    spare: &spare {runs: a, gpus: 2, queue: q, priority: -10}
+    spare: &spare {runs: a, gpus: 2, queue: p, priority: -10}
     job: &job {runs: a, gpus: 2, queue: q, moves: true, started: 9000}
     web: &web {runs: b, gpus: 4, queue: q, replicaOf: web, is: preemptible, started: 60}
     h: &h {gpus: 4, queue: p}
