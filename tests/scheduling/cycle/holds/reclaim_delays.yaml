@@ -1,10 +1,10 @@
 # A job above its quota spares costly victims for half an hour. The words are those of reservations.yaml; `delay` is the setting.
 
 a small job waits for half an hour before it stops a long run:
-  nodes: &one {a: {gpus: 4}}
-  quotas: &quotas {own: 0, other: 0}
+  nodes: &one {a: {gpus: 3}}
+  quotas: &quotas {own: {weight: 2}, other: 0}
   pods: &costly
-    long: &long {gpus: 4, runs: a, queue: other, started: 36000}
+    long: &long {gpus: 3, runs: a, queue: other, started: 36000}
     job: &job {gpus: 2, queue: own}
   steps:
     - {wait: 10, says: {job: "reclaim: delayed until"}}
@@ -35,20 +35,20 @@ nor is one whose quota is raised:
   {nodes: *one, quotas: *quotas, pods: *costly, steps: [{change: {quotas: {own: 2, other: 0}}, evicts: [long]}]}
 
 nor one whose quota comes free:
-  nodes: {a: {gpus: 4}, b: {gpus: 1}, c: {gpus: 1}}
-  quotas: {own: 2, other: 0}
+  nodes: {a: {gpus: 3}, b: {gpus: 1}}
+  quotas: {own: {quota: 2, weight: 2}, other: 0}
   pods: {<<: *costly, mine: {gpus: 1, runs: b, queue: own}}
   steps: [{wait: 1, says: {job: "reclaim: delayed until"}}, {end: [mine], evicts: [long]}]
 
 a job preempts by priority instead of waiting:
-  nodes: &two {a: {gpus: 4}, b: {gpus: 2}}
+  nodes: &two {a: {gpus: 3}, b: {gpus: 2}}
   quotas: {own: 3, other: 0}
   pods: {long: *long, low: {gpus: 2, runs: b, queue: own, priority: -1, started: 36000}}
   steps: [{add: {pods: {job: *job}}, evicts: [low]}]
 
 a running gang does not wait for its missing member:
   nodes: *two
-  quotas: {own: 3, other: 0}
+  quotas: {own: {quota: 3, weight: 2}, other: 0}
   groups: {g: {min: 2, queue: own}}
   pods: {long: *long, first: {gpus: 2, runs: b, group: g}}
   steps: [{add: {pods: {second: {gpus: 2, group: g}}}, evicts: [long]}]
@@ -88,8 +88,8 @@ equal jobs each have their own delay:
   nodes: {a: {gpus: 4}, b: {gpus: 4}, c: {gpus: 3}, d: {gpus: 3}, e: {gpus: 2}}
   quotas: *quotas
   pods:
-    long: *long
-    longer: {<<: *long, runs: b, started: 40000}
+    long: {<<: *long, gpus: 4}
+    longer: {<<: *long, gpus: 4, runs: b, started: 40000}
     job: &whole {gpus: 4, queue: own}
     x: {<<: *long, gpus: 3, runs: c}
     y: {<<: *long, gpus: 3, runs: d}

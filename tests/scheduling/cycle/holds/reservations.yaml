@@ -858,7 +858,7 @@ the setting says when a job is overdue and holds up a reclaim of its queue:
   seconds: 60
   restarts: [never]
   nodes: {a: {gpus: 4}}
-  quotas: {p: 0, q: 0}
+  quotas: {p: {weight: 3}, q: 0}
   pods: {guest: {gpus: 4, queue: q, runs: a, moves: true}, large: {gpus: 4, queue: p, priority: 1}}
   steps:
     - {wait: 2}
