@@ -22,7 +22,7 @@ jobs:
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       # All but e2e, which needs root.
       - run: >-
-          make verify ONLY="full brute-force docs nvidia workloads machines oracle guarantee histories upstream smoke
+          make verify ONLY="full brute-force docs nvidia workloads machines oracle guarantee guarantee-real histories upstream smoke
           fuzz soak neighbours guests models services day-two"
         # A job has six hours, and the logs are still to be saved.
         timeout-minutes: 340

@@ -28,6 +28,7 @@ from dra_bench import (
     growth,
     job_binds,
     job_decisions,
+    least_loss,
     memory,
     nvidia_nodes,
     overload,
@@ -94,6 +95,7 @@ SECTIONS: Mapping[str, Section] = {
     "planning": Section(planning.measure, planning.table),
     "disruption": Section(disruption.measure, disruption.table),
     "fleet-costs": Section(fleet_costs.measure, fleet_costs.table, ("size",)),
+    "least-loss": Section(least_loss.measure, least_loss.table, ("size",)),
     "gate": Section(gate.measure, gate.table),
     "queues": Section(queue_shares.measure, queue_shares.table, ("size",)),
     "gang-decisions": Section(partial(job_decisions.measure, job_decisions.GANGS), job_decisions.table, SELECTABLE),
@@ -163,7 +165,7 @@ def _arguments() -> argparse.Namespace:
         "--nodes",
         dest="size",
         type=int,
-        help="scale to this many nodes (or queues, or fleets), in the sections that can",
+        help="scale to this many nodes (or queues, fleets or worlds), in the sections that can",
     )
     parser.add_argument("--minutes", type=int, help="how long the churn lasts; 60 by default")
     parser.add_argument(

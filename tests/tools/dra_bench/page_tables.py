@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from dra_bench import fleet_costs, idle_weeks, node_faults, reclaim_weeks, role_costs
+from dra_bench import fleet_costs, idle_weeks, least_loss, node_faults, reclaim_weeks, role_costs
 from dra_bench.quality import WEEKS
 from dra_bench.report import Table
 from dra_bench.weeks import SIZES, WITH_QUEUES
@@ -149,6 +149,7 @@ TABLES: Mapping[str, Sequence[Column]] = {
     "quality-waits": WAITS,
     "quality-queues": (*WAITS, *_rounded(*WITH_QUEUES[:-1]), Column(WITH_QUEUES[-1])),
     "quality-reclaim": tuple(map(Column, reclaim_weeks.COLUMNS)),
+    "least-loss": tuple(map(Column, least_loss.COLUMNS)),
     "quality-starts": (
         Column("week from row", _week, "week"),
         Column("run times"),

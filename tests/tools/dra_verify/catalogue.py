@@ -60,6 +60,7 @@ SUITES = (
     Suite("e2e", ("make", "e2e", "DRA_CHURN_SECONDS=180"), machine.check),
     Suite("oracle", ("make", "oracle", "WORLDS=1000")),
     Suite("guarantee", ("make", "guarantee")),
+    Suite("guarantee-real", ("make", "guarantee", "SIZE=real")),
     Suite("histories", ("make", "histories", "HISTORIES=500")),
     Suite("upstream", ("make", "upstream-tests", "ONLY=quick")),
     *_on_other_servers("smoke", "PYTEST_ARGS=tests/cluster -m smoke"),
@@ -74,6 +75,7 @@ LONG_SUITES = (
     Suite("e2e-long", ("make", "e2e"), machine.check),
     Suite("oracle-long", ("make", "oracle")),
     Suite("guarantee-long", ("make", "guarantee", "WORLDS=20000")),
+    Suite("guarantee-real-long", ("make", "guarantee", "SIZE=real", "WORLDS=5000")),
     *(
         Suite(f"histories-{part}", ("make", "histories", f"FIRST={first}", f"HISTORIES={HISTORIES_PER_PART}"))
         for part, first in enumerate(range(0, HISTORIES, HISTORIES_PER_PART), start=1)

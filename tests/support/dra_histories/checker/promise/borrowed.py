@@ -62,6 +62,11 @@ class Borrowed:
                 found.append(more)
         return max(found, key=lambda one: lost_work(self._books, one))
 
+    def would_do(self, choice: Choice, gone: Pods) -> bool:
+        """Whether these pods may leave if the quotas protect that choice, and make room."""
+        is_free = all(one in self._unprotected.get(one.gang, ()) for one in gone)
+        return is_free and self._respects(choice, gone) and self._may_leave(gone) and self._room.fits(gone)
+
     def _search(self, choice: Choice, *, is_least: bool) -> Pods | None:
         program = Program()
         goes, whole = self._add_gangs(program, choice)
@@ -74,7 +79,7 @@ class Borrowed:
             self._add_pools(program, quotas, goes, whole)
         costs = Counter[int]()
         for pod, variable in goes.items():
-            costs[variable] += 1 + round(lost_work(self._books, [pod]) / 60)
+            costs[variable] += lost_work(self._books, [pod]) / 60 + SLIVER
         for _ in range(MOST_PROPOSALS):
             if (values := program.solve(costs, is_least=is_least)) is None:
                 return None
@@ -83,7 +88,7 @@ class Borrowed:
                 # No part of this set makes room either, so the largest sets rule out the most.
                 program.at_least(((one, 1) for one in costs if not values[one]), 1)
                 costs = costs if is_least else Counter(dict.fromkeys(costs, -1))
-            elif self._respects(choice, gone) and self._may_leave(gone):
+            elif self.would_do(choice, gone):
                 return gone
             else:
                 program.at_least(((one, 1 - 2 * values[one]) for one in costs), 1 - sum(values[one] for one in costs))
@@ -201,6 +206,8 @@ class Borrowed:
         left = [one for one in self._running if one not in gone]
         for gang in {one.gang for one in gone}:
             if (rest := [one for one in left if one.gang is gang]) and not has(rest, gang.floor):
+                return False
+            if sum(one.is_ready for one in left if one.gang.workload is gang.workload) < gang.workload.budget:
                 return False
         return len(stopped(self._running, gone)) <= self._terms.outages and all(
             self._can_spare(quotas, pool, wanted, left)

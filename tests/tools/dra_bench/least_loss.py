@@ -1,0 +1,55 @@
+"""The work that reclaims lose in the judge's worlds of real size, against the least that an exact solver finds."""
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import NamedTuple
+
+from dra_bench.report import Say, Table
+from dra_guarantee.campaign import ratios, summaries
+from dra_guarantee.real_worlds import kinds_of
+from dra_histories.checker.promise.wrongful import Loss
+
+WORLDS = 1000
+SAY_EVERY = 100
+AS_GOOD = 1.01
+COLUMNS = ("reclaims", "count", "within 1 % of the least, %", "median", "p95", "in sum")
+
+
+class Reclaim(NamedTuple):
+    """A decision in the world of this seed."""
+
+    seed: int
+    loss: Loss
+
+
+def _is_plain(one: Reclaim) -> bool:
+    return {"priorities", "services", "a queue tree"}.isdisjoint(kinds_of(one.seed))
+
+
+ROWS: Mapping[str, Callable[[Reclaim], bool]] = {
+    "all": lambda _: True,
+    "for one pod": lambda one: one.loss.pods == 1,
+    "for a gang of 2 to 7": lambda one: 1 < one.loss.pods < 8,
+    "for a gang of 8 to 16": lambda one: one.loss.pods >= 8,
+    "among jobs of one priority, without a tree": _is_plain,
+}
+
+
+def measure(say: Say, size: int = WORLDS) -> list[Reclaim]:
+    """Play so many worlds, on all cores."""
+    found = []
+    for seed, (_, _, losses) in enumerate(summaries(range(size), None if size > SAY_EVERY else 1, "real")):
+        found += (Reclaim(seed, one) for one in losses)
+        if (seed + 1) % SAY_EVERY == 0:
+            say(f"{seed + 1} of {size} worlds")
+    return found
+
+
+def table(results: Sequence[Reclaim]) -> Table:
+    """Return a row for each sort of reclaim that occurred."""
+    groups = {name: [one.loss for one in results if is_in(one)] for name, is_in in ROWS.items()}
+    return Table(COLUMNS, tuple(_row(name, some) for name, some in groups.items() if some))
+
+
+def _row(name: str, losses: Sequence[Loss]) -> tuple[str, ...]:
+    as_good = sum(one.ours <= AS_GOOD * one.least for one in losses)
+    return name, str(len(losses)), f"{100 * as_good / len(losses):.0f}", *(f"{one:.2f}" for one in ratios(losses))
