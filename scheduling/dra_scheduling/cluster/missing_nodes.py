@@ -14,7 +14,7 @@ from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.cluster.node_gpus import NodeGpus
 from dra_scheduling.model.pods import CORDON_TAINT, Node
 from dra_scheduling.queues.amounts import Amounts
-from dra_scheduling.queues.shortage import Shortage, parts_of
+from dra_scheduling.queues.shortage import NodeLoss, parts_of
 
 WINDOW_SECONDS = 600.0
 """Taints that were added at most so long before or after one count as added together with it."""
@@ -59,7 +59,7 @@ class MissingNodes:
         large = set(filter(waves.above_limit, {one for some in self._times.values() for one in some}))
         return {name for name, some in self._times.items() if not large.isdisjoint(some)}
 
-    def shortage(self) -> Shortage | None:
+    def shortage(self) -> NodeLoss | None:
         """Return what queues have to share the loss of, None if that is nothing."""
         if not (nodes := self._devices.keys() - self.guarded):
             return None
@@ -68,7 +68,7 @@ class MissingNodes:
         left = plus(cluster.charges.total(), _sum(map(self._devices.__getitem__, counted)), -1)
         missing = plus(_sum(map(self._devices.__getitem__, nodes)), self._staying_on(nodes), -1)
         missing = {name: amount for name, amount in missing.items() if amount > 0}
-        return Shortage(plus(left, self._staying_on(self._devices)), missing)
+        return NodeLoss(plus(left, self._staying_on(self._devices)), missing)
 
     def _staying_on(self, nodes: Iterable[str]) -> Amounts:
         pods = [pod for node in nodes for pod in self._cluster.placements.pods_on(node)]

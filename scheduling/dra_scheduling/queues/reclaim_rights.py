@@ -49,7 +49,7 @@ from dra_scheduling.queues.share_balance import (
     no_other_jobs,
     passed_on,
 )
-from dra_scheduling.queues.shortage import Shortage, parts_of
+from dra_scheduling.queues.shortage import NodeLoss, parts_of
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
 _OF_NODES = frozenset(NODE_RESOURCES)
@@ -73,7 +73,7 @@ class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
     """Whether what its siblings borrow counts against it even within its own quota."""
     others: OtherJobs = no_other_jobs
     lower: LowerJobs = no_lower_jobs
-    shortage: Shortage | None = None
+    shortage: NodeLoss | None = None
     """Is given for a service, while nodes are missing."""
 
 
@@ -143,7 +143,7 @@ class ReclaimRights:
             self._leaf = _with_pools(table, reclaimer, own)
         self._parts = self._parts_of_rest(reclaimer.shortage) if reclaimer.shortage and pairs and self._ways else {}
 
-    def _parts_of_rest(self, shortage: Shortage) -> dict[str, Mapping[str, int]]:
+    def _parts_of_rest(self, shortage: NodeLoss) -> dict[str, Mapping[str, int]]:
         """Return all queues' parts, by each missing resource in which the service is within its own queue's quota."""
         table, leaf = self._table, self._table.tree.leaf(self._reclaimer.queue)
         wanted, quotas = plus(plus(self._held_again(leaf), self._released, -1), self._demand), table.deserved(leaf)

@@ -12,14 +12,14 @@ from dra_scheduling.queues.share_division import Bid, divide
 from dra_scheduling.queues.tree_repair import ROOT
 
 
-class Shortage(NamedTuple):
+class NodeLoss(NamedTuple):
     """The devices that are `left`, and those that are `missing`. What still runs on a missing node counts as left."""
 
     left: Amounts
     missing: Amounts
 
 
-def parts_of(table: ShareTable, shortage: Shortage, resource: str) -> Mapping[str, int]:
+def parts_of(table: ShareTable, shortage: NodeLoss, resource: str) -> Mapping[str, int]:
     """Return the parts of the queues that use a written quota; nothing if all get what they use of it.
 
     Higher priorities are served first, and equal ones in proportion to their quotas. No part is further below its quota

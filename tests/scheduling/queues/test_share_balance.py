@@ -4,7 +4,7 @@ import pytest
 
 from dra_builders.queue_lines import line_world
 from dra_cases.gpu_clusters import objects_of
-from dra_cases.victim_worlds import ReplacingWorld
+from dra_cases.victim_worlds import ReplacingWorld, VictimWorld
 
 # In most lines, a has a share of 2 and holds 6 in one job, and b has a share of 4.
 LINES = {
@@ -55,3 +55,21 @@ def test_a_refused_job_is_woken_by_one_that_changes_no_share_and_may_not_evict()
     world.run(1)
 
     assert world.victims == ["a1-0"]
+
+
+@pytest.mark.parametrize(("model", "victims"), [("large", ["gang"]), ("small", [])])
+def test_only_jobs_gain_that_can_use_the_freed_gpus(model: str, victims: list[str]) -> None:
+    def on(name: str) -> dict:
+        return {"spec": {"nodeSelector": {"model": name}}}
+
+    nodes = {name: {"gpus": 6, "labels": {"model": name}} for name in ("large", "small")}
+    pods = {
+        "gang": {"gpus": 6, "queue": "a", "runs": "large", **on("large")},
+        "kept": {"gpus": 6, "queue": "c", "runs": "small", "priority": 100, **on("small")},
+        "job": {"gpus": 1, "queue": "b", **on("large")},
+        "more": {"gpus": 1, "queue": "b", "count": 3, **on(model)},
+    }
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"a": 0, "b": {"weight": 2}, "c": 6}, "pods": pods}))
+    world.run(1)
+
+    assert world.victims == victims
