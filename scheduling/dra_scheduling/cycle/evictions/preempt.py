@@ -61,7 +61,7 @@ from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_preemptor
 from dra_scheduling.victims.promises import staying_pods
-from dra_scheduling.victims.reclaim_delay import delay_end
+from dra_scheduling.victims.reclaim_delay import delay_end, reclaim_delay
 from dra_scheduling.victims.rights import BEING_BOUND, Preempt
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -133,7 +133,7 @@ class Preemption(LoopPart):
 
     def has_rights(self, preemptor: Preemptor, least: Amounts) -> bool:
         """Whether a search could find victims, judged by queues and priorities. The job asks for `least` or more."""
-        if self.settings.mode is EvictionMode.OFF or preemptor.never_preempts:
+        if self.settings.mode is EvictionMode.OFF or preemptor.prohibition:
             return False
         self.occupants.refresh()
         return any(
@@ -267,6 +267,9 @@ class Preemption(LoopPart):
         if why := eviction_refusal(self._cluster, ForJob(occupants, preemptor, found), self.settings, now):
             return replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
         found = without_vain_moves(occupants, preemptor, found, self.settings, now)
+        # The search knew these victims only as moves, which no delay spares.
+        if found is not result.victims and (delay := reclaim_delay(occupants, preemptor, found, self.settings, now)):
+            return delayed_result(delay, result.steps)
         if message := self._outranked.objection(occupants, preemptor, found, self.settings, now):
             return replace(result, victims=None, message=message, retry_at=now + RETRY_SECONDS)
         if self.settings.mode is EvictionMode.ON:
