@@ -36,7 +36,7 @@ def may_preempt(cluster: Cluster, pod: Pod) -> bool:
     asking = Preemptor(
         job=job, pods=(pod,), classes=(), demands=(), domains=None, is_over_limit=False, is_undecided=False
     )
-    return not (asking.never_preempts or has_yielded(cluster, pod))
+    return not (asking.prohibition or has_yielded(cluster, pod))
 
 
 def _is_overrun(cluster: Cluster, uid: str) -> bool:

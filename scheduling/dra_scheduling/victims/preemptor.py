@@ -115,11 +115,6 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         return own, self.classes, self.count, terms, policy
 
     @property
-    def never_preempts(self) -> bool:
-        """Whether it has a `prohibition`."""
-        return bool(self.prohibition)
-
-    @property
     def prohibition(self) -> str:
         """Why the job never evicts, empty if it may. Only a PodGroup of Kubernetes overrides its pods' policy."""
         job = self.job

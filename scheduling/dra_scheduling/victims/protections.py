@@ -126,15 +126,13 @@ class Protections:
             pod = unit.occupants[0].pod
             end = seconds_of(pod.metadata.deletion_timestamp) or inf
             return f"terminating for too long ({pod.key})" if end + OVERDUE_SECONDS < self._now else ""
-        verdicts = self._rights.verdicts
-        of_members = [why for one in unit.occupants if isinstance(why := verdicts[one.attributes], str)]
         if unit.job.key == self._preemptor.job.key:
             return "of the same job"
         if not unit.is_surplus and self._cluster.jobs.has_guests(unit.job) and not unit.job.is_evicted_singly:
             return "in a gang with guests"
         if self._rights.must_move(unit) and (why := self.pin(unit)):
             return why
-        of_job = (of_members and of_members[0]) or self._minimum(unit) or self._min_runtime(unit) or self._spared(unit)
+        of_job = self._rights.verdict_on(unit) or self._minimum(unit) or self._min_runtime(unit) or self._spared(unit)
         why = of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
         return why or (self._service(unit) if self._has_services else "")
 

@@ -22,7 +22,6 @@ from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.model.crds.holds import MOVE, REPLACEMENT, whole_amounts
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, NO_AMOUNTS, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import in_victim_order
@@ -139,23 +138,15 @@ class Reclaim(Rights):
         """Return the units that would take too much from their queue. Only the largest may cross its share."""
         return self._refused(self._rights, units)
 
-    def for_placed(self, pods: Sequence[Pod]) -> "Reclaim":
-        """Return the rights for what these pods demand: a placement may choose other members than the cheapest."""
-        if pods == self._demanding or (demand := self._cluster.charges.demand(pods)) == self._reclaimer.demand:
-            return self
-        return self._exactly(pods, demand)
-
-    def at(self, placed: Sequence[Assignment]) -> "Reclaim":
-        """Return the rights for the models of these places."""
-        pods, cluster = [one.pod for one in placed], self._cluster
-        return (
-            self._exactly(pods, cluster.charges.demand_at(placed)) if cluster.queues.models else self.for_placed(pods)
-        ).with_places(placed)
-
-    def _exactly(self, pods: Sequence[Pod], demand: Amounts) -> "Reclaim":
-        exact = copy(self)
-        exact._demanding = list(pods)  # noqa: SLF001 - its own copy
-        exact._reclaimer = replace(self._reclaimer, optional={})  # noqa: SLF001 - its own copy
+    def at(self, placed: Sequence[Assignment]) -> Self:
+        """Return the rights for what these places demand: they may be of other members and models than was assumed."""
+        rights, pods, cluster = super().at(placed), [one.pod for one in placed], self._cluster
+        if cluster.queues.models:
+            demand = cluster.charges.demand_at(placed)
+        elif pods == self._demanding or (demand := cluster.charges.demand(pods)) == self._reclaimer.demand:
+            return rights
+        exact = copy(rights)
+        exact._demanding, exact._reclaimer = pods, replace(self._reclaimer, optional={})  # noqa: SLF001 - its own copy
         exact._demand(demand)  # noqa: SLF001 - its own copy
         return exact
 

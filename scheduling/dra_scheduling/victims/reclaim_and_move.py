@@ -54,13 +54,13 @@ class ReclaimAndMove(Rights):
         narrower.limits = limits
         return narrower
 
-    def moving(self, uids: Collection[str]) -> "ReclaimAndMove":
+    def moving(self, uids: Collection[str]) -> Self:
         """Return the rights if exactly these pods move."""
         settled = copy(self)
         settled.moved = uids
         return settled
 
-    def at(self, placed: Sequence[Assignment]) -> "ReclaimAndMove":
+    def at(self, placed: Sequence[Assignment]) -> Self:
         """Return the rights for these places."""
         exact = copy(self)
         exact._reclaim = self._reclaim.at(placed)  # noqa: SLF001 - its own copy

@@ -12,7 +12,6 @@ from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.jobs.job import GUESTS, Job
 from dra_scheduling.jobs.priority_classes import has_default_class
 from dra_scheduling.model.crds.bindrequests import IDLE, OVERRUN, OVERRUNS, PREEMPT, RECLAIM
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_backoff import record_key
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
@@ -180,16 +179,8 @@ class Rights:
         """Return why a domain is not worth a search, where victims cost at least so much."""
         return None
 
-    def for_placed(self, pods: Sequence[Pod]) -> "Rights":  # noqa: ARG002 - by default the job's size does not count
-        """Return the rights of the job if exactly these of its pods are placed."""
-        return self
-
-    def at(self, placed: Sequence[Assignment]) -> "Rights":
-        """Return the rights of the job if it gets exactly these places."""
-        return self.for_placed([one.pod for one in placed]).with_places(placed)
-
-    def with_places(self, placed: Sequence[Assignment]) -> Self:
-        """Return the rights with a note of the job's places, if it is a replica that might borrow there."""
+    def at(self, placed: Sequence[Assignment]) -> Self:
+        """Return the rights of the job if it gets exactly these places. A replica might have to borrow there."""
         if not self._preemptor.is_in_quota:
             return self
         exact = copy(self)
