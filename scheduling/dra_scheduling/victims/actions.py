@@ -126,7 +126,8 @@ def _find_victims(
     if (found := results[0].victims) and (within := _within_quota_by_displacing(cluster, preemptor, found)):
         other = search(within)
         results = [*results, other] if other.victims else [other, *results]
-    # The victims of a nominee count as leaving only if it keeps its promise, so the job needs its own right to them.
+    # A job that takes a nominee's place ends that promise, so the nominee's victims stay. Without a search in which
+    # they do, the job would count on room that never comes free.
     while (displaced := _displaced(cluster, results[-1])) > ended and (found := results[-1].victims):
         with victims_staying(cluster, ended := displaced):
             results.append(search(_displacing(cluster, preemptor, found)))
@@ -143,7 +144,10 @@ def _displacing(cluster: Cluster, job: Preemptor, found: Victims) -> Preemptor:
 
 
 def _within_quota_by_displacing(cluster: Cluster, job: Preemptor, found: Victims) -> Preemptor | None:
-    """Return the job with more rights, if it would preempt running pods although nominees alone give it the quota."""
+    """Return the job as it is without the nominees among its victims, if that brings it within its quota.
+
+    It may then reclaim. Without a search for that, it would preempt running pods of its own queue instead.
+    """
     states = {one.attributes.state for one in found.pods}
     if found.reason != PREEMPT or not states >= {OccupantState.NOMINATED, OccupantState.RUNNING}:
         return None
@@ -205,9 +209,8 @@ class _Searches(msgspec.Struct):
     attempt: SearchAttempt
     steps: int = 0
     placements: int = 0
-    is_delayed: bool = False
-    """Whether victims were found, and spared for now."""
-
+    delay: PreemptionDelay | None = None
+    """Set if victims were found, and spared for now."""
     best: VictimPlan | None = None
 
     def result(self) -> SearchResult:
@@ -216,7 +219,7 @@ class _Searches(msgspec.Struct):
         While the plan does grave damage, the later kinds are asked for a better one.
         """
         failures: dict[str, NoVictims] = {}
-        delay, unmoved = None, set[str]()
+        unmoved: set[str] = set()
         if isinstance(awaited := self.among_leaving(), Victims):
             return self._found(awaited)
         for rights in self._in_turn(failures):
@@ -233,14 +236,14 @@ class _Searches(msgspec.Struct):
                 return self._found(detached)
             elif later := reclaim_delay(self.occupants, self.preemptor, plan.victims, self.settings, self.now):
                 # It may still preempt by priority.
-                delay, self.is_delayed = later, True
+                self.delay = later
             else:
                 self.best = plan
                 if not plan.is_grave:
                     break
         if self.best:
             return self._found(self.best.victims)
-        return delayed_result(delay, self.steps) if delay else self._failed(failures, unmoved)
+        return delayed_result(self.delay, self.steps) if self.delay else self._failed(failures, unmoved)
 
     def _found(self, found: Victims) -> SearchResult:
         if self.occupants.binding and _is_hasty(self.occupants, self.preemptor, found, self.now):
@@ -268,11 +271,11 @@ class _Searches(msgspec.Struct):
         """Yield the rights that are worth a search. Moves join the others last, once these have failed everywhere."""
         widest, needs_turns = None, False
         for rights in rights_of(self.occupants, self.preemptor, self.settings):
-            widest = rights if isinstance(rights, Reclaim) else widest
+            widest = rights.reclaim or widest
             yield from (rights,) if rights.is_relevant else ()
             needs_turns |= isinstance(rights, Consolidate) and bool(rights.out_of_turn)
         # A reclaim that is only delayed is not among the failures.
-        if self.is_delayed or any(one.is_cut for title, one in failures.items() if title != Consolidate.title):
+        if self.delay or any(one.is_cut for title, one in failures.items() if title != Consolidate.title):
             return
         if widest is not None and widest.tiers and self._may_move(widest):
             # If counting has ruled out every domain, only further candidates can help.

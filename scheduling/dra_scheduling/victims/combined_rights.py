@@ -46,7 +46,7 @@ class CombinedRights(Reclaim):
             occupants.cluster.charges.freed_by([one.pod for one in own if not one.job.is_placeholder]) if own else {}
         )
         super().__init__(occupants, preemptor, freed.get(queue, NO_AMOUNTS))
-        # It concerns only the pods that would be reclaimed, whose verdicts say so.
+        # A job that may not reclaim still has the other grounds. The verdicts on borrowers keep the refusal.
         self.refusal = ""
 
     @property
@@ -58,8 +58,8 @@ class CombinedRights(Reclaim):
     def may_free_quota(self) -> bool:
         """Whether the job is not preemptible.
 
-        Such victims can return at once, and take the queue above its share again. The other queue could then reclaim
-        a preemptible job, which would start over.
+        Pods that go only to free quota can return at once on other nodes, and take the queue above its share again.
+        A preemptible job would then be reclaimed in turn, and all would start over.
         """
         return not self._preemptor.is_preemptible
 
@@ -81,7 +81,7 @@ class CombinedRights(Reclaim):
         return next(filter(None, (one.why_stays(unit) for one in self.grounds)), "of the same queue")
 
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
-        """Return the units that may not go with the others. Own pods that were put back justify nothing."""
+        """Return the units that may not go with the others. Only own pods among them make room in the share."""
         reclaimed = self.reclaimed(units)
         overruns = [unit for unit in units if self.reason_for(unit) in OVERRUNS]
         refused = self._kept_from_borrower([unit for unit in units if unit not in overruns])

@@ -247,7 +247,7 @@ class Reclaim(Rights):
             self._ranks[queue] = classes.setdefault(_rank_class(table, queue), len(classes))
 
     def _stranding_queues(self, occupants: Occupants, preemptor: Preemptor) -> Collection[str]:
-        """Return the protected queues whose pods without devices give way; none if the job would lack devices."""
+        """Return the queues that lose only pods without devices, whose cpu or memory keeps the job from devices."""
         queues = {one.queue for one in occupants.attribute_counts if one.is_cpu_pod and one.is_preemptible}
         if not queues:
             return ()
@@ -291,7 +291,10 @@ class Reclaim(Rights):
         return tally
 
     def _doubts_binds(self, units: Sequence[Unit]) -> bool:
-        """Whether binds under way must end first. Mere nominees would be bound meanwhile, only to be evicted then."""
+        """Whether pods that are being bound must not count as borrowed: if a bind failed, too much would be taken.
+
+        They do count if only nominees go. Those would be bound while the job waited, and be evicted as running pods.
+        """
         return bool(self._unbound) and any(
             one.hold or one.attributes.state not in {OccupantState.NOMINATED, OccupantState.LEAVING}
             for one in occupants_of(units)

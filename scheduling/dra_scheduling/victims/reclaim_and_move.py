@@ -77,7 +77,7 @@ class ReclaimAndMove(Rights):
         return bool(self._reclaim.why_stays(unit))
 
     def moved_among(self, units: Sequence[Unit]) -> list[Unit]:
-        """Return the units that need another place. Until that is settled, also those that are one too many."""
+        """Return the units that need another place. Until `moved` is set, also those too many to reclaim."""
         lost = [unit for unit in units if unit.tier != FREE and not self.must_move(unit)]
         reclaimed = set(lost).difference(self._reclaim.unjustified(lost) if self.moved is None else ())
         return [unit for unit in units if unit.tier != FREE and unit not in reclaimed]

@@ -188,7 +188,7 @@ class Rights:
         return exact
 
     def _kept_from_borrower(self, units: Sequence[Unit]) -> dict[Unit, str]:
-        """Return the victims of the job's own queue and priority, if it would not be protected at its places."""
+        """Return the victims of the job's queue and priority if it would borrow: only quota lets it preempt equals."""
         job, placed = self._job, self._placed
         equals = (
             [one for one in units if (one.job.queue, one.job.priority) == (job.queue, job.priority)] if placed else []
@@ -276,7 +276,7 @@ class EvictPlaceholders(Preempt):
 
 
 class PlaceholdersForNode(EvictPlaceholders):
-    """The same in place of a new node. That may come sooner than other terminating pods are gone."""
+    """The same, to spare a new node. It awaits no other terminating pods, since the node might be ready sooner."""
 
     def _verdict(self, attributes: VictimAttributes) -> Tier | str:
         return super()._verdict(attributes) if attributes.is_placeholder else NO_PLACEHOLDER
@@ -374,7 +374,7 @@ class EvictOverruns(Rights):
 
 
 class IdleForNode(EvictOverruns):
-    """The right to idle jobs alone, in place of a new node. That may come sooner than other terminating pods go."""
+    """The right to evict only idle jobs, to spare a new node. It awaits no other terminating pods either."""
 
     def protection(self, unit: Unit) -> str:
         """Spare what would go only for its run time."""
@@ -385,7 +385,7 @@ class IdleForNode(EvictOverruns):
 
 
 class AwaitLeaving(Rights):
-    """The right to no victims: a running gang takes the place of terminating pods, and is not stale meanwhile."""
+    """The right to evict nobody, only to be promised the room of terminating pods. Else a later job could take it."""
 
     reason = PREEMPT
     title = "terminating pods"

@@ -24,7 +24,7 @@ from dra_scheduling.basics.refusals import AT_THE_LIMIT, ClusterEvent, Refusal, 
 from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
+from dra_scheduling.victims.consolidation import NO_PLACE
 from dra_scheduling.victims.eviction_units import (
     FREE,
     AllowanceDraw,
@@ -135,7 +135,7 @@ class VictimSearch:
         self._protections = Protections(occupants, preemptor, rights, now, brake=brake)
         self._occupants, self._on, self._now = occupants, occupants.on, now
         self._budgets = Budgets(occupants)
-        self._is_moving = isinstance(rights, Consolidate)
+        self._is_moving = rights.reason == CONSOLIDATE
         self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not rights.keeps_budgets
         self._move_room: MoveRoom | None = None
         self._without_room: set[frozenset[Unit]] = set()

@@ -18,7 +18,6 @@ from dra_scheduling.provisioning.planner import Planner
 from dra_scheduling.provisioning.result import Nomination
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.actions import ineligible, rights_of
-from dra_scheduling.victims.consolidation import Consolidate
 from dra_scheduling.victims.eviction_units import Unit, cost_of, occupants_of, units_of
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.group_claims import freed_group_claims
@@ -87,7 +86,7 @@ class NodesWithVictims:
         # New nodes raise the fair shares, without which the job might have no right to reclaim.
         with self._cluster.shares.assuming(self._cluster.charges.demand(launched)):
             for rights in rights_of(self._occupants, self._preemptor, self._settings):
-                if not (rights.refusal or isinstance(rights, Consolidate)) and (found := self._under(rights)):
+                if not (rights.refusal or rights.has_moves) and (found := self._under(rights)):
                     return found
         return None
 
