@@ -4,7 +4,7 @@ A search prices victims one by one, by their `Cost`. What only a whole set does,
 `Damage`. A new preference is a field of that, with its limit in `narrowings`, or else a veto in `is_better`.
 """
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from itertools import product
 from math import ceil, inf, log2
 from typing import NamedTuple
@@ -65,16 +65,15 @@ class VictimPlan(NamedTuple):
 
 def plan_of(cluster: Cluster, job: Preemptor, rights: Rights, found: Victims, now: float) -> VictimPlan:
     """Return the victims with their damage."""
-    lost, reclaim = found.lost, rights.reclaim
-    reclaimed = reclaim.reclaimed(lost) if reclaim else []
+    reclaim = rights.reclaim
+    reclaimed = reclaim.reclaimed(found.lost) if reclaim else []
     is_unfair = bool(reclaim and reclaimed and not reclaim.is_sparing(reclaimed))
     short = reclaim.left_short(reclaimed) if reclaim and is_unfair else ()
-    own = (one for unit in lost if unit.job.queue == job.job.queue for one in unit.occupants if _is_work(one))
     # If nobody has to go, the wait must outweigh the restart of a victim.
     is_slow = (seconds := seconds_to_leave(found, now)) > (SLOW_SECONDS if found.cost.pods else RESTART_SECONDS)
     damage = Damage(
         violations=len(found.violating),
-        own_work=any(found.ground_of(one.uid) == PREEMPT for one in own),
+        own_work=bool(_preempted(found)),
         short=bool(short),
         outages=0 if job.job.is_guest else len(found.outages),
         slowness=ceil(log2(seconds / SLOW_SECONDS)) if is_slow and job.is_within_quota(cluster) else 0,
@@ -87,24 +86,26 @@ def plan_of(cluster: Cluster, job: Preemptor, rights: Rights, found: Victims, no
 
 def is_better(cluster: Cluster, other: VictimPlan, first: VictimPlan) -> bool:
     """Whether `other` does less damage than `first`, and no veto stands against it."""
-    mine, theirs, reclaim = other.damage, first.damage, other.rights.reclaim
-    if mine >= theirs or mine.violations < theirs.violations:
-        return mine < theirs
-    if other.victims.moves and reclaim and reclaim.would_undo_move(other.victims.units, other.victims.moves):
+    mine, theirs = other.damage, first.damage
+    if mine >= theirs:
+        return False
+    if mine.violations < theirs.violations:
+        # A budget is violated only as the last resort.
+        return True
+    if _undoes_move(other) and not _undoes_move(first):
         return False
     before, after = set(first.victims.pods), set(other.victims.pods)
-    spared = [one for one in before.union(first.replaced) - after if not one.is_leaving]
-    taken = [one for one in after - before if not one.is_leaving]
+    taken = [one for one in after - before if not (one.is_leaving or one.attributes.is_over_a_limit)]
+    back = [one for one in taken if cluster.jobs.is_replaced(one.pod)]
     if mine.short < theirs.short:
         # A quota weighs more than the order among the priorities that would go in any case.
-        spared = _highest_of_short_queues(first)
-    elif mine.outages < theirs.outages:
+        return not _outrank(back, _highest_of_short_queues(first))
+    if mine.outages < theirs.outages:
         spared = [one for one in _stopped(cluster, first.victims) if one not in after]
-        if _is_too_dear_for_service(cluster, other, first, spared):
-            return False
-    # The replacement of a victim would preempt the spared pod, so that both would lose their work.
-    back = {one.attributes for one in taken if cluster.jobs.is_replaced(one.pod) and not one.attributes.is_over_a_limit}
-    return not any(one.queue == rest.job.queue and one.priority > rest.job.priority for one in back for rest in spared)
+        return not _is_too_dear_for_service(cluster, other, first, spared)
+    # A wait or a share is not worth more of the own queue's work, nor a higher priority even if it has no replacement.
+    spared = [one for one in before.union(first.replaced) - after if not one.is_leaving]
+    return len(_preempted(other.victims)) <= len(_preempted(first.victims)) and not _outrank(taken, spared)
 
 
 def narrowings(
@@ -152,8 +153,21 @@ def seconds_to_leave(found: Victims, now: float) -> float:
     return max((end_of(one.pod, now) - now for one in found.pods if one.pod.spec.node_name), default=0.0)
 
 
-def _is_work(one: Occupant) -> bool:
-    return one.attributes.state is OccupantState.RUNNING and not one.job.is_placeholder
+def _preempted(found: Victims) -> list[Occupant]:
+    """Return the running work that goes for its lower priority. With queues, that is the job's own queue's."""
+    running = (one for one in found.pods if one.attributes.state is OccupantState.RUNNING)
+    return [one for one in running if found.ground_of(one.uid) == PREEMPT and not one.job.is_placeholder]
+
+
+def _outrank(taken: Iterable[Occupant], spared: Iterable[Occupant]) -> bool:
+    """Whether the replacement of a victim could preempt a spared pod, so that both would lose their work."""
+    higher, lower = ({(one.job.queue, one.job.priority) for one in some} for some in (taken, spared))
+    return any(queue == other and priority > less for queue, priority in higher for other, less in lower)
+
+
+def _undoes_move(plan: VictimPlan) -> bool:
+    found, reclaim = plan.victims, plan.rights.reclaim
+    return bool(found.moves and reclaim and reclaim.would_undo_move(found.units, found.moves))
 
 
 def _highest_of_short_queues(plan: VictimPlan) -> list[Occupant]:

@@ -123,11 +123,11 @@
   quotas: *lent
   pods: {x: {<<: *whole, priority: 50, moves: true}, y: *hour, h: *plain}
   victims: [y]
-- name: a quick victim of a higher priority goes if nothing replaces it
+- name: a quick victim of a higher priority is not ended for good to save a wait
   nodes: *two
   quotas: *lent
   pods: {x: {<<: *whole, priority: 50}, y: *hour, h: *plain}
-  victims: [x]
+  victims: [y]
 - name: no service stops to save a wait
   nodes: *two
   quotas: *lent

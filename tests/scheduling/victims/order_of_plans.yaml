@@ -33,3 +33,13 @@
     web: {<<: *web, gpus: 2}
     h: *h
   victims: [web, z]
+- name: a gang of its own queue does not go in place of one slow pod
+  nodes: {a: *node, b: *node, c: *node}
+  quotas: {p: 32}
+  groups: {train: {min: 2, queue: p}}
+  pods:
+    slow: {runs: a, gpus: 4, queue: p, grace: 360, started: 60, moves: true}
+    t0: &member {runs: b, gpus: 4, group: train, started: 259200}
+    t1: {<<: *member, runs: c}
+    h: {<<: *h, priority: 50}
+  victims: [slow]

@@ -90,9 +90,12 @@ class AllowanceSearch:
         width: int,
         limit: tuple[Tier, int] | None,
     ) -> _Choice | None:
+        """Return the cheapest choice below the limit that makes room for so many more pods, in one round."""
+        # A choice is dropped if it fails even with all the `room` of later nodes, at the `least_price` among them.
         prices = [min(self._price(node, one)[1] for one in options) for node, options in nodes.items()]
         least_price = list(accumulate(reversed(prices), min))[::-1]
         room = sum(max(one.slots for one in options) for options in nodes.values())
+        # By unit, its pods on the nodes that are still to come.
         ahead = {unit: sum(pods[node] for node in pods if node in nodes) for unit, pods in self._nodes.items()}
         choices, best = [start], None
 

@@ -56,6 +56,8 @@ COMPARED_DOMAINS = 8
 SUBSET_TRIALS = 24
 LONE_STEPS = 20_000
 """What the search for one pod in place of a gang may spend, even if no other steps are left."""
+CHOICE_STEPS = 50_000
+"""The same for the choice within allowances."""
 UNIT_STEPS = 10
 NONE_FOUND = "no victims found"
 ALL_GONE, STAYING = "no room even with every allowed victim gone", "pods that stay on"
@@ -355,8 +357,10 @@ class VictimSearch:
         if not units:
             return NO_VICTIMS
         refusals, found = self._refusals, self._irreducible(search, units, nodes)
-        if len(units) > FEW_UNITS and refusals < self._refusals and not self._rights.has_moves:
-            found = self._within_allowances(search, units, found)
+        if len(units) > FEW_UNITS and refusals < self._refusals and self._may_choose_anew:
+            # Reading a large domain may have taken all the steps.
+            with self._trials.with_steps(CHOICE_STEPS):
+                found = self._within_allowances(search, units, found)
         if len(nodes) > 1 and len(units) > FEW_UNITS:
             return found
         if isinstance(found, Victims):
@@ -371,17 +375,24 @@ class VictimSearch:
         # No further pod is evicted only to spare a nominee.
         return found if other is None or _running(found) < _running(other) else other
 
+    @property
+    def _may_choose_anew(self) -> bool:
+        """Whether allowances are worth their cost. Sets with moves mostly fail for the places of the moved pods."""
+        is_owed = self._rights.reclaim is not None and self._preemptor.is_within_quota(self._occupants.cluster)
+        return is_owed or not self._rights.has_moves
+
     def _within_allowances(
         self, search: DomainSearch, units: list[Unit], found: Victims | Refusal
     ) -> Victims | Refusal:
         """Choose anew, knowing what each can give. Dropping the units that spoil a set never undoes a bad start."""
-        self._trials.steps += UNIT_STEPS * len(units)
         allowances = AllowanceSearch(units, self._draws(units), self._trials, self._now)
         known = found.cost if isinstance(found, Victims) else None
-        chosen = search.within(allowances, units, known) if allowances.is_binding or known is None else []
+        if not allowances.is_binding and (known is not None or self._rights.has_moves):
+            return found
+        chosen = search.within(allowances, units, known)
         if chosen and (other := self._within(search, chosen)) and (known is None or other.cost < known):
             return other
-        self._gave_up |= known is None and (bool(chosen) or not allowances.is_exhaustive)
+        self._gave_up |= known is None and (bool(chosen) or self._rights.has_moves or not allowances.is_exhaustive)
         return found
 
     def _draws(self, units: list[Unit]) -> Iterator[AllowanceDraw]:
@@ -390,7 +401,8 @@ class VictimSearch:
             [unit for unit in units if unit.tier != FREE],
             self._occupants.cluster.jobs.services.replica_of,
         )
-        yield from self._rights.reclaim.draws(paid) if self._rights.reclaim else ()
+        if reclaim := self._rights.reclaim:
+            yield from reclaim.draws([unit for unit in paid if not self._rights.must_move(unit)])
         yield from () if self._may_violate else self._budgets.draws(paid)
         surplus = grouped((unit.job.key, unit) for unit in paid if unit.is_surplus)
         for key, some in surplus.items():
@@ -488,9 +500,10 @@ class VictimSearch:
 
     def _first_of(self, search: DomainSearch, sets: Iterable[list[Unit]]) -> Victims | None:
         """Return the victims of the first set that is allowed and makes room. Only a few are tried."""
-        for some in islice(self._permitted(sets), SUBSET_TRIALS):
+        for tried, some in enumerate(islice(self._permitted(sets), SUBSET_TRIALS), 1):
             if not self._trials.is_spent and (found := self._within(search, some)):
                 return found
+            self._gave_up |= tried == SUBSET_TRIALS and not self._rights.has_moves
         return None
 
     def _permitted(self, sets: Iterable[list[Unit]]) -> Iterator[list[Unit]]:

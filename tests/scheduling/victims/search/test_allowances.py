@@ -13,6 +13,7 @@ from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.jobs_within_quota import jobs_within_quota
 from dra_scheduling.cycle.status.quota_obstacles import quota_obstacles
 from dra_scheduling.queues.quota_waits import SEARCH_CUT, QuotaWaitCause
+from dra_scheduling.victims import actions
 from dra_scheduling.victims.search import allowances
 from dra_scheduling.victims.search.domain_search import DomainSearch
 from dra_scheduling.victims.settings import EvictionSettings
@@ -37,15 +38,15 @@ def world_of(nodes, quotas, members, **more):
     }
 
 
-def played(world):
-    found = VictimWorld(objects_of(world), SETTINGS)
+def played(world, settings=SETTINGS):
+    found = VictimWorld(objects_of(world), settings)
     found.run()
     found.assert_consistent()
     return found
 
 
-def emptied(world):
-    return sorted({name.partition("-")[0] for name in played(world).victims})
+def emptied(world, settings=SETTINGS):
+    return sorted({name.partition("-")[0] for name in played(world, settings).victims})
 
 
 def test_the_cheapest_node_stays_if_it_would_use_up_two_queues():
@@ -115,6 +116,23 @@ def test_the_choice_takes_no_more_steps_in_a_larger_cluster(monkeypatch):
         assert emptied(world) == [f"n{size}", f"n{size + 1}"]
 
     assert 0 < steps[-1] <= steps[0]
+
+
+def test_the_choice_has_steps_of_its_own(monkeypatch):
+    monkeypatch.setattr(actions, "MEMBER_STEPS", 0)
+    world = world_of(["bbcc", "bbbb", "cccc"], {"b": 2, "c": 2}, 2)
+    settings = SchedulerSettings(eviction=EvictionSettings(consolidation=False, steps=500))
+
+    assert emptied(world, settings) == ["n1", "n2"]
+
+
+def test_the_allowances_hold_beside_moves():
+    world = world_of(["bbccm", "bbbbm", "ccccm"], {"b": 2, "c": 2, "m": 3}, 2)
+    world["nodes"] |= {"s1": {"gpus": 1}, "s2": {"gpus": 1}}
+    for node in range(3):
+        world["pods"][f"n{node}-4"] |= {"moves": True, "started": 60}
+
+    assert emptied(world, SchedulerSettings()) == ["n1", "n2"]
 
 
 def cause_of(world):
