@@ -128,7 +128,7 @@ class Search(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def forbidden_merges(self) -> dict[tuple[object, ...], str]:
-        """By kind of node, the merge that would pay but exceeds a budget, in words. `several_nodes` fills it."""
+        """By kind of node, why a cheaper merge is not made: a budget, or lost work. `several_nodes` fills it."""
         return {}
 
     @cached_property
@@ -226,10 +226,14 @@ def _best_merge(search: Search, order: Sequence[Candidate]) -> Decision | None:
     savings = (_saving(search.view, one, search.now) for one in nodes)
     totals = list(accumulate(savings, lambda some, one: together((some, one)), initial=Saving()))
     bounds = {size: totals[size].net for size in range(2, len(nodes) + 1)}
-    best, saved = None, 0.0
+    best, saved, floors, is_probed = None, 0.0, dict.fromkeys(bounds, 0.0), False
     for _ in range(MOST_TRIALS):
         sizes = [size for size, most in bounds.items() if most - saved > LEAST_PRICE / 2]
         sizes = [size for size in sizes if size <= len(allowed_now)] if best else sizes
+        if not sizes and best is None and not search.forbidden_merges and not is_probed:
+            # Only a trial shows whether a merge that lost work has ruled out would be cheaper by the hour.
+            is_probed = True
+            sizes = [size for size in bounds if (_total(nodes[:size]) or 0.0) - floors[size] > LEAST_PRICE / 2][:1]
         if not sizes or search.is_late:
             break
         # Small trials cost little, and in a fleet at rest the first few end the search.
@@ -240,9 +244,22 @@ def _best_merge(search: Search, order: Sequence[Candidate]) -> Decision | None:
             break
         if isinstance(result, Decision) and totals[size].after(price) > saved:
             best, saved = result, totals[size].after(price)
+        _note_lost_work(search, nodes[:size], totals[size], _Trial(result, price))
         bounds |= {more: min(bounds[more], totals[more].after(price)) for more in sizes if more > size}
+        floors |= {more: max(floors[more], price) for more in bounds if more > size}
         del bounds[size]
     return best
+
+
+def _note_lost_work(search: Search, group: Sequence[Candidate], saving: Saving, trial: _Trial) -> None:
+    """Note a merge that would be cheaper by the hour, and fails only by the work that its pods lose together."""
+    if trial.result and trial.result == saving.objection(trial.price) and (total := _total(group)) is not None:
+        message = (
+            f"{len(group)} nodes could be merged for {trial.price:g} instead of {total:g} an hour, "
+            "but the work that their pods would lose costs more than that saves"
+        )
+        for one in group:
+            search.forbidden_merges.setdefault(_kind_of(one), message)
 
 
 def _note_forbidden(search: Search, group: Sequence[Candidate], price: float) -> None:
@@ -289,7 +306,7 @@ def blocked_candidates(search: Search) -> Iterator[Ineligible]:
 
 
 def with_forbidden_merges(search: Search, kept: Iterable[Ineligible]) -> Iterable[Ineligible]:
-    """Return the reasons, with a merge that a budget forbids in place of `NO_CHEAPER_NODE`."""
+    """Return the reasons, with a merge that a budget or lost work forbids in place of `NO_CHEAPER_NODE`."""
     found = {one.claim.name: one for one in kept}
     for one in search.underutilized if search.forbidden_merges else ():
         known, message = found.get(one.claim.name), search.forbidden_merges.get(_kind_of(one))
