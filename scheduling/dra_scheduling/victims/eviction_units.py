@@ -112,9 +112,10 @@ def loss_by(units: Iterable[Unit], now: float) -> int:
     )
 
 
-def key_of_tiers(tiers: Mapping[VictimAttributes, Tier]) -> Hashable:
-    """Return what the bounds of nodes are kept by. Each promise adds leaving pods, free under any rights."""
-    return frozenset(one for one in tiers.items() if one[1] != FREE)
+def key_of_tiers(tiers: Mapping[VictimAttributes, Tier], present: Iterable[VictimAttributes] = ()) -> Hashable:
+    """Return what the bounds of nodes are kept by. Each promise adds leaving pods, so only refused ones are in it."""
+    refused = frozenset(one for one in present if one.state is OccupantState.LEAVING and one not in tiers)
+    return frozenset(one for one in tiers.items() if one[1] != FREE), refused
 
 
 def cost_of(units: Iterable[Unit], now: float, violations: int = 0) -> Cost:

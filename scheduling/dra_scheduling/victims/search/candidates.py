@@ -240,7 +240,7 @@ class Candidates:
 
         Costs grow with time, so an old bound is still a bound.
         """
-        key, occupants = key_of_tiers(self._tiers), self._occupants
+        key, occupants = key_of_tiers(self._tiers, self._occupants.attribute_counts), self._occupants
         rough: dict[str, Cost] = occupants.cost_table(key)
         bounds: NodeBounds[Cost] = (
             NodeBounds(occupants.on) if self._first_remote else occupants.bounds((key, self._preemptor.demands))
@@ -339,7 +339,8 @@ class Candidates:
 
     def _counted(self, nodes: Domain, *, is_exact: bool) -> _Counted:
         """Return the bound of a domain; unless it `is_exact`, that of an earlier time will do."""
-        now, key = self._occupants.now, (key_of_tiers(self._tiers), self._preemptor.demands[0], _Counted)
+        now, present = self._occupants.now, self._occupants.attribute_counts
+        key = key_of_tiers(self._tiers, present), self._preemptor.demands[0], _Counted
         table: dict[str, _Counted] = {} if self._first_remote else self._occupants.cost_table(key)
         kept = [table[node] for node in nodes if node in table]
         is_kept = kept and len(nodes) == kept[0].size == len([one for one in kept if one is kept[0]])

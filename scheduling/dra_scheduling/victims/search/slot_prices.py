@@ -83,7 +83,9 @@ class SlotPrices:
     ) -> None:
         self._occupants, self._tiers, self._check = occupants, tiers, check
         self._rooms, self.count = DemandRooms(occupants, demand), demand.count
-        self._known: dict[str, NodePrice] = occupants.cost_table((key_of_tiers(tiers), demand))
+        self._known: dict[str, NodePrice] = occupants.cost_table(
+            (key_of_tiers(tiers, occupants.attribute_counts), demand)
+        )
         self._gangs: dict[JobKey, dict[str, _Part]] = {}
 
     def of(self, nodes: Iterable[str]) -> list[NodePrice]:
