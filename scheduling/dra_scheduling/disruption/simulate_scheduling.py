@@ -83,7 +83,7 @@ DEFAULT_OPTIONS = WhatIfOptions()
 
 def simulate_without(cluster: Cluster, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS) -> WhatIf:
     """Return what would become of the pods on these nodes if the nodes went away. Unknown names are passed over."""
-    with simulation(DisruptionView(cluster), nodes, options) as scenario:
+    with simulation(DisruptionView(cluster, now=options.now), nodes, options) as scenario:
         return scenario.result()
 
 

@@ -33,14 +33,14 @@ class DisruptionView(OldOutlook):
     """An index for simulations: the pods of each node, the users of each claim, and the changes under way."""
 
     def __init__(
-        self, cluster: Cluster, awaited: Iterable[VanishedPool] = (), cache: NodeClaimCache | None = None
+        self, cluster: Cluster, awaited: Iterable[VanishedPool] = (), cache: NodeClaimCache | None = None, now: str = ""
     ) -> None:
         self.cluster = cluster
         self.cache = cache = cache or NodeClaimCache(cluster)
         cache.refresh()
         unsettled = cache.of_node.each(_if_unsettled, cluster).values()
         cache.of_services.set_common(outage_inputs(cluster, unsettled))
-        self.situation = PendingChanges.of(cluster, unsettled=unsettled, claims_of=cache.users.claims_of)
+        self.situation = PendingChanges.of(cluster, now=now, unsettled=unsettled, claims_of=cache.users.claims_of)
         # A node that is being drained loses its slices for good.
         drained = {one.status.node_name for one in unsettled if one.metadata.is_deleting}
         pools = [one for one in awaited if one.node not in drained]

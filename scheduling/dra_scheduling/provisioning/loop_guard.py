@@ -4,7 +4,7 @@ If an empty node differs from what its InstanceType promised, the next one would
 NodePool did not give it, the pod waits for the taint to be removed until the gate's deadline, then gets another node.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import msgspec
 
@@ -33,13 +33,18 @@ OF_DEVICES = ClusterEvent.DEVICES | ClusterEvent.SLICES
 NODE_TAINTED = "NodeTainted"
 
 
-def would_repeat_failure(cluster: Cluster, asked: PendingPod, context: PlanContext) -> Refusal | None:
+def would_repeat_failure(
+    cluster: Cluster, asked: PendingPod, context: PlanContext, is_excused: Callable[[str], bool] | None = None
+) -> Refusal | None:
     """Return why a node made for the pod does not take it, where another one is promised to be no different.
 
     What keeps the pod from that node would keep it from the next one: it is not what was promised. Where the promise
-    has changed, or does not hold for the pod any more, there is another node to plan.
+    has changed, or does not hold for the pod any more, there is another node to plan. The same goes for a node that
+    `is_excused`.
     """
     for claim, node in unused_nodes_for(cluster, asked.pod):
+        if is_excused and is_excused(node.name):
+            continue
         promised = as_promised(cluster, claim)
         if promised is None or answer_of(promised, asked, context) is not None:
             continue

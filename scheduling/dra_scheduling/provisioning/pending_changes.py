@@ -6,8 +6,9 @@ import msgspec
 
 from dra_scheduling.allocation.refusals import ANY_DEVICE_CHANGE
 from dra_scheduling.basics.refusals import Refusal
-from dra_scheduling.basics.times import time_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.restarts import RESTART_SECONDS
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.devices.ledger import Source, holder_of
 from dra_scheduling.inventory.replacements import is_replacement, is_to_go
@@ -85,18 +86,20 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
     wide: tuple[Source, ...] = ()
 
     @classmethod
-    def of(
+    def of(  # noqa: PLR0913 - all but the cluster are optional
         cls,
         cluster: Cluster,
         overdue: str = "",
         recovering: frozenset[str] = frozenset(),
         *,
+        now: str = "",
         may_exceed: bool = True,
         unsettled: Collection[NodeClaim] | None = None,
         claims_of: Callable[[frozenset[str]], Iterable[ResourceClaim]] | None = None,
     ) -> "PendingChanges":
         """Return how things stand. Pods that should have been gone before `overdue` (RFC 3339) stay.
 
+        So do those that are slow to leave as of `now`: no pod is to wait for their room in place of a node or victims.
         `recovering` nodes are about to get devices back, and are asked like those that pods leave.
         Unless pools `may_exceed` their limits, the replacements by which they do are left out.
         A caller with indexes passes the NodeClaims that may be in flight or to go, and a look-up of claims by pod UIDs.
@@ -107,6 +110,7 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
             flying = tuple(one for one in flying if not (is_replacement(one) and is_in_exceeded_pool(cluster, one)))
         deleted = [pod for pod in cluster.placements.pods.values() if pod.metadata.deletion_timestamp]
         leaving = [pod for pod in deleted if pod.spec.node_name and pod.metadata.deletion_timestamp >= overdue]
+        leaving = [pod for pod in leaving if not is_slow_to_leave(pod, seconds_of(now))] if now else leaving
         closed = frozenset(one.status.node_name for one in claims if one.status.node_name and is_to_go(one))
         going = frozenset(pod.metadata.uid for pod in (*leaving, *_moving(cluster, flying, closed)))
         nodes = cluster.nodes
@@ -123,6 +127,11 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
             in_flight=flying,
             wide=tuple(_wide(cluster, replanning)),
         )
+
+
+def is_slow_to_leave(pod: Pod, now: float) -> bool:
+    """Whether a terminating pod may stay for longer than the restart of a victim takes."""
+    return seconds_of(pod.metadata.deletion_timestamp) > now + RESTART_SECONDS
 
 
 def replanned(cluster: Cluster, going: frozenset[str], claims: Iterable[ResourceClaim]) -> Replanning:

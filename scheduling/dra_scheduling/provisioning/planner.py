@@ -164,7 +164,7 @@ class Planner:
         self._cluster = cluster
         self._options = options
         self._situation = situation or PendingChanges.of(
-            cluster, options.overdue, options.expected.nodes, may_exceed=False
+            cluster, options.overdue, options.expected.nodes, now=options.now, may_exceed=False
         )
         self.hosts = Hosts(cluster, options.budget, options.now, self._situation)
         """The hosts of the plan, with the pods planned for them so far."""
@@ -175,6 +175,8 @@ class Planner:
         self._known = KnownHosts(self.hosts, self.new_hosts.reserved_limits)
         self._tried: dict[Hashable, TriedHosts] = {}
         self._opened: dict[str, PoolTemplate] = {}
+        self._unguarded: set[str] = set()
+        """The UIDs of the members that no node made for them refused before the plan placed anything."""
         self._least: Mapping[str, int] = {}
         self._joined: dict[str, list[Pod]] = {}
         taints = [one.taints for one in cluster.inventory.templates()] + [one.spec.taints for one in self.hosts.all]
@@ -203,6 +205,8 @@ class Planner:
                 asked.append(found)
         early = early_members(self._cluster, self._situation.in_flight, asked, self._situation.replanning)
         self.hosts.watch([*asked, *early])
+        members = (one for one in asked if gang_of(self._cluster, one.pod))
+        self._unguarded = {one.pod.metadata.uid for one in members if self._waits(one) is None}
         for member, node in early.items():
             self._existing.take_on(node, member)
         waits = {
@@ -235,7 +239,9 @@ class Planner:
     def _waits(self, asked: PendingPod) -> Refusal | None:
         """Return why a node that was made for the pod keeps it from another one, None if there is no such node."""
         options, context = self._options, self.hosts.context
-        refusal = would_repeat_failure(self._cluster, asked, context)
+        # Members are asked in turn. A node whose devices went to an earlier pod of the plan has not broken its promise.
+        is_excused = self._existing.has_planned_pods if asked.pod.metadata.uid in self._unguarded else None
+        refusal = would_repeat_failure(self._cluster, asked, context, is_excused)
         return refusal or awaits_tainted_node(
             self._cluster, asked, context, now=options.now, gate_seconds=options.gate_seconds
         )

@@ -37,6 +37,7 @@ _IN_HAND = frozenset(
         "NoNodeNeeded",
         "NotLaunched",
         "WaitingForCooldown",
+        "WaitingForNodesOfGang",
         "WaitingForPlannedPods",
         "WaitingForResourceSlices",
     }

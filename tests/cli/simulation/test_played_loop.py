@@ -5,7 +5,7 @@ import json
 import pytest
 
 from dra_builders.shorthand import Json
-from dra_builders.worlds import manifests, standard_classes
+from dra_builders.worlds import SOON, manifests, standard_classes
 from dra_cases.command import dra
 
 GPU: Json = {"pools": {"default": {}}, "types": {"gpu": {"devices": {"a": 1}}}}
@@ -53,7 +53,7 @@ def test_a_pod_that_hangs_while_it_ends_is_not_waited_for() -> None:
         **GPU,
     }
 
-    assert simulated(world)["nominations"] == [{"pod": "default/p", "nodeClaim": "", "node": "n1"}]
+    assert simulated(world, "--now", SOON)["nominations"] == [{"pod": "default/p", "nodeClaim": "", "node": "n1"}]
     (waits,) = simulated(world, "--now", LATE)["nominations"]
     assert waits["nodeClaim"]
 

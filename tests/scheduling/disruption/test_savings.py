@@ -154,6 +154,27 @@ def test_a_merge_weighs_the_work_of_all_its_nodes(pods, count):
     assert len(decision.claims if decision else ()) == count
 
 
+@pytest.mark.parametrize("hours", [6, 20])
+def test_the_nodes_of_a_merge_that_loses_too_much_work_say_so(hours):
+    _, told = decided(four_small_nodes(*[{"hours": hours}] * 4))
+
+    why = "but the work that their pods would lose costs more than that saves"
+    assert set(told.values()) == {f"4 nodes could be merged for 3 instead of 4 an hour, {why}"}
+
+
+@pytest.mark.parametrize(("minutes", "goes"), [(25, True), (90, False)])
+def test_no_pod_is_moved_to_room_that_a_slow_pod_still_holds(minutes, goes):
+    fleet = Fleet()
+    fleet.node("a")
+    fleet.node("b", notes=STAYS)
+    run(fleet, "p", "a")
+    run(fleet, "slow", "b")
+    pod, end = fleet.cluster.pod(ObjectKey("default", "slow")), time_of(seconds_of(NOW) + 60 * minutes)
+    fleet.cluster.apply(replace(pod, metadata=replace(pod.metadata, deletion_timestamp=end)))
+
+    assert (next_decision(DisruptionView(fleet.cluster, now=NOW), WhatIfOptions(now=NOW)) is not None) == goes
+
+
 def test_a_long_job_does_not_ride_on_the_saving_of_other_nodes():
     fleet = needless(hours=25)
     for name in "cd":

@@ -175,7 +175,7 @@ class PoolRoom:
                 end.occupant.evict(statement)
             for node in sorted(shut):
                 statement.close(node)
-            known = PendingChanges.of(cluster, may_exceed=False)
+            known = PendingChanges.of(cluster, now=options.now, may_exceed=False)
             flying = tuple(one for one in known.in_flight if one.name not in claims)
             known = replace(known, closed=known.closed | shut, in_flight=flying)
             planner = Planner(cluster, options, known, self._limits.without(frozenset(), claims))

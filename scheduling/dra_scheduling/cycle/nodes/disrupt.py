@@ -190,7 +190,7 @@ class Disruptor(LoopPart):
             self._decides_at = now + (self._interval if is_quiet else CARRY_SECONDS)
         if not is_deciding and not is_carrying:
             return ()
-        view = DisruptionView(self._cluster, awaited, self._cache)
+        view = DisruptionView(self._cluster, awaited, self._cache, time_of(now // 1))
         self._successors.look(view, now)
         # No deadline here: what was decided is not to be given up because a search took long.
         steps = disruption.next_steps(view, WhatIfOptions(now=time_of(now // 1)))

@@ -82,6 +82,11 @@ class NodeClaimTracker:
         self._unlaunched.pop(uid, None)
         self.arriving.pop(uid, None)
 
+    def not_created(self, uids: Iterable[str]) -> None:
+        """Count a NodeClaim that the API server has refused as a failed launch for these pods."""
+        for uid in uids:
+            self._unlaunched[uid] = self._unlaunched.get(uid, 0) + 1
+
     def keeps_failing(self, uids: Iterable[str]) -> bool:
         """Whether launches for these pods have failed so often that one of them pauses before the next."""
         return any(self._unlaunched.get(uid, 0) > 1 for uid in uids)

@@ -5,14 +5,14 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, FoldedReason, ReasonFacts, joined
+from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, FoldedReason, ReasonFacts, Refusal, joined
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
-from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
+from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD, unplaced
 from dra_scheduling.state.assignments import Nominated, Refused, RemarkKind, Unschedulable, remarked
 
 NOMINATED = "Nominated"
@@ -58,6 +58,12 @@ def nominated_behind_others(pod: Pod, node: str) -> Nominated:
 def nominated_with_gang(pod: Pod, node: str, gang: JobKey) -> Nominated:
     """Return the message for a member that has room on a node, while others of its gang wait for theirs."""
     return _nominated(pod, f"{WaitFor.NODES_OF_GANG.value} {gang} are ready", node, _OF_OTHER_PODS)
+
+
+def behind_nodes_of_gang(refused: Refused, gang: JobKey) -> Refused:
+    """Return a plan's refusal as it reads for a member that gets its room once the nodes of the others are ready."""
+    message = f"it {WaitFor.NODES_OF_GANG.value} {gang} are ready, and victims then make room for the other members"
+    return unplaced(refused.pod, (Refusal(reason="WaitingForNodesOfGang", message=message, wake=refused.wake),))
 
 
 def tied_to_plan(pod: Pod, nodes: int) -> Unschedulable:

@@ -37,13 +37,20 @@ from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
 from dra_scheduling.jobs.gang_nodes import NodeHold
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning import Nomination, PlanOptions, ProvisioningResult, nominated_nodeclaim, plan_in_steps
-from dra_scheduling.provisioning.gangs.waiting import gang_of, has_node_for_victims, needing_victims
+from dra_scheduling.provisioning.gangs.waiting import (
+    NEEDS_VICTIMS,
+    awaits_node_for_victims,
+    gang_of,
+    has_node_for_victims,
+    needing_victims,
+)
 from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, OF_DEVICES, tainted_nodes
 from dra_scheduling.provisioning.pending_changes import ExpectedDevices
 from dra_scheduling.provisioning.result import unplaced
@@ -108,6 +115,8 @@ class Provisioner:
         self._orders = {order.claim.name: order for order in known.orders}
         self.victim_pauses = dict(known.victim_pauses)
         """By the UID of a job's first pod, until when no nodes are planned that need victims as well."""
+        self._last_gang: tuple[JobKey, float, bool] | None = None
+        """The gang, time and answer of the last `awaits_node_for_victims`: its members ask one after the other."""
         cluster.gang_nodes.update(known.holds)
 
     @property
@@ -160,6 +169,7 @@ class Provisioner:
                 pass
         if not names:
             return ()
+        self._last_gang = None
         over = tuple(name for name in names if self.tracker.is_over(name))
         for refused in (one for name in over for one in self.tracker.end(name, now)):
             self._refusals.keep(KeptRefusal(refused=refused, is_current=False, since=0.0))
@@ -239,14 +249,22 @@ class Provisioner:
         known = self._refusals.get(uid)
         is_recent = known and now < known.since + REMEMBERED_SECONDS and known.obstacle == outcome.gang
         if known and is_recent and known.holds_for(outcome.pod) and not is_tied_to_plan(outcome):
-            return combine(outcome, known.refused)
+            return self._combined(outcome, known.refused, now)
         replan = known.since + REPLAN_SECONDS if known is not None else 0.0
         until = max(self.tracker.arriving.get(uid, 0.0), replan)
         if until > now:
             self._batch.postpone(uid, until, outcome)
         else:
             self._batch.gather(uid, outcome, now)
-        return None if known is None else combine(outcome, known.refused)
+        return None if known is None else self._combined(outcome, known.refused, now)
+
+    def _combined(self, outcome: Refused, refused: Refused, now: float) -> Refused:
+        """Return the pod's condition. That its gang gets no nodes is outdated once some are launched beside victims."""
+        if not self._cluster.inventory.claims or (gang := gang_of(self._cluster, outcome.pod)) is None:
+            return combine(outcome, refused)
+        if self._last_gang is None or self._last_gang[:2] != (gang.key, now):
+            self._last_gang = gang.key, now, awaits_node_for_victims(self._cluster, gang)
+        return combine(outcome, messages.behind_nodes_of_gang(refused, gang.key) if self._last_gang[2] else refused)
 
     def begin(self) -> None:
         """Look at all NodeClaims: another replica may have planned for the same pods, and pods may be seen last."""
@@ -367,6 +385,7 @@ class Provisioner:
 
     def order(self, result: ProvisioningResult) -> tuple[NodeClaimOrder, ...]:
         """Count the NodeClaims of a plan that needs victims as being written, and return their orders."""
+        self._last_gang = None
         created = {claim.name: needing_victims(claim) for claim in result.created}
         for claim in (*created.values(), *result.extended):
             self._cluster.inventory.assume(claim)
@@ -382,11 +401,15 @@ class Provisioner:
         order = self._orders.pop(name, None)
         return 0 if order is None else len(order.nominated)
 
-    def not_written(self, name: str) -> tuple[tuple[Pod, ...], ClusterEvent]:
+    def not_written(self, name: str, *, is_refused: bool = False) -> tuple[tuple[Pod, ...], ClusterEvent]:
         """Take an order back; return the pods that have no node now, and whom else that could help."""
         order = self._orders.pop(name, None)
         if order is None:
             return (), ClusterEvent.NOTHING
+        if is_refused and order.is_new and NEEDS_VICTIMS in order.claim.metadata.annotations:
+            # Else a webhook or a missing permission would keep the gang from its victims for ever.
+            self.tracker.not_created(one.pod.metadata.uid for one in order.nominated)
+        self._last_gang = None
         self._refusals.changed(ClusterEvent.SUPPLY)
         return tuple(one.pod for one in order.nominated), self._cluster.inventory.forget(name)
 
@@ -470,7 +493,7 @@ class Provisioner:
         if any(one.reason == NODE_TAINTED for one in refused.reasons):
             nodes = tainted_nodes(self._cluster, outcome.pod, self._settings.gate_seconds)
             self._batch.postpone(uid, min((one.until for one in nodes if one.until > now), default=now), outcome)
-        return combine(outcome, refused)
+        return self._combined(outcome, refused, now)
 
 
 class NewNodes(LoopPart):
@@ -498,8 +521,8 @@ class NewNodes(LoopPart):
                 self._provisioner.begin()
             case NodeClaimWrite(name, WriteResult.DONE):
                 self._reporter.nominated(self._provisioner.written(name))
-            case NodeClaimWrite(name):
-                pods, wake = self._provisioner.not_written(name)
+            case NodeClaimWrite(name, result):
+                pods, wake = self._provisioner.not_written(name, is_refused=result is WriteResult.REFUSED)
                 for pod in pods:
                     self._pods.pause(pod.key, pod.metadata.uid, now)
                 self._pods.queue.wake(wake, now)

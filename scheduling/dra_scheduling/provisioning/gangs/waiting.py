@@ -44,6 +44,12 @@ def needing_victims(claim: NodeClaim) -> NodeClaim:
     return replace(claim, metadata=replace(claim.metadata, annotations=annotations))
 
 
+def awaits_node_for_victims(cluster: Cluster, job: Job) -> bool:
+    """Whether such a NodeClaim of the gang is in flight."""
+    claims = (nominated_nodeclaim(cluster, pod) for pod in pending_members(cluster, job))
+    return any(claim and NEEDS_VICTIMS in claim.metadata.annotations for claim in claims)
+
+
 def has_node_for_victims(cluster: Cluster, pod: Pod) -> bool:
     """Whether such a NodeClaim of the pod's gang has become a node."""
     job = gang_of(cluster, pod) if cluster.inventory.claims else None

@@ -367,6 +367,10 @@ class ExistingNodes:
         self._hosts.placed(host, asked, placement)
         return host
 
+    def has_planned_pods(self, name: str) -> bool:
+        """Whether the plan has given room of this node to a pod."""
+        return name in self._there and bool(self._there[name].pods)
+
     def _host(self, name: str) -> PlannedNode | None:
         if name in self._situation.closed or name not in self._cluster.nodes:
             return None
@@ -375,5 +379,5 @@ class ExistingNodes:
             state = self._cluster.nodes[name]
             if state.node.is_being_set_up:
                 return None
-            host = self._there[name] = host_of_node(state)
+            host = self._there[name] = host_of_node(state, self._situation.going)
         return host

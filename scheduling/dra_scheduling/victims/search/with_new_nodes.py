@@ -13,6 +13,7 @@ from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.crds.bindrequests import IDLE, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult
+from dra_scheduling.provisioning.pending_changes import is_slow_to_leave
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planner import Planner
 from dra_scheduling.provisioning.result import Nomination
@@ -60,8 +61,8 @@ class NodesWithVictims:
         return self._with_any_victims(launched) if launched else None
 
     def instead_of(self, found: Victims) -> ProvisioningResult | None:
-        """Return a plan whose new nodes spare running work, compared with the victims that the job has without any."""
-        work = [unit for unit in found.units if _is_at_work(unit, found)]
+        """Return a plan whose new nodes spare running work or a long wait, compared with the victims without any."""
+        work = [unit for unit in found.units if self._is_worth_a_node(unit, found)]
         if not work or not (launched := self._on_new_nodes()):
             return None
         # Placeholders and idle jobs go before a node is launched.
@@ -75,11 +76,19 @@ class NodesWithVictims:
                 return result
         if found.moves or self._preemptor.is_over_limit:
             return None
-        # A gang that is a victim cannot be spared in part. Beside a new node, a smaller job may do in its place.
+        # A gang that is a victim cannot be spared in part. Beside a new node, a smaller job or placeholders may do.
         self._gone = ()
         result, other = self._with_any_victims(launched), self.victims
-        is_better = other and other.cost.major < found.cost.major and other.reason in {found.reason, RECLAIM}
-        return result if is_better else None
+        if not (other and any(self._is_worth_a_node(unit, other) for unit in other.units)):
+            return result
+        return result if other.cost.major < found.cost.major and other.reason in {found.reason, RECLAIM} else None
+
+    def _is_worth_a_node(self, unit: Unit, found: Victims) -> bool:
+        first = unit.occupants[0]
+        if unit.tier.state is OccupantState.RUNNING:
+            return not (first.attributes.is_placeholder or found.ground_of(first.uid) == IDLE)
+        # Any other job would still wait for the slow pod, beside an unused node.
+        return is_slow_to_leave(first.pod, self._now) and self._preemptor.is_within_quota(self._cluster)
 
     def _with_any_victims(self, launched: Sequence[Pod]) -> ProvisioningResult | None:
         self._occupants.refresh(self._now)
@@ -200,12 +209,6 @@ class NodesWithVictims:
     def _retry(self, when: float) -> None:
         if when < (self.retry_at or float("inf")):
             self.retry_at = when
-
-
-def _is_at_work(unit: Unit, found: Victims) -> bool:
-    first = unit.occupants[0]
-    is_spare = first.attributes.is_placeholder or found.ground_of(first.uid) == IDLE
-    return unit.tier.state is OccupantState.RUNNING and not is_spare
 
 
 def _cheapest_nodes_first(units: Sequence[Unit], now: float) -> list[list[Unit]]:

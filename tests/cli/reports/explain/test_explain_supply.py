@@ -5,7 +5,7 @@ import json
 import pytest
 
 from dra_builders.shorthand import Json
-from dra_builders.worlds import manifests, standard_classes
+from dra_builders.worlds import SOON, manifests, standard_classes
 from dra_cases.command import as_list, dra
 
 
@@ -195,7 +195,7 @@ def test_a_claim_that_its_last_user_leaves_needs_a_device_of_the_new_node() -> N
     }
     text = as_list([*standard_classes(), *manifests(world)])
 
-    found = json.loads(dra("explain", "pod", "p", "-f", "-", "-o", "json", text=text).out)
+    found = json.loads(dra("explain", "pod", "p", "-f", "-", "-o", "json", "--now", SOON, text=text).out)
 
     (group,) = found["supply"]["instanceTypes"]
     assert [(one["claim"], one["wanted"], one["available"]) for one in group["requests"]] == [("common", 1, 1)]

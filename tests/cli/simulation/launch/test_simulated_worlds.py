@@ -12,7 +12,7 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases.case_files import load_yaml
 from dra_cases.command import dra
-from dra_cases.turns import told
+from dra_cases.turns import NOW, told
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.wire import read_as
 
@@ -52,7 +52,9 @@ def _is_pool(raw: Json) -> bool:
 def simulated(world: Json, *words: str) -> Json:
     text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [*standard_classes(), *_stored(world)]})
     gates = ",".join(f"{name}={value}" for name, value in world.get("features", {}).items())
-    ended = dra_once("simulate", "-", "-o", "json", "--feature-gates", gates, *words, text=text)
+    # At the time of the files, a terminating pod would have an hour left, and nobody would wait for its room.
+    when = ("--now", NOW) if any((one or {}).get("deleting") for one in world.get("pods", {}).values()) else ()
+    ended = dra_once("simulate", "-", "-o", "json", "--feature-gates", gates, *when, *words, text=text)
     assert ended.code == 0, ended.err
     found: Json = json.loads(ended.out)
     return found

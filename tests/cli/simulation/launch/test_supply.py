@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from dra_builders.shorthand import Json
-from dra_builders.worlds import manifests, standard_classes
+from dra_builders.worlds import SOON, manifests, standard_classes
 from dra_cases.command import dra
 
 Write = Callable[[str, str], str]
@@ -215,5 +215,7 @@ def test_pods_being_deleted_make_room_where_time_goes_on() -> None:
         "pods": {"old": {"cpu": 2, "runs": "n1", "phase": "Running", "deleting": True}, "p": {"cpu": 2}},
         "pools": {"default": {}},
     }
-    assert simulated(world)["nominations"] == [{"pod": "default/p", "nodeClaim": "", "node": "n1"}]
-    assert [one["spec"]["selectedNode"] for one in simulated(world, "--launch")["bindRequests"]] == ["n1"]
+    assert simulated(world, "--now", SOON)["nominations"] == [{"pod": "default/p", "nodeClaim": "", "node": "n1"}]
+    assert [one["spec"]["selectedNode"] for one in simulated(world, "--now", SOON, "--launch")["bindRequests"]] == [
+        "n1"
+    ]

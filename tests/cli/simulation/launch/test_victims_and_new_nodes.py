@@ -55,6 +55,16 @@ placeholders go before a node is launched:
       spare: {queue: a, runs: {n-01: 1, n-02: 1}, gpus: 2, priority: -10}
       g: {count: 3}
   ends: [1, 2, 3]
+a new node and a placeholder spare a gang:
+  world:
+    pools: {default: {limits: {nodes: 1}}}
+    quotas: {c: 2}
+    groups: {g: {min: 2}, lent: {min: 2, queue: a}}
+    pods:
+      lent: {runs: {n-00: 1, n-01: 1, "n*": 0}, group: lent}
+      spare: {queue: c, runs: n-02, gpus: 2, priority: -10}
+      g: {count: 2}
+  ends: [1, 1, 2]
 a lone pod over the limit and larger than the nodes:
   world:
     quotas: {a: {quota: 6, limit: 6}}

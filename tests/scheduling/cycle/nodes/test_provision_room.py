@@ -41,7 +41,8 @@ def test_a_pod_whose_claim_leaves_a_closed_node_waits_for_one_that_is_there() ->
     case["nodes"] = {"n1": {"closed": True}, "n2": {}}
     case["slices"] = [{"node": name, "pool": name, "devices": ["x"]} for name in case["nodes"]]
     case["claims"] = {"common": {"has": ["n1/x"], "at": {"host": "n1"}, "users": ["old"]}}
-    case["pods"] = {"old": {"runs": "n1", "deleting": True, "claims": ["common"]}, "new": {"claims": ["common"]}}
+    going = {"deletionTimestamp": "2026-01-01T00:00:30Z"}
+    case["pods"] = {"old": {"runs": "n1", "metadata": going, "claims": ["common"]}, "new": {"claims": ["common"]}}
     world.put(driver_class("a"), *map(read, manifests(case)))
 
     plans = world.rest()

@@ -19,6 +19,7 @@ from dra_cli.reports.wait_causes import cause_of
 from dra_operating.planning import World
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_operator.api_resources import POD_GROUPS
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.decisions import NO_DECISIONS
 from dra_scheduling.cycle.status.wait_messages import for_people
 from dra_scheduling.gangs.empty_nodes import _pods_on, too_large
@@ -222,6 +223,7 @@ def test_a_pod_that_waits_for_its_victims_says_one_time_throughout():
 
 def test_a_pod_that_waits_for_a_terminating_one_says_when_that_ends():
     world, old, end = World(), cpu_pod("old", "4"), "2130-01-01T00:10:00Z"
+    world.now = seconds_of(end) - 600
     old = replace(old, spec=replace(old.spec, node_name="n"), metadata=replace(old.metadata, deletion_timestamp=end))
     world.put(node_pool(), instance_type(), node("n", allocatable={"cpu": "4"}), old, cpu_pod("p", "4"))
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from dra_builders.manifests import HOSTNAME
 from dra_builders.shorthand import Json
-from dra_builders.worlds import SHORT, standard_classes
+from dra_builders.worlds import SHORT, made, standard_classes
 from dra_cases.gpu_clusters import gpu_resource
 from dra_cases.turns import NOW, Play
 from dra_cli.reports.explain.explain_pod import explain_with_supply
@@ -31,12 +31,19 @@ CASES = {case["name"]: case for case in LISTED}
 class Server(Cluster):
     """The objects of a `Play`, each shown to a scheduler as well."""
 
-    def __init__(self, world: Json, most_pods: int = 2, prefer: Prefer = Prefer.PROVISION) -> None:
+    def __init__(
+        self,
+        world: Json,
+        most_pods: int = 2,
+        prefer: Prefer = Prefer.PROVISION,
+        written: WriteResult = WriteResult.DONE,
+    ) -> None:
         super().__init__()
         self.made: dict[str, NodeClaim] = {}
         self.bound: dict[str, str] = {}
         self.told: dict[str, str] = {}
         self.victims: list[str] = []
+        self.written = written
         plan, eviction = PlanSettings(most_pods=most_pods), EvictionSettings(prefer=prefer)
         settings = SchedulerSettings(plan=plan, eviction=eviction, gpu=gpu_resource())
         self.loop = Loop(map(read, standard_classes()), settings, seconds_of(NOW))
@@ -58,8 +65,9 @@ class Server(Cluster):
             self.victims += sorted(one.key.name for one in decided.victims)
             for order in decided.node_claims:
                 self.made[order.claim.name] = order.claim
-                self.apply(order.claim)
-                self.loop.observe(NodeClaimWrite(order.claim.name, WriteResult.DONE))
+                if self.written is WriteResult.DONE:
+                    self.apply(order.claim)
+                self.loop.observe(NodeClaimWrite(order.claim.name, self.written))
 
     def launch(self, claim: NodeClaim) -> None:
         labels = {one.key: one.values[0] for one in claim.spec.requirements if one.operator == "In"}
@@ -255,3 +263,92 @@ def test_a_node_that_is_seen_before_its_devices_still_spares_its_victim():
     server.wait()
 
     assert server.victims == ["low"]
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_member_without_a_new_node_says_that_it_waits_for_those_of_the_others(restarts):
+    server = Server(TWO_FULL_NODES)
+    if restarts:
+        server.told.clear()
+        server.loop.restart()
+        server.wait()
+
+    (told,) = (one for one in server.told.values() if not one.startswith("waits for NodeClaim"))
+    assert told.endswith("for PodGroup default/g are ready, and victims then make room for the other members")
+    assert "limits" not in told
+
+
+def test_victims_go_after_all_if_the_api_server_keeps_refusing_the_nodeclaim():
+    server = Server(TWO_FULL_NODES, written=WriteResult.REFUSED)
+    server.wait()
+
+    assert server.victims == ["low", "mid"]
+
+
+def test_a_further_node_spares_a_victim_although_another_member_is_planned_on_the_first():
+    pods = TWO_FULL_NODES["pods"] | {"p": TWO_FULL_NODES["pods"]["p"] | {"wants": ["r"], "count": 3}}
+    slices = [{"pool": name, "node": name, "devices": ["d"]} for name in TWO_FULL_NODES["nodes"]]
+    server = Server(TWO_FULL_NODES | {"pods": pods, "slices": slices, "groups": {"g": {"min": 3}}})
+    (first,) = server.made.values()
+
+    server.play.add({"pools": {"default": {"limits": {"nodes": 2}}}})
+    server.launch(first)
+
+    assert (len(server.made), server.victims) == (2, [])
+
+
+def cpu_queue(name: str, quota: int) -> Json:
+    return made("scheduling.run.ai/v2", "Queue", name, spec={"resources": {"cpu": {"quota": quota}}})
+
+
+QUEUES = {"objects": {"mine": cpu_queue("default-queue", -1), "other": cpu_queue("other", 0)}}
+BORROWS = {"labels": {"kai.scheduler/queue": "other"}}
+
+
+def terminating(node: str, minutes: int) -> Json:
+    end = time_of(seconds_of(NOW) + 60 * minutes)
+    return {"runs": node, "cpu": 8, "metadata": {"deletionTimestamp": end}}
+
+
+@pytest.mark.parametrize(("minutes", "nodes"), [(25, 0), (90, 1)])
+def test_a_gang_gets_a_node_in_place_of_room_that_is_free_late(minutes, nodes):
+    pods = TWO_FULL_NODES["pods"] | {"low": terminating("old", minutes), "mid": terminating("older", 1)}
+    server = Server(TWO_FULL_NODES | {"pods": pods})
+
+    assert (len(server.made), server.victims) == (nodes, [])
+
+
+@pytest.mark.parametrize(("queues", "nodes"), [(QUEUES, 1), ({}, 0)], ids=["within quota", "without queues"])
+def test_a_node_spares_the_wait_for_a_slow_pod_only_if_the_gang_then_takes_quicker_victims(queues, nodes):
+    spare = {"runs": "older", "cpu": 8, "priority": -10}
+    pods = TWO_FULL_NODES["pods"] | {"low": terminating("old", 90), "mid": spare}
+    server = Server(TWO_FULL_NODES | queues | {"pods": pods})
+
+    for claim in list(server.made.values()):
+        server.launch(claim)
+
+    assert (len(server.made), server.victims) == (nodes, ["mid"])
+
+
+def test_members_are_not_planned_on_the_room_of_a_slow_pod_beside_free_room():
+    pods = {"low": terminating("old", 90), "p": TWO_FULL_NODES["pods"]["p"]}
+    server = Server(TWO_FULL_NODES | {"nodes": {"old": TWO_FULL_NODES["nodes"]["old"] | {"cpu": 16}}, "pods": pods})
+
+    assert len(server.made) == 1
+
+
+@pytest.mark.parametrize(("nodes", "victims"), [(1, []), (0, ["mid"])])
+def test_a_lone_pod_within_its_quota_does_not_wait_for_a_slow_pod(nodes, victims):
+    pods = {"low": terminating("old", 90), "mid": {"runs": "older", "cpu": 8} | BORROWS, "p": {"cpu": 8}}
+    pools = {"default": {"limits": {"nodes": nodes}}}
+    server = Server(TWO_FULL_NODES | QUEUES | {"pools": pools, "pods": pods})
+
+    assert (len(server.made), server.victims) == (nodes, victims)
+
+
+def test_a_gang_that_gets_no_node_takes_the_room_of_a_placeholder_and_of_a_terminating_pod():
+    """The search for placeholders alone, in place of a node, leaves bounds that do not hold for the next search."""
+    pods = TWO_FULL_NODES["pods"] | {"low": terminating("old", 1), "mid": {"runs": "older", "cpu": 8, "priority": -10}}
+    server = Server(TWO_FULL_NODES | {"pools": {"default": {"limits": {"nodes": 0}}}, "pods": pods})
+
+    assert server.victims == ["mid"]
