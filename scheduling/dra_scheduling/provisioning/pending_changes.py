@@ -93,13 +93,14 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
         recovering: frozenset[str] = frozenset(),
         *,
         now: str = "",
+        wait_seconds: float = RESTART_SECONDS,
         may_exceed: bool = True,
         unsettled: Collection[NodeClaim] | None = None,
         claims_of: Callable[[frozenset[str]], Iterable[ResourceClaim]] | None = None,
     ) -> "PendingChanges":
         """Return how things stand. Pods that should have been gone before `overdue` (RFC 3339) stay.
 
-        So do those that are slow to leave as of `now`: no pod is to wait for their room in place of a node or victims.
+        So do those that may take more than `wait_seconds` from `now`: a new node or victims are quicker.
         `recovering` nodes are about to get devices back, and are asked like those that pods leave.
         Unless pools `may_exceed` their limits, the replacements by which they do are left out.
         A caller with indexes passes the NodeClaims that may be in flight or to go, and a look-up of claims by pod UIDs.
@@ -110,7 +111,9 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
             flying = tuple(one for one in flying if not (is_replacement(one) and is_in_exceeded_pool(cluster, one)))
         deleted = [pod for pod in cluster.placements.pods.values() if pod.metadata.deletion_timestamp]
         leaving = [pod for pod in deleted if pod.spec.node_name and pod.metadata.deletion_timestamp >= overdue]
-        leaving = [pod for pod in leaving if not is_slow_to_leave(pod, seconds_of(now))] if now else leaving
+        leaving = (
+            [pod for pod in leaving if not is_slow_to_leave(pod, seconds_of(now), wait_seconds)] if now else leaving
+        )
         closed = frozenset(one.status.node_name for one in claims if one.status.node_name and is_to_go(one))
         going = frozenset(pod.metadata.uid for pod in (*leaving, *_moving(cluster, flying, closed)))
         nodes = cluster.nodes
@@ -129,9 +132,9 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
         )
 
 
-def is_slow_to_leave(pod: Pod, now: float) -> bool:
-    """Whether a terminating pod may stay for longer than the restart of a victim takes."""
-    return seconds_of(pod.metadata.deletion_timestamp) > now + RESTART_SECONDS
+def is_slow_to_leave(pod: Pod, now: float, seconds: float = RESTART_SECONDS) -> bool:
+    """Whether a terminating pod may stay for longer than this, by default the restart of a victim."""
+    return seconds_of(pod.metadata.deletion_timestamp) > now + seconds
 
 
 def replanned(cluster: Cluster, going: frozenset[str], claims: Iterable[ResourceClaim]) -> Replanning:

@@ -22,6 +22,7 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.basics.resources import CPU, PODS
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.restarts import RESTART_SECONDS
 from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains
 from dra_scheduling.fit.plugins.taint_toleration import AVOIDING_EFFECT
 from dra_scheduling.inventory import PoolTemplate
@@ -77,6 +78,8 @@ class PlanOptions(msgspec.Struct, frozen=True, kw_only=True):
     budget: SearchBudget = SearchBudget()
     expected: ExpectedDevices = ExpectedDevices()
     existing: Mapping[str, str] = {}
+    wait_seconds: float = RESTART_SECONDS
+    """The room of a terminating pod counts as free if it has no more time left than this."""
 
 
 DEFAULT_OPTIONS = PlanOptions()
@@ -164,7 +167,12 @@ class Planner:
         self._cluster = cluster
         self._options = options
         self._situation = situation or PendingChanges.of(
-            cluster, options.overdue, options.expected.nodes, now=options.now, may_exceed=False
+            cluster,
+            options.overdue,
+            options.expected.nodes,
+            now=options.now,
+            wait_seconds=options.wait_seconds,
+            may_exceed=False,
         )
         self.hosts = Hosts(cluster, options.budget, options.now, self._situation)
         """The hosts of the plan, with the pods planned for them so far."""

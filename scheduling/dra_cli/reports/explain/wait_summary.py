@@ -78,6 +78,7 @@ from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
+from dra_scheduling.provisioning.gangs.waiting import awaits_node_for_victims
 from dra_scheduling.queues.quota_waits import QuotaWait
 from dra_scheduling.state.assignments import Refused
 from dra_scheduling.state.gang_refusals import ObstacleKind
@@ -325,6 +326,8 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
         start = _start_of(
             found, eviction, lambda: NOT_ON_THESE_NODES if is_hopeless else _never(cluster, found, effort)
         )
+        if awaits_node_for_victims(cluster, cluster.jobs.job_of(found.pod)):
+            start = "once the new nodes of its gang are ready, and victims have made room for the rest"
         summary = WaitSummary(subject="", cause=cause, start=start, first_step=step)
         summary = summary if is_hopeless else _with_excess(summary, trial)
         if not (will_evict or found.reasons or summary.start in {UNTIL_MENDED, NOT_ON_THESE_NODES}):

@@ -7,7 +7,10 @@ like other empty ones. This search proposes no moves of its own.
 
 from collections.abc import Hashable, Sequence
 
+from msgspec.structs import replace
+
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.restarts import RESTART_SECONDS
 from dra_scheduling.cycle.decisions import NodeClaimOrder
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.nodes.batch_window import is_over_limit
@@ -15,6 +18,7 @@ from dra_scheduling.cycle.nodes.provisioner import Provisioner
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.provisioning import ProvisioningResult
 from dra_scheduling.state.assignments import Refused
+from dra_scheduling.victims.lost_work import SLOW_SECONDS
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.search.with_new_nodes import NodesWithVictims
@@ -47,7 +51,9 @@ class NodesAndVictims:
         if (end := self._arrival_end(job, found)) > now:
             self._retry(job.uid, end)
             return True
-        if result := self._search_for(job, now).instead_of(found):
+        # A job within its quota takes a further victim rather than wait longer, so a node has to spare that one.
+        wait_seconds = SLOW_SECONDS if job.is_within_quota(self._cluster) else RESTART_SECONDS
+        if result := self._search_for(job, now, wait_seconds).instead_of(found):
             self._sparing[job.uid] = result
         return result is not None
 
@@ -122,8 +128,9 @@ class NodesAndVictims:
             self._retry(uid, search.retry_at)
         return ()
 
-    def _search_for(self, job: Preemptor, now: float) -> NodesWithVictims:
+    def _search_for(self, job: Preemptor, now: float, wait_seconds: float = RESTART_SECONDS) -> NodesWithVictims:
         options = self._provisioner.options(now, existing={pod.metadata.uid: "" for pod in job.pods})
+        options = replace(options, wait_seconds=wait_seconds)
         return NodesWithVictims(self._preemption.occupants, job, self._preemption.settings, options, now)
 
     def _retry(self, uid: str, when: float) -> None:

@@ -89,3 +89,13 @@ def test_nodes_are_launched_only_if_victims_may_go_for_the_rest(case, by):
     result = json.loads(ended.out)
     bound = [one for one in result["bindRequests"] if one["spec"]["podName"].startswith("g")]
     assert [len(result["nodeClaims"]), len(result["evictions"]), len(bound)] == case["ends"], result["pending"]
+
+
+def test_the_explanation_of_a_member_names_no_victims_while_the_nodes_of_its_gang_are_launched():
+    sizes = {"types": {"t": {"devices": {"a": 2}}}, "nodes": {"n": {"gpus": 2}}}
+    world = merged(merged(BASE, sizes), {"groups": {"g": {"min": 3}}, "pods": {"g": {"count": 3}}})
+    text = as_list([*gpu_classes(), *gpu_manifests(world)])
+
+    ended = dra("simulate", "-", "--now", time_of(NOW), "-o", "table", "--explain", "g-00", text=text)
+
+    assert "Start: once the new nodes of its gang are ready" in ended.out

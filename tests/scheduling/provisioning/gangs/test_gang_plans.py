@@ -352,3 +352,17 @@ def test_a_gang_that_gets_no_node_takes_the_room_of_a_placeholder_and_of_a_termi
     server = Server(TWO_FULL_NODES | {"pools": {"default": {"limits": {"nodes": 0}}}, "pods": pods})
 
     assert server.victims == ["mid"]
+
+
+def test_a_node_spares_the_victim_that_a_gang_within_quota_would_take_in_place_of_a_wait_of_20_minutes():
+    nodes = {name: {"cpu": 8} for name in ("a", "b", "c", "d")}
+    pair = {"runs": {"a": 1, "b": 1}, "cpu": 8, "group": "pair"} | BORROWS
+    pods = {"pair": pair, "lone": {"runs": "c", "cpu": 8} | BORROWS, "low": terminating("d", 20)}
+    pods["p"] = TWO_FULL_NODES["pods"]["p"] | {"count": 3}
+    groups = {"g": {"min": 3}, "pair": {"min": 2, "queue": "other"}}
+    server = Server(TWO_FULL_NODES | QUEUES | {"nodes": nodes, "groups": groups, "pods": pods})
+    (claim,) = server.made.values()
+
+    server.launch(claim)
+
+    assert server.victims == ["pair-a-0", "pair-b-0"]
