@@ -68,7 +68,10 @@ class NodesWithVictims:
         # Placeholders and idle jobs go before a node is launched.
         others = [unit for unit in found.units if unit not in work]
         self._gone = occupants_of(others)
-        units, result = self._fewest(work) or (work, None)
+        # Of a job that would go as a whole, the surplus may do.
+        parts = units_of(self._occupants, [(one, unit.tier) for unit in work if unit.is_gang for one in unit.occupants])
+        surplus = [unit for unit in parts if unit.is_surplus and not unit.is_substitute]
+        units, result = self._fewest([*surplus, *work]) or (work, None)
         pods = occupants_of(units := [*others, *units])
         if result and result.created and len(pods) < len(found.pods):
             moves = {one.uid: found.moves[one.uid] for one in pods if one.uid in found.moves}

@@ -99,3 +99,23 @@ def test_the_explanation_of_a_member_names_no_victims_while_the_nodes_of_its_gan
     ended = dra("simulate", "-", "--now", time_of(NOW), "-o", "table", "--explain", "g-00", text=text)
 
     assert "Start: once the new nodes of its gang are ready" in ended.out
+
+
+def test_a_new_node_spares_the_minimum_of_an_elastic_gang_beside_many_small_jobs():
+    """Each small job loses less than the surplus, and four of them more than the whole gang."""
+    world = yaml.safe_load("""
+    nodes: {n: {count: 2, gpus: 4}, s: {count: 4, gpus: 1}}
+    types: {t: {devices: {a: 4}}}
+    pools: {default: {limits: {nodes: 1}}}
+    quotas: {a: 0, b: 8}
+    groups: {g: {min: 8, queue: b}, lent: {min: 1, queue: a}}
+    pods:
+      lent: {queue: a, runs: {"n*": 1}, gpus: 4, group: lent, started: 100000}
+      small: {queue: a, runs: {"s*": 1}, gpus: 1, started: 380000}
+      g: {group: g, count: 8, gpus: 1}
+    """)
+    text = as_list([*gpu_classes(), *gpu_manifests(world)])
+
+    result = json.loads(dra("simulate", "-", "--now", time_of(NOW), "--launch", text=text).out)
+
+    assert (len(result["nodeClaims"]), len(result["evictions"])) == (1, 1)

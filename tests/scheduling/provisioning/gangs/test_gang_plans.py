@@ -355,14 +355,14 @@ def test_a_gang_that_gets_no_node_takes_the_room_of_a_placeholder_and_of_a_termi
 
 
 def test_a_node_spares_the_victim_that_a_gang_within_quota_would_take_in_place_of_a_wait_of_20_minutes():
-    nodes = {name: {"cpu": 8} for name in ("a", "b", "c", "d")}
-    pair = {"runs": {"a": 1, "b": 1}, "cpu": 8, "group": "pair"} | BORROWS
-    pods = {"pair": pair, "lone": {"runs": "c", "cpu": 8} | BORROWS, "low": terminating("d", 20)}
-    pods["p"] = TWO_FULL_NODES["pods"]["p"] | {"count": 3}
-    groups = {"g": {"min": 3}, "pair": {"min": 2, "queue": "other"}}
+    nodes = {name: {"cpu": 8} for name in "abcde"}
+    trio = {"runs": {"a": 1, "b": 1, "e": 1}, "cpu": 8, "group": "trio"} | BORROWS
+    pods = {"trio": trio, "lone": {"runs": "c", "cpu": 8} | BORROWS, "low": terminating("d", 20)}
+    pods["p"] = TWO_FULL_NODES["pods"]["p"] | {"count": 4}
+    groups = {"g": {"min": 4}, "trio": {"min": 3, "queue": "other"}}
     server = Server(TWO_FULL_NODES | QUEUES | {"nodes": nodes, "groups": groups, "pods": pods})
     (claim,) = server.made.values()
 
     server.launch(claim)
 
-    assert server.victims == ["pair-a-0", "pair-b-0"]
+    assert server.victims == ["trio-a-0", "trio-b-0", "trio-e-0"]
