@@ -80,7 +80,19 @@ MODELS = [
 ]
 SHARED = [SECOND, A._replace(quota=1), B._replace(quota=1), *running("own", "a", 1, on="m")]
 ONE_MORE = [*running("x", "", 3, on="m", is_rivals=True), *waiting("new", "a", 1)]
+PLACE, GIB_56 = ev.Place("n", "b", 1, cpus=1, memory=200), {"cpus": 1, "memory": 56}
 DRAINED = [SECOND, A._replace(quota=4), B._replace(quota=4), *LENT, SECOND._replace(is_cordoned=True)]
+
+
+def paying_on_l4(count):
+    """Return how a borrower reclaims from a queue with so many of four L4s, a share of two, and four safe H100s."""
+    queues = (
+        ev.QueueSet(name, h100 + 1, models=(ev.ModelTerms("h100", h100), ev.ModelTerms("l4", 1)))
+        for name, h100 in (("a", 0), ("b", 4))
+    )
+    pods = *running("fixed", "b", 4, priority=100), *running("old", "b", *[1] * count, on="m")
+    own = running("own", "a", 4 - count, on="m")
+    return [*MODELS[:2], *queues, *pods, *own, *waiting("new", "a", 1), *evicting("old0", on="m")]
 
 
 def awaiting(seconds, **terms):
@@ -110,6 +122,8 @@ def behind(*sizes, **terms):
 
 
 PLANTED = {
+    "a held place leaves the job its memory": ("late", [ev.Held(places=(PLACE,)), *waiting("new", "a", 1, **GIB_56)]),
+    "a queue pays within its share of a model": ("fair", paying_on_l4(2)),
     "a queue loses its quota to spare a pod that would not come back": ("quota", [*SPARING, *evicting("big0")]),
     "a job waits an hour for a pod that is not its victim": ("late", awaiting(3600)),
     "it does so beside a NodePool": ("late", beside_a_pool(3600)),
@@ -231,6 +245,8 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "a held place takes the memory": [ev.Held(places=(PLACE._replace(memory=201),)), *waiting("new", "a", 1, **GIB_56)],
+    "safe pods on another model are no part of the share": paying_on_l4(3),
     "a job waits 20 minutes for a pod that is not its victim": awaiting(1200),
     "it does so beside a NodePool": beside_a_pool(1200),
     "it waits an hour rather than stop a service": awaiting(3600, serves=True),

@@ -79,6 +79,11 @@ def settings_of(plan) -> dict:
     return settings
 
 
+def _place(node: str, charge) -> Place:
+    gpus, cpus, memory = (charge.amounts.get(one, 0) / 1e9 for one in ("gpu", "cpu", "memory"))
+    return Place(node, charge.queue, gpus, int(cpus), int(memory / 2**30))
+
+
 class WatchedApi(SimulatedApi):
     """Shows each change to the stage as well."""
 
@@ -145,11 +150,7 @@ class Stage(SimulatedCluster):
     def places(self) -> tuple[Place, ...]:
         """Return the holds that keep room, and are no reservations."""
         holds = (one for one in getattr(self.cluster, "holds", ()) if one.kind not in {*RESERVATIONS, *ROOMLESS})
-        found = (
-            Place(one.node, one.charge.queue, one.charge.amounts.get("gpu", 0) / 1e9) if one.charge else Place(one.node)
-            for one in holds
-        )
-        return tuple(sorted(found))
+        return tuple(sorted(_place(one.node, one.charge) if one.charge else Place(one.node) for one in holds))
 
     def check_blocked(self) -> None:
         """Fail if the index of blocked pods differs from a recount. Older commits have none."""

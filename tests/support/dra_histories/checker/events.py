@@ -333,6 +333,8 @@ class Place(NamedTuple):
     node: str
     queue: str = ""
     gpus: float = 0
+    cpus: int = 0
+    memory: int = 0
 
 
 class Held(NamedTuple):

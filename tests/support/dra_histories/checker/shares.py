@@ -171,7 +171,7 @@ class _Division(NamedTuple):
         # What comes with a rollout is safe only within the quota.
         safe = [one for one in safe if not is_new_replica(books, one.gang)]
         # A quota may have been lowered beneath pods that nobody can evict. They are a floor, and no head start.
-        kept, floors = {one: gpus(books.below(one, safe)) for one in asked}, {}
+        kept, floors = {one: gpus(books.below(one, safe, self.account)) for one in asked}, {}
         while True:
             others = {one: amount for one, amount in asked.items() if one not in floors}
             parts = self._by_weight(others, total - sum(floors.values()))

@@ -6,7 +6,7 @@ from math import ceil, inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, fits, free_gpus
-from dra_histories.checker.books import Books, Member, card, gpus, loads
+from dra_histories.checker.books import Books, Gang, Member, card, gpus, loads
 from dra_histories.checker.packing import model_room, taken_by
 from dra_histories.checker.promise.solver import Program
 
@@ -47,6 +47,7 @@ class Room:
         machines = (one.name for one in books.all_nodes() if one.name not in books.nodes)
         self._kept = {**(+coming + free), **dict.fromkeys((*closed, *machines), inf)}
         self._cpus = [Member(one.made._replace(gpus=0), one.gang, one.nomination[1]) for one in promised]
+        self._cpus += (_without_gpus(one) for one in books.held.places if one.cpus)
         self._unbound = [*promised, *ahead]
         self._answers: dict[frozenset[Member], bool] = {}
 
@@ -161,6 +162,12 @@ class Room:
             return -inf
         held = sum(one.gpus for one in books.held.places if queue in books.path(one.queue))
         return gpus(books.below(queue, [*staying, *self._unbound])) + held + sum(self.ask.sizes) - queue.limit
+
+
+def _without_gpus(place: ev.Place) -> Member:
+    """Return a pod that takes the CPUs and the memory of a held place."""
+    job = ev.Submitted("", cpus=place.cpus, memory=place.memory)
+    return Member(ev.Created("", "", "", 0), Gang("", ev.Needs("", {}), job), place.node)
 
 
 def ties(job: ev.Submitted) -> tuple:
