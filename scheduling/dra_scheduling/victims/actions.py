@@ -350,7 +350,7 @@ class _Searches(msgspec.Struct):
         job, most = self.preemptor, self.budget.steps
         # In a fragmented cluster every job tries moves, mostly without success.
         steps = min(steps, most, most // SMALLEST_PART + MEMBER_STEPS * (job.count - 1) if rights.has_moves else most)
-        found = self._run(rights, job, steps, skip)
+        found = NoVictims(message="") if rights.limits.own_models else self._run(rights, job, steps, skip)
         if isinstance(found, NoVictims) and rights.reclaim and rights.reclaim.has_payers:
             found = self._on_own_models(rights, steps) or found
         return plan_of(self.occupants.cluster, job, rights, found, self.now) if isinstance(found, Victims) else found

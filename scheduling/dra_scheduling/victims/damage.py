@@ -36,6 +36,8 @@ class Damage(NamedTuple):
     """How many services lose their last ready replica."""
     slowness: int = 0
     """How often five minutes double until the victims are gone. It counts only for a job within its quota."""
+    is_exposed: bool = False
+    """Whether a job within its quota gets a GPU model that it only borrows, and that a victim could reclaim."""
     stops_gang: bool = False
     exceeds_branch: bool = False
     """Whether the job's department takes more than it is entitled to, so that the victims could reclaim from it."""
@@ -43,7 +45,7 @@ class Damage(NamedTuple):
     """Whether a queue pays that is not above its fair share."""
 
 
-GRAVE = ("violations", "short", "outages", "slowness")
+GRAVE = ("violations", "short", "outages", "slowness", "is_exposed")
 """The fields for whose sake later kinds of rights are tried, although a plan is known."""
 
 
@@ -77,6 +79,7 @@ def plan_of(cluster: Cluster, job: Preemptor, rights: Rights, found: Victims, no
         short=bool(short),
         outages=0 if job.job.is_guest else len(found.outages),
         slowness=ceil(log2(seconds / SLOW_SECONDS)) if is_slow and job.is_within_quota(cluster) else 0,
+        is_exposed=bool(cluster.queues.models) and _is_exposed(cluster, job, found),
         stops_gang=found.stops_gang,
         exceeds_branch=bool(reclaim and reclaimed and reclaim.exceeds_branch(reclaimed, found.assignments)),
         is_unfair=is_unfair,
@@ -142,6 +145,8 @@ def narrowings(
         return
     if job.is_within_quota(cluster):
         limits = limits._replace(gone_by=now + SLOW_SECONDS * 2**damage.slowness)
+    if field == "is_exposed":
+        yield limits._replace(own_models=True)
     if field == "exceeds_branch":
         yield limits._replace(within_branch=True)
     if field == "is_unfair":
@@ -151,6 +156,17 @@ def narrowings(
 def seconds_to_leave(found: Victims, now: float) -> float:
     """Return how long the last victim may take. A nominee has nothing to end."""
     return max((end_of(one.pod, now) - now for one in found.pods if one.pod.spec.node_name), default=0.0)
+
+
+def _is_exposed(cluster: Cluster, job: Preemptor, found: Victims) -> bool:
+    table, leaf = cluster.shares.current(), cluster.queues.leaf
+    own, placed = leaf(job.job.queue), cluster.queues.models.judged(cluster.charges.demand_at(found.assignments))
+    borrowed = [name for name, amount in placed.items() if table.above_share(own, {name: amount}, table.deserved(own))]
+    if not (borrowed and job.is_within_quota(cluster)):
+        return False
+    paid = (unit for unit in found.lost if unit.tier != FREE and not unit.job.is_placeholder)
+    back = {leaf(unit.job.queue) for unit in paid if any(map(cluster.jobs.is_replaced, unit.pods))} - {own}
+    return any(table.charges.staying(one).get(name, 0) < table.entitled(one)[name] for one in back for name in borrowed)
 
 
 def _preempted(found: Victims) -> list[Occupant]:

@@ -5,13 +5,14 @@ Each victim is judged by one of the two rights: it moves if it may not be reclai
 
 from collections.abc import Collection, Mapping, Sequence
 from copy import copy
+from math import inf
 from typing import Self
 
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.combined_rights import CombinedRights
-from dra_scheduling.victims.consolidation import STUCK, Consolidate
+from dra_scheduling.victims.consolidation import STUCK, Consolidate, may_move
 from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Cost, Tier, Unit
 from dra_scheduling.victims.occupants import Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
@@ -45,8 +46,9 @@ class ReclaimAndMove(Rights):
 
     @property
     def retry_at(self) -> float:
-        """When a move that was too dear will be worth it."""
-        return self._move.retry_at
+        """When a move that was too dear will be worth it. The gain grows only while enough devices are idle."""
+        is_due = self._move.retry_at < inf and may_move(self._occupants, self._preemptor)
+        return self._move.retry_at if is_due else inf
 
     def limited(self, limits: SearchLimits) -> Self:
         """Return the rights under these limits. What may no longer be reclaimed may still move."""

@@ -47,6 +47,8 @@ class SearchLimits(NamedTuple):
     """How many services may lose their last ready replica; None for any number."""
     gone_by: float = inf
     """Pods that may take longer to leave are no victims."""
+    own_models: bool = False
+    """Whether the job gets only GPU models that its quota covers."""
     within_branch: bool = False
     """Whether the job has only the right that its branch has as a whole."""
     keeps_shares: bool = False

@@ -1,5 +1,7 @@
 """A move becomes worth it while a job waits beside idle GPUs, and a job that it has set back is spared the next."""
 
+from math import inf
+
 import pytest
 from msgspec.structs import replace
 
@@ -177,6 +179,14 @@ def test_the_wait_of_a_pod_that_is_gone_is_forgotten() -> None:
 
 def test_the_search_says_when_that_is() -> None:
     assert search(fragmented(), 0).retry_at == NOW + WORTH_IT
+
+
+def test_the_search_names_no_time_while_too_few_gpus_idle_for_the_wait_to_count() -> None:
+    borrower = {"runs": "b", "gpus": 6, "queue": "r"}
+    world = fragmented(x=borrower, y={"runs": "a", "gpus": 4, "queue": "q"}, h=created(NOW))
+    world.put(*objects({"quotas": {"r": 0}}))
+
+    assert search(world, 0).retry_at == inf
 
 
 def test_a_gang_has_waited_only_since_it_is_complete() -> None:
