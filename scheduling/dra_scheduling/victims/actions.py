@@ -14,7 +14,6 @@ from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import Consolidate, ConsolidateInTurn, is_queue_full, may_move
-from dra_scheduling.victims.damage import GRAVE, Damage, VictimPlan, is_better, narrowings, plan_of
 from dra_scheduling.victims.eviction_units import Cost
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants, OccupantState
@@ -22,7 +21,7 @@ from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.protections import BIND_SECONDS
 from dra_scheduling.victims.reclaim import Reclaim
-from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
+from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove, reclaim_of
 from dra_scheduling.victims.reclaim_delay import reclaim_delay
 from dra_scheduling.victims.rights import (
     AwaitLeaving,
@@ -33,6 +32,7 @@ from dra_scheduling.victims.rights import (
     Rights,
     preemption_rights,
 )
+from dra_scheduling.victims.search.damage import GRAVE, Damage, VictimPlan, is_better, narrowings, plan_of
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
@@ -271,7 +271,7 @@ class _Searches(msgspec.Struct):
         """Yield the rights that are worth a search. Moves join the others last, once these have failed everywhere."""
         widest, needs_turns = None, False
         for rights in rights_of(self.occupants, self.preemptor, self.settings):
-            widest = rights.reclaim or widest
+            widest = reclaim_of(rights) or widest
             yield from (rights,) if rights.is_relevant else ()
             needs_turns |= isinstance(rights, Consolidate) and bool(rights.out_of_turn)
         # A reclaim that is only delayed is not among the failures.
@@ -351,7 +351,7 @@ class _Searches(msgspec.Struct):
         # In a fragmented cluster every job tries moves, mostly without success.
         steps = min(steps, most, most // SMALLEST_PART + MEMBER_STEPS * (job.count - 1) if rights.has_moves else most)
         found = NoVictims(message="") if rights.limits.own_models else self._run(rights, job, steps, skip)
-        if isinstance(found, NoVictims) and rights.reclaim and rights.reclaim.has_payers:
+        if isinstance(found, NoVictims) and (reclaim := reclaim_of(rights)) and reclaim.has_payers:
             found = self._on_own_models(rights, steps) or found
         return plan_of(self.occupants.cluster, job, rights, found, self.now) if isinstance(found, Victims) else found
 

@@ -34,7 +34,7 @@ from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.reclaim import GUESSED, Reclaim
-from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
+from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove, reclaim_of
 from dra_scheduling.victims.rights import FOREIGN, EvictOverruns, Preempt, Rights, preemption_rights
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
@@ -230,7 +230,7 @@ def _guessed_full(cluster: Cluster, eviction: ForJob, rights: Rights, units: Seq
     yield from (
         one.queue for one in cluster.limits.exceeded_by_guesses([one.pod for one in eviction.found.assignments])
     )
-    moved, ends = set(rights.moved_among(units)), rights.reclaim
+    moved, ends = set(rights.moved_among(units)), reclaim_of(rights)
     if isinstance(ends, CombinedRights) and ends.makes_up_for_guess([one for one in units if one not in moved]):
         yield eviction.preemptor.job.queue
 

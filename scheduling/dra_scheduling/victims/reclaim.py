@@ -106,11 +106,6 @@ class Reclaim(Rights):
         return bool(self._ranks)
 
     @property
-    def reclaim(self) -> "Reclaim":
-        """These rights."""
-        return self
-
-    @property
     def has_payers(self) -> bool:
         """Whether another queue holds more than it may keep."""
         return any(isinstance(rank, int) for rank in self._ranks.values())

@@ -28,7 +28,7 @@ class ReclaimAndMove(Rights):
     has_moves = True
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor, reclaim: Reclaim) -> None:
-        self._reclaim, self._move = reclaim, Consolidate(occupants, preemptor)
+        self.reclaim, self._move = reclaim, Consolidate(occupants, preemptor)
         self.moved: Collection[str] | None = None
         """The UIDs of the pods that move, once that is settled."""
         super().__init__(occupants, preemptor)
@@ -36,13 +36,8 @@ class ReclaimAndMove(Rights):
     @property
     def is_relevant(self) -> bool:
         """Whether each right has candidates, and idle and borrowed devices may be enough: a move frees none."""
-        has_both = bool(self._reclaim.victim_attributes and self._move.victim_attributes)
-        return has_both and self._move.has_enough_with(self._reclaim.tiers)
-
-    @property
-    def reclaim(self) -> Reclaim:
-        """The rights to the victims that do not move."""
-        return self._reclaim
+        has_both = bool(self.reclaim.victim_attributes and self._move.victim_attributes)
+        return has_both and self._move.has_enough_with(self.reclaim.tiers)
 
     @property
     def retry_at(self) -> float:
@@ -52,7 +47,7 @@ class ReclaimAndMove(Rights):
 
     def limited(self, limits: SearchLimits) -> Self:
         """Return the rights under these limits. What may no longer be reclaimed may still move."""
-        narrower = type(self)(self._occupants, self._preemptor, self._reclaim.limited(limits))
+        narrower = type(self)(self._occupants, self._preemptor, self.reclaim.limited(limits))
         narrower.limits = limits
         return narrower
 
@@ -65,23 +60,23 @@ class ReclaimAndMove(Rights):
     def at(self, placed: Sequence[Assignment]) -> Self:
         """Return the rights for these places."""
         exact = copy(self)
-        exact._reclaim = self._reclaim.at(placed)  # noqa: SLF001 - its own copy
+        exact.reclaim = self.reclaim.at(placed)
         return exact
 
     def reason_for(self, unit: Unit) -> str:
         """Return the ground on which the unit goes for good."""
-        return self._reclaim.reason_for(unit)
+        return self.reclaim.reason_for(unit)
 
     def must_move(self, unit: Unit) -> bool:
         """Whether the unit is among the `moved`, or else may not be reclaimed even alone."""
         if self.moved is not None and any(one.uid in self.moved for one in unit.occupants):
             return True
-        return bool(self._reclaim.why_stays(unit))
+        return bool(self.reclaim.why_stays(unit))
 
     def moved_among(self, units: Sequence[Unit]) -> list[Unit]:
         """Return the units that need another place. Until `moved` is set, also those too many to reclaim."""
         lost = [unit for unit in units if unit.tier != FREE and not self.must_move(unit)]
-        reclaimed = set(lost).difference(self._reclaim.unjustified(lost) if self.moved is None else ())
+        reclaimed = set(lost).difference(self.reclaim.unjustified(lost) if self.moved is None else ())
         return [unit for unit in units if unit.tier != FREE and unit not in reclaimed]
 
     def protection(self, unit: Unit) -> str:
@@ -93,19 +88,25 @@ class ReclaimAndMove(Rights):
         moved = self.moved_among(units)
         refused = {unit: why for unit in moved if (why := self._why_unmovable(unit))} or self._move.unjustified(moved)
         lost = [unit for unit in units if unit not in moved]
-        if self._move.refusal and isinstance(self._reclaim, CombinedRights) and self._reclaim.exceeds_share(lost):
+        if self._move.refusal and isinstance(self.reclaim, CombinedRights) and self.reclaim.exceeds_share(lost):
             refused = dict.fromkeys(moved, self._move.refusal)
-        return {**refused, **self._reclaim.unjustified(lost)}
+        return {**refused, **self.reclaim.unjustified(lost)}
 
     def rules_out(self, nodes: Collection[str], least: Cost) -> Refusal | None:  # noqa: ARG002 - it includes reclaim
         """Return a refusal if no move in the domain is cheap enough. Reclaim alone has been tried."""
-        return None if self._move.may_complete(nodes, self._reclaim.tiers) else STUCK
+        return None if self._move.may_complete(nodes, self.reclaim.tiers) else STUCK
 
     def _why_unmovable(self, unit: Unit) -> str:
         return self._move.verdict_on(unit) or self._move.why_tied(unit) or self._move.why_too_dear(unit)
 
     def _verdict(self, attributes: VictimAttributes) -> Tier | str:
-        return self._reclaim.tiers.get(attributes) or super()._verdict(attributes)
+        return self.reclaim.tiers.get(attributes) or super()._verdict(attributes)
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         return why if isinstance(why := self._move.verdicts[attributes], str) else OWN_WORK_RANK - 1
+
+
+def reclaim_of(rights: Rights) -> Reclaim | None:
+    """Return the part of the rights that takes from other queues, if they have one."""
+    part = rights.reclaim if isinstance(rights, ReclaimAndMove) else rights
+    return part if isinstance(part, Reclaim) else None

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Mapping, Sequence
 from copy import copy
 from math import inf
-from typing import TYPE_CHECKING, ClassVar, NamedTuple, Self
+from typing import ClassVar, NamedTuple, Self
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import Refusal
@@ -18,9 +18,6 @@ from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
 from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.occupants import Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
-
-if TYPE_CHECKING:
-    from dra_scheduling.victims.reclaim import Reclaim
 
 FOREIGN = "held by pods of other schedulers"
 BEING_BOUND = "not bound yet"
@@ -90,11 +87,6 @@ class Rights:
     def victim_attributes(self) -> list[VictimAttributes]:
         """The attributes of the pods that it may evict, without those that leave anyway."""
         return [one for one, tier in self.tiers.items() if tier != FREE]
-
-    @property
-    def reclaim(self) -> "Reclaim | None":
-        """The part of these rights that takes from other queues."""
-        return None
 
     @property
     def retry_at(self) -> float:

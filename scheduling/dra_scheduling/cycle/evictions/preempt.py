@@ -54,7 +54,6 @@ from dra_scheduling.victims.actions import (
     find_victims,
     rights_of,
 )
-from dra_scheduling.victims.damage import seconds_to_leave
 from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
@@ -63,6 +62,7 @@ from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_pr
 from dra_scheduling.victims.promises import staying_pods
 from dra_scheduling.victims.reclaim_delay import delay_end, reclaim_delay
 from dra_scheduling.victims.rights import BEING_BOUND, Preempt
+from dra_scheduling.victims.search.damage import seconds_to_leave
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 

@@ -40,7 +40,7 @@ from dra_scheduling.victims.lost_work import SLOW_SECONDS, end_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Budgets, Protections
-from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
+from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove, reclaim_of
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.allowances import AllowanceSearch
 from dra_scheduling.victims.search.bounds import NOT_HELPFUL
@@ -378,7 +378,7 @@ class VictimSearch:
     @property
     def _may_choose_anew(self) -> bool:
         """Whether allowances are worth their cost. Sets with moves mostly fail for the places of the moved pods."""
-        is_owed = self._rights.reclaim is not None and self._preemptor.is_within_quota(self._occupants.cluster)
+        is_owed = bool(reclaim_of(self._rights)) and self._preemptor.is_within_quota(self._occupants.cluster)
         return is_owed or not self._rights.has_moves
 
     def _within_allowances(
@@ -401,7 +401,7 @@ class VictimSearch:
             [unit for unit in units if unit.tier != FREE],
             self._occupants.cluster.jobs.services.replica_of,
         )
-        if reclaim := self._rights.reclaim:
+        if reclaim := reclaim_of(self._rights):
             yield from reclaim.draws([unit for unit in paid if not self._rights.must_move(unit)])
         yield from () if self._may_violate else self._budgets.draws(paid)
         surplus = grouped((unit.job.key, unit) for unit in paid if unit.is_surplus)

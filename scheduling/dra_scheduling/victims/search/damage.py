@@ -17,6 +17,7 @@ from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.lost_work import SLOW_SECONDS, end_of
 from dra_scheduling.victims.occupants import Occupant, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.reclaim_and_move import reclaim_of
 from dra_scheduling.victims.rights import LAST_REPLICA, RANKED_ABOVE, Rights, SearchLimits
 from dra_scheduling.victims.search.victim_search import Victims
 
@@ -67,7 +68,7 @@ class VictimPlan(NamedTuple):
 
 def plan_of(cluster: Cluster, job: Preemptor, rights: Rights, found: Victims, now: float) -> VictimPlan:
     """Return the victims with their damage."""
-    reclaim = rights.reclaim
+    reclaim = reclaim_of(rights)
     reclaimed = reclaim.reclaimed(found.lost) if reclaim else []
     is_unfair = bool(reclaim and reclaimed and not reclaim.is_sparing(reclaimed))
     short = reclaim.left_short(reclaimed) if reclaim and is_unfair else ()
@@ -182,7 +183,7 @@ def _outrank(taken: Iterable[Occupant], spared: Iterable[Occupant]) -> bool:
 
 
 def _undoes_move(plan: VictimPlan) -> bool:
-    found, reclaim = plan.victims, plan.rights.reclaim
+    found, reclaim = plan.victims, reclaim_of(plan.rights)
     return bool(found.moves and reclaim and reclaim.would_undo_move(found.units, found.moves))
 
 
@@ -211,4 +212,4 @@ def _is_too_dear_for_service(
 
     if any(mine > theirs for mine, theirs in zip(dearer(other.victims), dearer(first.victims), strict=True)):
         return True
-    return bool((reclaim := other.rights.reclaim) and reclaim.would_be_reclaimed(spared, other.victims.lost))
+    return bool((reclaim := reclaim_of(other.rights)) and reclaim.would_be_reclaimed(spared, other.victims.lost))

@@ -1,4 +1,4 @@
-"""The order of plans. `order_of_plans.yaml` and `all_together.yaml` have its cases."""
+"""The order of plans. `order_of_plans.yaml` and `all_together.yaml` of the folder above have more cases."""
 
 import re
 from pathlib import Path
@@ -9,10 +9,10 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.model_worlds import model_world
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.victims.damage import GRAVE, Damage
+from dra_scheduling.victims.search.damage import GRAVE, Damage
 from dra_scheduling.victims.settings import EvictionSettings
 
-PAGE = (Path(__file__).parents[3] / "docs" / "use" / "preemption.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[4] / "docs" / "use" / "preemption.md").read_text(encoding="utf-8")
 NO_MOVES = SchedulerSettings(eviction=EvictionSettings(consolidation=False))
 
 

@@ -3,12 +3,12 @@
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.restarts import RESTART_SECONDS
 from dra_scheduling.model.crds.bindrequests import OVERRUNS
-from dra_scheduling.victims.damage import seconds_to_leave
 from dra_scheduling.victims.eviction_units import OWN_WORK_RANK
 from dra_scheduling.victims.lost_work import SLOW_SECONDS
 from dra_scheduling.victims.occupants import OccupantState
 from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.rights import SearchLimits
+from dra_scheduling.victims.search.damage import seconds_to_leave
 from dra_scheduling.victims.search.victim_search import Victims
 
 
