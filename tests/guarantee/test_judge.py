@@ -81,6 +81,7 @@ MODELS = [
 SHARED = [SECOND, A._replace(quota=1), B._replace(quota=1), *running("own", "a", 1, on="m")]
 ONE_MORE = [*running("x", "", 3, on="m", is_rivals=True), *waiting("new", "a", 1)]
 PLACE, GIB_56 = ev.Place("n", "b", 1, cpus=1, memory=200), {"cpus": 1, "memory": 56}
+ONE_GPU = waiting("new", "a", 1)
 DRAINED = [SECOND, A._replace(quota=4), B._replace(quota=4), *LENT, SECOND._replace(is_cordoned=True)]
 
 
@@ -122,6 +123,10 @@ def behind(*sizes, **terms):
 
 
 PLANTED = {
+    "a service stops where another one's spare worker would do": (
+        "outage",
+        [*BORROWING_SERVICE, *running("ray", "b", 0, 1, 1, minimum=1, serves=True), *ONE_GPU, *evicting("chat0")],
+    ),
     "a held place leaves the job its memory": ("late", [ev.Held(places=(PLACE,)), *waiting("new", "a", 1, **GIB_56)]),
     "a queue pays within its share of a model": ("fair", paying_on_l4(2)),
     "a queue loses its quota to spare a pod that would not come back": ("quota", [*SPARING, *evicting("big0")]),
@@ -245,6 +250,12 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "a service stops rather than another one's only worker": [
+        *BORROWING_SERVICE,
+        *running("ray", "b", 0, 2, minimum=1, serves=True),
+        *ONE_GPU,
+        *evicting("chat0"),
+    ],
     "a held place takes the memory": [ev.Held(places=(PLACE._replace(memory=201),)), *waiting("new", "a", 1, **GIB_56)],
     "safe pods on another model are no part of the share": paying_on_l4(3),
     "a job waits 20 minutes for a pod that is not its victim": awaiting(1200),

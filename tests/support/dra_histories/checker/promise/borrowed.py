@@ -129,9 +129,11 @@ class Borrowed:
             if job.budget:
                 counted = ready if len(ready) >= job.budget else pods
                 program.at_most(((goes[one], 1) for one in counted if one in goes), max(len(ready) - job.budget, 0))
-            if job.serves and (gangs := _serving(ready)) and all(one in whole for one in gangs):
+            if job.serves and (gangs := _serving(ready)):
                 stops.append(program.variable())
-                program.at_most([*((whole[one], 1) for one in gangs), (stops[-1], -1)], len(gangs) - 1)
+                for variables in ([whole.get(one) for one in gangs], [goes.get(one) for one in ready if one.made.gpus]):
+                    if variables and None not in variables:
+                        program.at_most([*((one, 1) for one in variables), (stops[-1], -1)], len(variables) - 1)
         program.at_most(((one, 1) for one in stops), self._terms.outages)
 
     def _add_numbers(self, program: Program, choice: Choice, goes: dict[Member, int]) -> None:
@@ -258,10 +260,11 @@ def lost_work(books: Books, pods: Iterable[Member]) -> float:
 
 
 def stopped(running: Collection[Member], gone: Collection[Member]) -> list[ev.Submitted]:
-    """Return the services that have a ready replica, and none once these pods are gone."""
+    """Return the services that have a ready replica, and none once these pods are gone. A head alone is none."""
     jobs = dict.fromkeys(one.gang.workload for one in gone if one.gang.workload.serves)
     ready = {job: [one for one in running if one.gang.workload is job and one.is_ready] for job in jobs}
-    return [job for job, pods in ready.items() if _serving(pods) and not _serving([p for p in pods if p not in gone])]
+    left = {job: [one for one in pods if one not in gone] for job, pods in ready.items() if _serving(pods)}
+    return [job for job, pods in left.items() if not _serving(pods) or (gpus(ready[job]) and not gpus(pods))]
 
 
 def _serving(ready: list[Member]) -> list[Gang]:

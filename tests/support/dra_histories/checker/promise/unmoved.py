@@ -107,7 +107,9 @@ class PromiseWithMoves(Promise):
 
     def _faults(self, wrongs: Wrongs, evicted: list[ev.Evicted]) -> Faults:
         yield from wrongs.faults()
-        yield from unfair_reclaims(self.books, evicted)
+        if all(one.quota != ev.UNLIMITED for one in self.books.queues.values()):
+            # The checker's fair shares do not know the remainder.
+            yield from unfair_reclaims(self.books, evicted)
         if self._losses is not None:
             self._losses += filter(None, (one.loss() for one in wrongs.decisions))
 
