@@ -96,6 +96,12 @@ def paying_on_l4(count):
     return [*MODELS[:2], *queues, *pods, *own, *waiting("new", "a", 1), *evicting("old0", on="m")]
 
 
+def paying_a_surplus(count):
+    """Return how a borrower reclaims from a queue with a share of two, and a gang of so many."""
+    pods = *running("old", "b", *[1] * count, minimum=1, is_semi=True), *running("own", "a", 4 - count)
+    return [A._replace(quota=1), B._replace(quota=1), *pods, *waiting("new", "a", 1), *evicting("old1")]
+
+
 def awaiting(seconds, **terms):
     """Return how new0 waits for a pod that is terminating anyway, beside a borrower with these terms."""
     pods = *running("slow", "b", 2, grace=seconds), *running("old", "b", 2, **terms), ev.Deleted("slow0")
@@ -123,6 +129,7 @@ def behind(*sizes, **terms):
 
 
 PLANTED = {
+    "a semi-preemptible gang pays within its share": ("fair", paying_a_surplus(2)),
     "a service stops where another one's spare worker would do": (
         "outage",
         [*BORROWING_SERVICE, *running("ray", "b", 0, 1, 1, minimum=1, serves=True), *ONE_GPU, *evicting("chat0")],
@@ -250,6 +257,7 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "its surplus does not raise its share": paying_a_surplus(3),
     "a service stops rather than another one's only worker": [
         *BORROWING_SERVICE,
         *running("ray", "b", 0, 2, minimum=1, serves=True),

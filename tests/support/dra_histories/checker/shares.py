@@ -157,6 +157,13 @@ def _usable(books: Books, gang: Gang, size: float, bound: Collection[Member] = (
     return {one.name for one in nodes if model_room(books, gang.workload, one.model, bound) >= size}
 
 
+def _is_surplus(pod: Member) -> bool:
+    """Whether it is above the minimum of a semi-preemptible gang, whose largest members count as that."""
+    gang = pod.gang
+    largest = sorted(gang.running, key=lambda one: -one.made.gpus) if gang.workload.is_semi else []
+    return pod in largest[sum(gang.needs.minimum.values()) :]
+
+
 class _Division(NamedTuple):
     books: Books
     pods: Collection[Member]
@@ -167,7 +174,7 @@ class _Division(NamedTuple):
         books = self.books
         asked = {one: self._request(one) for one in books.children(parent)}
         safe = [one for one in self.pods if one.node and not books.is_preemptible(one.gang.workload)]
-        safe = [one for one in safe if may_be_safe(books, one.gang)]
+        safe = [one for one in safe if may_be_safe(books, one.gang) and not _is_surplus(one)]
         # What comes with a rollout is safe only within the quota.
         safe = [one for one in safe if not is_new_replica(books, one.gang)]
         # A quota may have been lowered beneath pods that nobody can evict. They are a floor, and no head start.
