@@ -102,6 +102,12 @@ def paying_a_surplus(count):
     return [A._replace(quota=1), B._replace(quota=1), *pods, *waiting("new", "a", 1), *evicting("old1")]
 
 
+def stopping(**terms):
+    """Return how a service above its fair share stops, beside a job that borrows within its own."""
+    pods = *running("chat", "c", 3, serves=True), *running("old", "b", 1, **terms)
+    return [B._replace(quota=0), ev.QueueSet("c", 0), *pods, *ONE_GPU, *evicting("chat0")]
+
+
 def awaiting(seconds, **terms):
     """Return how new0 waits for a pod that is terminating anyway, beside a borrower with these terms."""
     pods = *running("slow", "b", 2, grace=seconds), *running("old", "b", 2, **terms), ev.Deleted("slow0")
@@ -129,6 +135,7 @@ def behind(*sizes, **terms):
 
 
 PLANTED = {
+    "a service stops though the other victim would not come back to reclaim": ("outage", stopping(is_bare=True)),
     "a semi-preemptible gang pays within its share": ("fair", paying_a_surplus(2)),
     "a service stops where another one's spare worker would do": (
         "outage",
@@ -257,6 +264,7 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "a service stops whose place the other victim would reclaim": stopping(),
     "its surplus does not raise its share": paying_a_surplus(3),
     "a service stops rather than another one's only worker": [
         *BORROWING_SERVICE,

@@ -20,6 +20,7 @@ from dra_histories.checker.promise.late import (
 )
 from dra_histories.checker.promise.quotas import REMAINDER, Quotas, is_placeholder
 from dra_histories.checker.promise.room import Room, ties
+from dra_histories.checker.shares import fair_shares
 from dra_histories.checker.shortage import least_kept
 
 Faults = Iterator[tuple[str, str]]
@@ -260,7 +261,7 @@ class Decision:
 
             def is_spared(pod: Member) -> bool:
                 is_higher = pod not in self._victims and pod.gang.workload.priority > least
-                return is_higher or self._would_pass_on(pod, lost)
+                return is_higher or self._would_pass_on(pod, lost) or self._would_reclaim(pod, services)
 
             terms = Terms(keep_quotas=True, outages=len(services) - 1, spared=is_spared)
             yield "outage", f"{name} stops {' '.join(one.workload for one in services)}", terms
@@ -331,6 +332,18 @@ class Decision:
         return not (job.is_bare or pod in self._victims) and any(
             pools(one.gang.workload) == pools(job) and one.gang.workload.priority < job.priority for one in gone
         )
+
+    def _would_reclaim(self, pod: Member, services: list[ev.Submitted]) -> bool:
+        """Whether the pod would have a replacement within its fair share, and a service's queue is above its own."""
+        books, job = self._books, pod.gang.workload
+        if job.is_bare or pod in self._victims or not {job.queue, *(one.queue for one in services)} <= {*books.queues}:
+            return False
+        above = {name: books.used(books.queues[name]) - share for name, share in self._shares.items()}
+        return above[job.queue] < 1 and any(above[one.queue] > 0 for one in services if one.queue != job.queue)
+
+    @cached_property
+    def _shares(self) -> dict[str, float]:
+        return fair_shares(self._books, self._books.pods.values())
 
     def _units(self) -> Iterator[list[Member]]:
         """Yield the victims that could have stayed without the others: a gang's all, its minimum, or a surplus."""
