@@ -327,6 +327,13 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         """Return the numbers of the reservations that keep the pod out, sorted."""
         return self.access_of(pod).closed
 
+    def is_held_back(self, pod: Pod, demand: Amounts) -> bool:
+        """Whether a starved job of the pod's queue keeps it out, and the quota has no room for both."""
+        queue, closed = self.sources.jobs.job_of(pod).queue, self.closed_to(pod) if self.terms else ()
+        own = (self._holder(key) for key, one in self.terms.items() if one.number in closed and one.queue == queue)
+        starved = (one for one in own if self._is_starved(one, self.now))
+        return any(not self.fits_quota(queue, plus(one.demand, demand), ()) for one in starved)
+
     def would_be_victim(self, pod: Pod, node: str) -> bool:
         """Whether the pod passes the node's reservation only by its rank, as a needed pod, or as a victim."""
         hold = self.on(node)

@@ -44,6 +44,7 @@ MEMBER_STEPS = 2_000
 SMALLEST_PART = 10
 """Each kind of rights gets at least this part of the steps, whatever earlier ones and other jobs take."""
 NEW_SECONDS = 10.0
+HELD_BACK = "reclaim: no queue falls below its quota for a job that its own queue holds back"
 AWAITS_BINDS = "preemption: not yet, since pods of other queues that are being bound may go instead"
 
 
@@ -246,6 +247,10 @@ class _Searches(msgspec.Struct):
         return delayed_result(self.delay, self.steps) if self.delay else self._failed(failures, unmoved)
 
     def _found(self, found: Victims) -> SearchResult:
+        cluster, pods = self.occupants.cluster, self.preemptor.needed_pods
+        if self.best and self.best.short and cluster.reservations.is_held_back(pods[0], cluster.charges.demand(pods)):
+            # Its own queue keeps room idle. Another queue does not pay for that with its quota.
+            return SearchResult(message=HELD_BACK, steps=self.steps)
         if self.occupants.binding and _is_hasty(self.occupants, self.preemptor, found, self.now):
             return SearchResult(message=AWAITS_BINDS, retry_at=self.now + BIND_SECONDS, steps=self.steps)
         return SearchResult(victims=found, steps=self.steps, placements=self.placements)

@@ -4,7 +4,7 @@ from bisect import bisect_left
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from copy import copy
 from functools import partial
-from math import gcd
+from math import gcd, inf
 from typing import Self
 
 from msgspec.structs import replace
@@ -29,6 +29,7 @@ from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, Victi
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import has_idle_devices
 from dra_scheduling.victims.eviction_units import FREE, AllowanceDraw, Unit, occupants_of, units_of
+from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes, job_key_of
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights, SearchLimits
@@ -202,10 +203,17 @@ class Reclaim(Rights):
         return any(self._fits_again(unit, leaf(unit.job.queue), lost) for unit in (*self.reclaimed(lost), *own))
 
     def would_be_reclaimed(self, spared: Collection[Occupant], lost: Sequence[Unit]) -> bool:
-        """Whether the replacement of one of the `lost` units would have the right to the room of the spared pods."""
+        """Whether the replacement of one of the `lost` units would have the right to the room of the spared pods.
+
+        It would leave them alone if their queue has enough else to lose, since a service's last replica goes last.
+        """
         tree, room = self._table.tree, sum(one.weight for one in spared)
         back = (unit for unit in self.reclaimed(lost) if all(map(self._cluster.jobs.is_replaced, unit.pods)))
-        for unit in (unit for unit in back if sum(one.weight for one in unit.occupants) <= room):
+        ranks, gone = {one.job.queue: one.job.priority for one in spared}, {*spared, *occupants_of(lost)}
+        kinds = {one for one in self.victim_attributes if one.priority <= ranks.get(one.queue, -inf)}
+        rest = (one for one in self._occupants.by_uid.values() if one.attributes in kinds and one not in gone)
+        other_room = sum(one.weight for one in rest if one.attributes.harm is not Harm.OUTAGE)
+        for unit in (unit for unit in back if other_room < sum(one.weight for one in unit.occupants) <= room):
             for queue in {one.job.queue for one in spared} - {unit.job.queue}:
                 own, other = tree.diverging_ancestors(unit.job.queue, queue)
                 is_owed = all(self._fits_again(unit, one, lost) for one in (own, tree.leaf(unit.job.queue)))

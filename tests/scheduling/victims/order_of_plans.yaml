@@ -43,3 +43,14 @@
     t1: {<<: *member, runs: c}
     h: {<<: *h, priority: 50}
   victims: [slow]
+- name: a service is spared by victims that would find other borrowed work
+  nodes: {a: *node, b: *node, c: {gpus: 2}}
+  quotas: {lab: 8, p: {quota: 4, parent: lab}, r: {quota: 0, parent: lab}, q: 0}
+  pods:
+    x: *own
+    y: *own
+    z: {<<: *own, runs: b}
+    web: {<<: *web, gpus: 2}
+    batch: {<<: *job, runs: c}
+    h: *h
+  victims: [x, y]

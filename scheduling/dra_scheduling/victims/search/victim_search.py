@@ -425,11 +425,17 @@ class VictimSearch:
                 some = sorted(spare[gang.job.key], key=lambda unit: used.isdisjoint(one.node for one in unit.occupants))
                 free = (unit for unit in units if unit.tier == FREE and unit.occupants[0].node in used)
                 kept = {*some, *free, *found.units} - {gang, *beyond_surplus(self._occupants, some)}
-                with self._moving_only(found.moves), self._trials.with_steps(LONE_STEPS * bool(found.moves)):
-                    fewer = self._least_allowed(search, sorted(kept, key=lambda one: one.order(self._now)))
-                    other = fewer and self._accepted(fewer)
-                found = other if isinstance(other, Victims) and other.cost < found.cost else found
+                other = self._fewest(search, sorted(kept, key=lambda one: one.order(self._now)), found.moves)
+                found = other if other and other.cost < found.cost else found
         return found
+
+    def _fewest(self, search: DomainSearch, units: list[Unit], moved: Collection[str]) -> Victims | None:
+        """Return the needed ones of these units. Counting decides, unless some are needed for a right or a move."""
+        if not moved and (found := self._within(search, units)):
+            return found
+        with self._moving_only(moved), self._trials.with_steps(LONE_STEPS * bool(moved)):
+            fewer = self._least_allowed(search, units)
+            return other if fewer and isinstance(other := self._accepted(fewer), Victims) else None
 
     @contextmanager
     def _moving_only(self, moved: Collection[str]) -> Iterator[None]:

@@ -104,7 +104,19 @@ another queue's pod beside its room changes nothing:
   pods: {<<: *borrows, other: {gpus: 1, runs: b, queue: r}}
   steps: [{wait: 121}, *held]
 
-nor does another queue's placeholder in it:
+a job that is held back takes no other queue below its quota:
+  nodes: &beside {a: {gpus: 8}, b: {gpus: 5}}
+  quotas: *four-each
+  pods: {<<: *borrows, other: {gpus: 5, runs: b, queue: r}}
+  steps: [{wait: 121}, *held]
+
+it still reclaims what another queue borrows:
+  nodes: *beside
+  quotas: *four-each
+  pods: {<<: *borrows, other: {gpus: 4, runs: b, queue: r}, extra: {gpus: 1, runs: b, queue: r}}
+  steps: [{wait: 121}, {add: {pods: {late: {gpus: 1, queue: q}}}, evicts: [extra]}]
+
+another queue's placeholder in its room changes nothing:
   nodes: {a: {gpus: 8}}
   quotas: *four-each
   pods: {<<: *borrows, spare: {gpus: 1, runs: a, queue: r, priority: -10}}
