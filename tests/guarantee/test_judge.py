@@ -264,6 +264,13 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "a placeholder has no fair share": [
+        *SHARED,
+        *running("old", "b", 2, priority=-10),
+        *running("own2", "a", 2),
+        *ONE_MORE,
+        *evicting("old0"),
+    ],
     "a service stops whose place the other victim would reclaim": stopping(),
     "its surplus does not raise its share": paying_a_surplus(3),
     "a service stops rather than another one's only worker": [

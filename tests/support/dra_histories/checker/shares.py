@@ -64,7 +64,7 @@ def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[s
     # A pod that starts at this moment may have borrowed after the decision.
     staying = [one for one in books.pods.values() if one.runs and one not in victims and one.bound_at < books.now]
     for pod, eviction in zip(victims, evicted, strict=True):
-        if eviction.reason != "Reclaim" or not pod.made.gpus:
+        if eviction.reason != "Reclaim" or not pod.made.gpus or pod.gang.workload.priority < 0:
             continue
         by = books.known[eviction.preemptor]
         theirs, ours = (books.path(one.gang.workload.queue) for one in (pod, by))
@@ -94,7 +94,7 @@ def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[s
         held = books.charged(loser, account) + books.held_for_later(loser) + books.held_for_lost(loser)
         if held <= floor(share):
             yield "fair", f"{pod.made.pod} goes for {by.made.pod}, though queue {loser.name} is within its fair share"
-        elif pod.gang.workload.priority >= 0:
+        else:
             lost[by.gang, loser.name, account] += pod.made.gpus
             fall = floor(share) - held + lost[by.gang, loser.name, account]
             fallen.setdefault(by.gang, {})[loser.name, account] = max(fall, 0)
