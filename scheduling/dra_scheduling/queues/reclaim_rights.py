@@ -164,8 +164,8 @@ class ReclaimRights:
         is_cut = any(
             kept[name] == some.get(queue) != self._table.deserved(queue)[name] for name, some in self._parts.items()
         )
-        what = "its part of the remaining nodes" if is_cut else "its quota left to reclaim"
-        return _refusal("WithinQuota", f"queue {queue} has nothing above {what}")
+        what = "above its part of the remaining nodes" if is_cut else "above its quota left to reclaim"
+        return _refusal("WithinQuota", f"queue {queue} has nothing {what}")
 
     @property
     def demand(self) -> Amounts:

@@ -161,7 +161,7 @@ def explanation(nodes, pods, a=None, job=None, **more):
 
 
 OWNER = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "r", "uid": "r", "controller": True}
-OWNED = {"is": "preemptible", "metadata": {"ownerReferences": [OWNER]}}
+OWNED = {"is": "preemptible", "metadata": {"ownerReferences": [OWNER], "labels": {"dra-scheduler.dev/serves": "false"}}}
 TWO_NODES = {"n": {}, "m": {}}
 
 

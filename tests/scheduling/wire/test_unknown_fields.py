@@ -174,17 +174,18 @@ def test_a_closed_pool_on_a_node_that_the_replacement_cannot_use_spares_no_gang(
 
 def test_a_closed_pool_shrinks_no_fair_share():
     site = ForeignSite(2, 2, queues=[QueueSet("a", 0), QueueSet("b", 0)])
-    site.pods("old", {"labels": {"kai.scheduler/queue": "a"}}, gpus=2)
-    used = site.run()["old"]
+    for name in ("old", "other"):
+        site.pods(name, {"labels": {"kai.scheduler/queue": "a"}})
+    (used,) = set(site.run().values())
     (idle,) = (one for one in site.objects if isinstance(one, ResourceSlice) and one.spec.node_name != used)
     site.put(read(merged(write(idle), {"spec": {"future": 1}})))
     site.pods("new", {"labels": {"kai.scheduler/queue": "b"}})
 
-    assert (site.run(900).keys(), site.victims) == ({"old"}, set())
+    assert (site.run(900).keys(), site.victims) == ({"old", "other"}, set())
 
     site.remove(idle)
     site.run(900)
-    assert site.victims == {"old"}
+    assert len(site.victims) == 1
 
 
 def test_long_names_do_not_push_the_field_out_of_the_message():
