@@ -20,6 +20,8 @@ FIGURES = {
     "of those that fit their quota, h": ("fitting_wait", 0),
     "evictions": ("evictions", 0),
     "interrupted, %": ("interrupted", 1),
+    "lost, %": ("lost", 2),
+    "fair shares missed, %": ("below_share", 1),
     "mean wait, h": ("mean_wait", 2),
     "use, %": ("use", 1),
 }
