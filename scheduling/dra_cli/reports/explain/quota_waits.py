@@ -94,7 +94,7 @@ def above_quota_text(cluster: Cluster, pod: Pod) -> str:
     text += f"{figure(name, position.quota[name])} and a fair share of {figure(name, share)}"
     if wanted > share:
         return f"{text}, so the job reclaims nothing from other queues"
-    return f"{text}, so the job reclaims only from queues above their fair share"
+    return f"{text}, so the job reclaims only from queues above their fair share, if the shares get more even"
 
 
 def _by_period(_: Snapshot) -> dict[int, dict[str, QuotaWait]]:

@@ -82,7 +82,7 @@ from dra_scheduling.provisioning.gangs.waiting import awaits_node_for_victims
 from dra_scheduling.queues.quota_waits import QuotaWait
 from dra_scheduling.state.assignments import Refused
 from dra_scheduling.state.gang_refusals import ObstacleKind
-from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings
+from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings, Prefer
 
 UNDECIDED = "the scheduler has not decided yet"
 UNKNOWN_START, UNTIL_MENDED = "unknown", "not before that is changed"
@@ -498,6 +498,8 @@ def _start_of(found: Explanation, eviction: EvictionSettings, never: Callable[[]
     start = _start(found.line) + (f"; {found.job.unmoved}" if found.job and found.job.unmoved else "")
     if found.job and (choice := found.job.victims):
         evicted = f"the eviction of {in_short(choice.victims, SHOWN)}" if choice.victims else "terminating pods end"
+        if choice.victims and found.supply and not found.supply.refusals and eviction.prefer is Prefer.PROVISION:
+            evicted += ", unless new nodes spare them"
         return (
             f"after {evicted}" if eviction.mode is EvictionMode.ON else f"{start}; with evictions on, after {evicted}"
         )

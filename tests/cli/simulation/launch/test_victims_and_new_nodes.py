@@ -101,6 +101,20 @@ def test_the_explanation_of_a_member_names_no_victims_while_the_nodes_of_its_gan
     assert "Start: once the new nodes of its gang are ready" in ended.out
 
 
+@pytest.mark.parametrize(("pools", "is_said"), [(BASE["pools"], True), ({}, False)])
+def test_before_the_launch_the_explanation_says_that_nodes_may_spare_the_victims(pools, is_said):
+    sizes = {"types": {"t": {"devices": {"a": 2}}}, "nodes": {"n": {"gpus": 2}}}
+    world = merged(merged(BASE, sizes), {"groups": {"g": {"min": 3}}, "pods": {"g": {"count": 3}}}) | {"pools": pools}
+    text = as_list([*gpu_classes(), *gpu_manifests(world)])
+
+    said = " ".join(
+        dra("explain", "pod", "g-00", "-f", "-", "--now", time_of(NOW), "-o", "table", text=text).out.split()
+    )
+
+    assert "Start: after the eviction of" in said
+    assert ("unless new nodes spare them" in said) == is_said
+
+
 def test_a_new_node_spares_the_minimum_of_an_elastic_gang_beside_many_small_jobs():
     """Each small job loses less than the surplus, and four of them more than the whole gang."""
     world = yaml.safe_load("""
