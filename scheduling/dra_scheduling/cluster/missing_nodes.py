@@ -18,6 +18,7 @@ from dra_scheduling.queues.shortage import NodeLoss, parts_of
 
 WINDOW_SECONDS = 600.0
 """Taints that were added at most so long before or after one count as added together with it."""
+JOINING_SECONDS = 60.0
 FEW_DEVICES = 2
 """So many are never too many, however small the cluster is."""
 
@@ -79,7 +80,10 @@ class MissingNodes:
         planned, taints = self._cluster.maintenance, node.spec.taints
         texts = [one.time_added for one in self._cluster.faults.nodes.get(node.name, ())]
         texts += [one.time_added for one in taints if one.key == CORDON_TAINT] or [""] * node.spec.unschedulable
-        texts += [node.ready.last_transition_time] if node.ready and is_down(node) else []
+        # A node that is joining has never been ready, so nobody has lost its devices.
+        joined_at = seconds_of(node.metadata.creation_timestamp) + JOINING_SECONDS
+        if node.ready and is_down(node) and not 0 < seconds_of(node.ready.last_transition_time) <= joined_at:
+            texts.append(node.ready.last_transition_time)
         window = [planned.by_node[node.name].start] if planned.is_under_way(node.name) else []
         return [*map(seconds_of, texts), *window]
 

@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import TypeVar
 
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.charges.restricted_nodes import is_down
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import controller_of
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
@@ -66,9 +67,15 @@ class ServiceOutages:
     def below_safe_number(self, parts: Mapping[Part, Sequence[Pod]], safe: Collection[ObjectKey]) -> Iterator[Part]:
         """Yield the parts with `safe` pods for which no spare replica would stay, if all parts were evicted."""
 
+        def may_go(key: ObjectKey) -> bool:
+            # A replica that a drain is about to evict cannot take the place of a safe one.
+            state = self._cluster.nodes.get(pod.spec.node_name) if (pod := self._cluster.pod(key)) else None
+            is_closed = state is not None and (state.node.spec.unschedulable or is_down(state.node))
+            return is_closed or self._is_leaving(key)
+
         def going(service: ServiceKey) -> list[ObjectKey]:
             if service not in self._going:
-                self._going[service] = list(filter(self._is_leaving, self._services.pods(service)))
+                self._going[service] = list(filter(may_go, self._services.pods(service)))
             return self._going[service]
 
         def service_of(pod: Pod) -> ServiceKey | None:

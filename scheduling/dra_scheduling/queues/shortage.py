@@ -23,12 +23,14 @@ def parts_of(table: ShareTable, shortage: NodeLoss, resource: str) -> Mapping[st
     """Return the parts of the queues that use a written quota; nothing if all get what they use of it.
 
     Higher priorities are served first, and equal ones in proportion to their quotas. No part is further below its quota
-    than there are devices missing: quotas that never fitted, or that count on an autoscaler, are no reason to evict.
+    than there are devices missing. Quotas that never fitted, or that count on an autoscaler, are no reason to evict.
     """
     bids, total = dict(_bids(table, ROOT, resource)), shortage.left.get(resource, 0)
-    if sum(one.asked for one in bids.values()) <= total:
+    missing = shortage.missing[resource]
+    # Where they would not fit with the missing nodes either, each of many queues would pay for the same device.
+    if not total < sum(one.asked for one in bids.values()) <= total + missing:
         return {}
-    parts, missing = _divided(table, total, bids, resource), shortage.missing[resource]
+    parts = _divided(table, total, bids, resource)
     return {queue: max(part, table.deserved(queue)[resource] - missing) for queue, part in parts}
 
 

@@ -64,7 +64,12 @@ WORLDS = {
         1,
     ),
     "quotas that never fitted": (drained(missing={}), 0),
-    "no more than the missing devices": (drained(4, nodes={"b": {"gpus": 1}}, quotas={"apps": FIRST}), 1),
+    "nor would with the missing node": (drained(4, nodes={"b": {"gpus": 1}}, quotas={"apps": FIRST}), 0),
+    "no more than the missing devices": (drained(1, nodes={"b": {"gpus": 1}}, quotas={"apps": FIRST}), 1),
+    "a node that is only joining": (
+        drained(missing=down(2) | {"metadata": {"creationTimestamp": time_of(NOW - 3)}}),
+        0,
+    ),
     "a cordoned node that is still in use": (
         drained(pods={"x": {"gpus": 4, "queue": "lab", "runs": "b"}}, quotas={"lab": {"quota": 8}}),
         0,
@@ -90,6 +95,17 @@ def test_a_borrower_goes_before_work_within_its_quota() -> None:
     assert played(world).victims == ["t3"]
 
 
+def test_oversold_queues_do_not_each_pay_for_the_same_missing_device() -> None:
+    pods = {f"t{at}": {"gpus": 1, "queue": f"q{at // 2}", "runs": "a"} for at in range(8)}
+    world = {
+        "nodes": {"a": {"gpus": 8}, "b": {**CORDONED, "gpus": 1}},
+        "quotas": {**{f"q{at}": 2 for at in range(4)}, "apps": 8},
+        "pods": pods | {f"s{at}": REPLICA for at in range(4)},
+    }
+
+    assert not played(world).victims
+
+
 def test_what_is_not_preemptible_stays() -> None:
     assert not played(drained(pods={f"t{at}": {"priority": 100} for at in range(4)})).victims
 
@@ -112,6 +128,13 @@ def test_the_victims_do_not_take_the_place_back() -> None:
 
     assert (len(loop.victims), loop.requests) == (2, {})
     assert wait_of(loop, "r0").cause is QuotaWaitCause.NODES_UNAVAILABLE
+
+
+def test_batch_jobs_do_not_reclaim_through_a_service_that_they_outrank() -> None:
+    batch = {f"b{at}": {"gpus": 1, "queue": "apps", "priority": 50} for at in range(3)}
+    world = drained(replica={**REPLICA, "priority": 0, "is": "preemptible"}, pods=batch)
+
+    assert not played(world).victims
 
 
 def test_the_message_names_the_part() -> None:
@@ -157,3 +180,16 @@ def test_the_service_grows_into_its_part_while_a_victim_waits() -> None:
     loop.run(5)
 
     assert (len(loop.victims), list(loop.placed)) == (2, ["s1"]), loop.says
+
+
+def test_a_replica_on_a_cordoned_node_is_no_spare() -> None:
+    replica = {"gpus": 1, "queue": "apps", "replicaOf": "chat"}
+    pods = {
+        "safe": {**replica, "runs": "a", "started": 900},
+        "spare": {**replica, "runs": "b", "started": 100},
+        "job": {"gpus": 2, "queue": "lab"},
+    }
+    world = {"nodes": {"a": {"gpus": 2}, "b": {"gpus": 1}}, "quotas": {"apps": 1, "lab": 2}, "pods": pods}
+
+    assert not played(merged(world, {"nodes": {"b": {"spec": {"unschedulable": True}}}})).victims
+    assert played(world).victims == ["safe"]

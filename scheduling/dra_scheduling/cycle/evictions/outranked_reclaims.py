@@ -17,6 +17,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.quota_position import ShareRank
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.missing_nodes import MissingNodes
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
@@ -58,7 +59,8 @@ class OutrankedReclaims:
                 return f"preemption: {other} would reclaim the place, which is above the queue's fair share"
             other = self._newcomer(preemptor, found, now)
             return f"preemption: {other} has got the quota since this job was evicted" if other else ""
-        if self._cluster.reservations.job_rank_of(job, preemptor.pods[0]).is_guaranteed:
+        is_guaranteed = self._cluster.reservations.job_rank_of(job, preemptor.pods[0]).is_guaranteed
+        if is_guaranteed and not self._may_share_loss(preemptor):
             return ""
         other = self.taker(preemptor, found, now) or self._returning_taker(occupants, job, found)
         return f"reclaim: {other} has a higher priority, and would take the place" if other else ""
@@ -73,7 +75,9 @@ class OutrankedReclaims:
             return None
         firsts = self._firsts(now).get(job.queue, ()) if cluster.eviction_records else ()
         pods = [pod for pod in firsts if was_victim(cluster, pod, now)]
-        if cluster.reservations.rank_of(job, preemptor.pods[0]) is not ShareRank.WITHIN_QUOTA:
+        if self._may_share_loss(preemptor):
+            pods += self._firsts(now).get(job.queue, ())
+        elif cluster.reservations.rank_of(job, preemptor.pods[0]) is not ShareRank.WITHIN_QUOTA:
             seconds = cluster.reservations.wait_seconds
             pods += self._firsts(now - (WAIT_SECONDS if seconds < 0 else seconds)).get(job.queue, ())[:1]
         for other in self._preemptors((pod for pod in pods if cluster.jobs.job_of(pod).priority > job.priority), now):
@@ -133,6 +137,10 @@ class OutrankedReclaims:
         """Whether running pods would go for a job that can be a victim itself, and has no members that wait for it."""
         may_be_victim = preemptor.is_preemptible and not preemptor.job.manager
         return bool(found.cost.pods) and may_be_victim and not preemptor.is_awaited(self._cluster)
+
+    def _may_share_loss(self, preemptor: Preemptor) -> bool:
+        """Whether it has a right that its queue's batch jobs lack. They would take its places one after the other."""
+        return preemptor.serves and MissingNodes(self._cluster).shortage() is not None
 
     def _has_no_place(self, pod: Pod) -> bool:
         return self._cluster.is_pending(pod) and self._cluster.placements.promise_of(pod.metadata.uid) is None
