@@ -83,6 +83,7 @@ ONE_MORE = [*running("x", "", 3, on="m", is_rivals=True), *waiting("new", "a", 1
 PLACE, GIB_56 = ev.Place("n", "b", 1, cpus=1, memory=200), {"cpus": 1, "memory": 56}
 ONE_GPU = waiting("new", "a", 1)
 DRAINED = [SECOND, A._replace(quota=4), B._replace(quota=4), *LENT, SECOND._replace(is_cordoned=True)]
+BESIDE_A_SERVICE = [*FOUR, *running("old", "b", 1, 1, 1, 1, serves=True), SECOND._replace(is_cordoned=True)]
 
 
 def paying_on_l4(count):
@@ -164,6 +165,10 @@ PLANTED = {
     "a queue within its fair share pays a borrower": (
         "fair",
         [*SHARED, *running("old", "b", 2), *running("own2", "a", 2), *ONE_MORE, *evicting("old0")],
+    ),
+    "it does so beside a service that borrows": (
+        "late",
+        [*BESIDE_A_SERVICE, B._replace(quota=2), *waiting("new", "a", 2, serves=True)],
     ),
     "a batch job shares the loss of a node": ("quota", [*ONE_NODE_LEFT, *NEW, *evicting("old0", "old1")]),
     "a service takes a queue's part of the remaining nodes": (
@@ -297,6 +302,7 @@ RIGHT = {
         *running("old", "b", 4, on="m"),
         *waiting("new", "a", 1, model="l4"),
     ],
+    "no service pays for another with its quota": [*BESIDE_A_SERVICE, *waiting("new", "a", 2, serves=True)],
     "a batch job waits for a drained node": [*DRAINED, *NEW],
     "a borrower holds back its queue, which alone is in its way": [*BORROWER, *waiting("new", "a", 1)],
     "the safe number of replicas stays": [*spread(), *evicting("old0", "old2")],

@@ -159,19 +159,19 @@ a gang whose minimum fits does claim one:
   evicted: 2
 a pod borrows no model that a waiting one would reclaim:
   quotas: {a: {models: {big: {quota: 1}}}, b: {models: {big: {quota: 2}}}, c: {}}
-  pods: {b0: {runs: big}, a1: {runs: big}, a2: {gpus: 4, runs: small, only: small}, c3: {gpus: 2}, a4: {}}
-  ends: {a@big: 2, b@big: 1, c@small: 1}
-  evicted: 1
+  pods: {b0: {runs: big}, a1: {runs: big}, a2: {gpus: 4, runs: small, only: small}, c3: {count: 2}, a4: {}}
+  ends: {a@big: 2, a@small: 1, b@big: 1, c@big: 1}
 a borrower leaves room to the second job of another queue: &second
   quotas: {a: {models: {small: {quota: 4}}}, b: {}}
   pods:
     <<: &line {b0: {runs: small}, a1: {gpus: 3, runs: small, only: small}, b4: {gpus: 2}, b6: {}}
-    a5: {gpus: 4, only: big}
-  ends: {a@small: 1, b@small: 1, b@big: 2}
-so does a gang that borrows:
+    a5: {count: 4, only: big}
+  ends: {a@small: 1, a@big: 3, b@small: 1, b@big: 1}
+a gang borrows that room if its eviction would not make the shares more even:
   <<: *second
   groups: {g: {min: 2, queue: a}}
   pods: {<<: *line, a5: {gpus: 2, count: 2, group: g, only: big}}
+  ends: {a@small: 1, a@big: 2, b@small: 1}
 a replica within its quota is no borrower:
   <<: *second
   pods: {<<: *line, a5: {gpus: 4, only: big, replicaOf: web}}

@@ -7,6 +7,7 @@ A borrower can still lose its place to the replacement of a pod that was evicted
 """
 
 from collections.abc import Collection, Container, Iterator, Sequence
+from functools import partial
 from itertools import islice
 
 from dra_scheduling.allocation.search_budget import SearchBudget
@@ -130,7 +131,10 @@ class ReadyReclaimers:
             if trials.place(cluster.nodes):
                 return False
             reclaimer = Reclaimer(
-                queue=job.queue, demand=demand, is_preemptible=other.may_borrow or job.may_borrow_whole
+                queue=job.queue,
+                demand=demand,
+                is_preemptible=other.may_borrow or job.may_borrow_whole,
+                others=partial(cluster.charges.waiting_beside, other.needed_pods),
             )
             return ReclaimRights(self._table, reclaimer, frozenset((victim.queue,))).tally().take(victim) is None
 

@@ -19,7 +19,7 @@ MOST_NODES = 64
 """So many nodes take part, or four for each pod. Nodes whose pods are of other queues or sizes come first."""
 MOST_SETS = 128
 """So many sets of one node's units are counted."""
-WIDTHS = (6, 32)
+WIDTHS = (6, 32, 160)
 """In each round, so many partial choices are kept of each sort, for each amount of room."""
 MOST_LEVELS = 32
 """Partial choices are given up if they have room for so many pods less than the best."""

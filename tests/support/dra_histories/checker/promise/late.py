@@ -226,8 +226,15 @@ class Lateness:
             if not (parts := sure_parts(self._books, gang.workload, sum(room.ask.sizes))):
                 return None
             quotas, is_spared = Quotas(self._books), terms.spared
+            running = [one for one in self._books.pods.values() if one.runs and not one.is_leaving]
+            within = {queue for queue in parts if quotas.used(queue, running) <= quotas.most[queue]}
             quotas.most |= parts
-            terms = terms._replace(spared=lambda pod: may_be_safe(self._books, pod.gang) or is_spared(pod))
+
+            def stays(pod: Member) -> bool:
+                is_service = pod.gang.workload.serves and pod.gang.workload.queue in within
+                return is_service or may_be_safe(self._books, pod.gang) or is_spared(pod)
+
+            terms = terms._replace(spared=stays)
         if not may_evict(self._books, gang.workload):
             return () if room.fits(()) else None
         return Borrowed(self._books, quotas, self._grants, room, terms).victims()
