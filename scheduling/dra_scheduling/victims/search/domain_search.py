@@ -63,6 +63,11 @@ class DomainSearch:
         """Whether these meet the bounds."""
         return all(map(_is_bound_met, self._bounds))
 
+    @property
+    def has_gaps(self) -> bool:
+        """Whether the job needs partitions or shares, which cannot simply be counted."""
+        return any(bound.gaps for bound in self._bounds)
+
     def unmet_bound(self, units: Iterable[Unit]) -> RoomBound | None:
         """Return a bound that proves these units to be too few."""
         self._count_only(units)

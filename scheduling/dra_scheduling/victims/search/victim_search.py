@@ -288,7 +288,7 @@ class VictimSearch:
         helpful = bounds[0].nodes
         if len(candidates.with_excluding(helpful, nodes)) == len(helpful):
             search = DomainSearch(self._preemptor, trials, frozenset(nodes), bounds, self._now)
-            if any(one.gaps for one in bounds):
+            if search.has_gaps:
                 found = self._on_cheapest_nodes(search, helpful)
             else:
                 shortlist = Shortlist(
@@ -385,6 +385,9 @@ class VictimSearch:
         self, search: DomainSearch, units: list[Unit], found: Victims | Refusal
     ) -> Victims | Refusal:
         """Choose anew, knowing what each can give. Dropping the units that spoil a set never undoes a bad start."""
+        if search.has_gaps and (isinstance(found, Victims) or self._rights.limits.keeps_shares):
+            # A node has hundreds of sets of partitions or shares. Less lost work or a fair share is not worth them.
+            return found
         allowances = AllowanceSearch(units, self._draws(units), self._trials, self._now)
         known = found.cost if isinstance(found, Victims) else None
         if not allowances.is_binding and (known is not None or self._rights.has_moves):
