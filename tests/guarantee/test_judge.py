@@ -175,6 +175,16 @@ PLANTED = {
         "quota",
         [*ONE_NODE_LEFT, *waiting("new", "a", 3, serves=True), *evicting("old0", "old1", "old2")],
     ),
+    "it does so beside a promised pod of that queue": (
+        "quota",
+        [
+            *ONE_NODE_LEFT,
+            *waiting("next", "b", 1),
+            ev.Nominated("next0", "n"),
+            *waiting("new", "a", 3, serves=True),
+            *evicting("old0", "old1", "old2", "old3"),
+        ],
+    ),
     "safe replicas pin every node": ("late", spread()),
     "a replica that is not ready stays in place of a ready one": (
         "protected",

@@ -33,12 +33,13 @@ def least_kept(
     pods = [one for one in books.pods.values() if not one.is_leaving]
     # Pods that are yet to be created ask for GPUs, too.
     is_open = any(one.needs.later or one.lost_gpus for one in books.gangs.values())
-    running = min(quota, books.used(queue, account))
+    # A promised pod is charged already, and would run in a moment.
+    running = min(quota, books.charged(queue, account))
     asked = {
         one.name: books.quota(one, account) if is_open else gpus(books.below(one, pods, account))
         for one in books.queues.values()
     }
-    asked |= {one.name: books.used(one, account) for one in books.path(queue.name)}
+    asked |= {one.name: books.charged(one, account) for one in books.path(queue.name)}
     safe = [one for one in safe_pods(books, pods) if (one.node or one.is_nominated) and not books.below(queue, [one])]
     part = floor(_parts(books, account, asked, _left(books, account), safe).get(queue.name, 0))
     part = max(part, running - sum(one.gpus for one in missing))
