@@ -54,3 +54,18 @@
     batch: {<<: *job, runs: c}
     h: *h
   victims: [x, y]
+- name: a spared placeholder is no reason to wait for a slow victim
+  nodes: *two
+  quotas: *lent
+  pods:
+    spare: {<<: *spare, queue: q}
+    slow: {runs: a, gpus: 2, queue: q, grace: 3600}
+    job: {<<: *job, runs: b, gpus: 4}
+    h: *h
+  victims: [job]
+- name: a member on a deleted node does not shield its gang
+  nodes: {a: *node}
+  quotas: *lent
+  groups: {train: {min: 2, queue: q}}
+  pods: {t0: *member, t1: {<<: *member, runs: a}, h: *h}
+  victims: [t1]

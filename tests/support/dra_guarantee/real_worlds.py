@@ -77,7 +77,10 @@ class _Draft:
             self._fill(model)
         if "MIG" in kinds:
             self._add_partitions()
-        self.steps += (Step(CLAIMS_AT - 900, dice.choice(["drain", "drain", "lose"]), one.name) for one in lost)
+        # After the youngest work has started, or that would run on a node that is gone.
+        self.steps += (
+            Step(CLAIMS_AT - AGES[-1] + 10, dice.choice(["drain", "drain", "lose"]), one.name) for one in lost
+        )
         if "a terminating pod" in kinds:
             at = dice.randrange(len(self.wishes))
             self.wishes[at] = self.wishes[at]._replace(linger=dice.choice([250, 1500, 5000]))

@@ -108,7 +108,7 @@ def is_better(cluster: Cluster, other: VictimPlan, first: VictimPlan) -> bool:
         spared = [one for one in _stopped(cluster, first.victims) if one not in after]
         return not _is_too_dear_for_service(cluster, other, first, spared)
     # A wait or a share is not worth more of the own queue's work, nor a higher priority even if it has no replacement.
-    spared = [one for one in before.union(first.replaced) - after if not one.is_leaving]
+    spared = [one for one in before.union(first.replaced) - after if not (one.is_leaving or one.job.is_placeholder)]
     return len(_preempted(other.victims)) <= len(_preempted(first.victims)) and not _outrank(taken, spared)
 
 

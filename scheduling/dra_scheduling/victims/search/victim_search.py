@@ -421,24 +421,20 @@ class VictimSearch:
     def _keeping_minimums(self, search: DomainSearch, found: Victims, units: list[Unit]) -> Victims:
         """Return the victims with a surplus in place of each gang whose minimum need not go."""
         spare = grouped((one.job.key, one) for one in units if one.is_surplus) if found.stops_gang else {}
-        for gang in [unit for unit in found.units if unit.is_gang]:
-            if gang.job.key in spare:
-                # With substitutes there are more than the gang can spare. Those on the job's nodes are of most use.
-                used = {one.node for one in found.assignments}
-                some = sorted(spare[gang.job.key], key=lambda unit: used.isdisjoint(one.node for one in unit.occupants))
-                free = (unit for unit in units if unit.tier == FREE and unit.occupants[0].node in used)
-                kept = {*some, *free, *found.units} - {gang, *beyond_surplus(self._occupants, some)}
-                other = self._fewest(search, sorted(kept, key=lambda one: one.order(self._now)), found.moves)
-                found = other if other and other.cost < found.cost else found
+        for gang in [unit for unit in found.units if unit.is_gang and unit.job.key in spare]:
+            used = {one.node for one in found.assignments}
+            free = (unit for unit in units if unit.tier == FREE and unit.occupants[0].node in used)
+            some = sorted(spare[gang.job.key], key=lambda unit: used.isdisjoint(one.node for one in unit.occupants))
+            kept = sorted({*some, *free, *found.units} - {gang}, key=lambda one: one.order(self._now))
+            other = None if found.moves else self._within(search, kept)
+            if other is None:
+                # Counting cannot see who is needed for a right or a move. The surplus on the job's nodes is tried.
+                beyond = set(beyond_surplus(self._occupants, some))
+                with self._moving_only(found.moves), self._trials.with_steps(LONE_STEPS * bool(found.moves)):
+                    fewer = self._least_allowed(search, [unit for unit in kept if unit not in beyond])
+                    other = accepted if fewer and isinstance(accepted := self._accepted(fewer), Victims) else None
+            found = other if other and other.cost < found.cost else found
         return found
-
-    def _fewest(self, search: DomainSearch, units: list[Unit], moved: Collection[str]) -> Victims | None:
-        """Return the needed ones of these units. Counting decides, unless some are needed for a right or a move."""
-        if not moved and (found := self._within(search, units)):
-            return found
-        with self._moving_only(moved), self._trials.with_steps(LONE_STEPS * bool(moved)):
-            fewer = self._least_allowed(search, units)
-            return other if fewer and isinstance(other := self._accepted(fewer), Victims) else None
 
     @contextmanager
     def _moving_only(self, moved: Collection[str]) -> Iterator[None]:
