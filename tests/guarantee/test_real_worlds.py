@@ -18,6 +18,16 @@ from dra_histories.checker.room import bind_faults
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 SAMPLE = range(10, 18)
+KEPT = {
+    "a quota outweighs the order among priorities that go anyway": 45,
+    "a surplus replaces its gang beside a pod that leaves anyway": 472,
+    "a job that its queue holds back takes no quota": 1105,
+    "a tight choice needs many partial ones": 10262,
+    "a spared placeholder vetoes no quicker victims": 20371,
+    "older members go in place of their whole gang": 20918,
+    "a bare pod spares a service, where a cheaper victim would reclaim its place": 30436,
+    "a higher priority that goes anyway helps to spare a service": 30480,
+}
 
 
 @pytest.fixture
@@ -32,6 +42,12 @@ def test_the_promise_holds_in_a_sample_in_which_many_jobs_are_owed_a_start():
 
     assert {seed: one for seed, one in found.items() if one} == {}, "make guarantee SIZE=real SEED=… tells one"
     assert counts[OWED] >= len(SAMPLE) // 2
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", KEPT)
+def test_the_promise_holds_in_a_world_that_once_failed(name):
+    assert not judge(world_of(KEPT[name]))[1]
 
 
 def test_worlds_have_12_to_60_nodes_and_gangs_of_up_to_16_pods():

@@ -15,7 +15,7 @@ from dra_scheduling.model.crds.bindrequests import OVERRUNS, PREEMPT
 from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.lost_work import SLOW_SECONDS, end_of
-from dra_scheduling.victims.occupants import Occupant, OccupantState
+from dra_scheduling.victims.occupants import Occupant, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim_and_move import reclaim_of
 from dra_scheduling.victims.rights import LAST_REPLICA, RANKED_ABOVE, Rights, SearchLimits
@@ -132,13 +132,7 @@ def narrowings(
         return
     limits = SearchLimits(staying=staying, keeps_quotas=not damage.short)
     if field == "outages":
-        running = [one for one in kinds if one.state is OccupantState.RUNNING]
-        highest_lost = max(unit.tier.priority for unit in found.units if unit.tier.state is OccupantState.RUNNING)
-        stopped = max(one.job.priority for one in _stopped(cluster, found))
-        for most, priority in dict.fromkeys(product((0, damage.outages - 1), (highest_lost, stopped))):
-            last = {one: LAST_REPLICA for one in kinds if one.harm is Harm.OUTAGE and not most}
-            above = (one for one in running if one.priority > priority)
-            yield limits._replace(staying=staying | last | dict.fromkeys(above, OF_HIGHER_PRIORITY), most_outages=most)
+        yield from _sparing_services(cluster, kinds, plan, limits)
         return
     limits = limits._replace(most_outages=damage.outages)
     if field == "slowness":
@@ -152,6 +146,31 @@ def narrowings(
         yield limits._replace(within_branch=True)
     if field == "is_unfair":
         yield limits._replace(within_branch=not damage.exceeds_branch, keeps_shares=True)
+
+
+def _sparing_services(
+    cluster: Cluster, kinds: Collection[VictimAttributes], plan: VictimPlan, limits: SearchLimits
+) -> Iterator[SearchLimits]:
+    """Yield limits with fewer outages. The later ones leave out the victims for which a veto may refuse the earlier."""
+    found, running = plan.victims, [one for one in kinds if one.state is OccupantState.RUNNING]
+    highest_lost = max(unit.tier.priority for unit in found.units if unit.tier.state is OccupantState.RUNNING)
+    stopped = max(one.job.priority for one in _stopped(cluster, found))
+    higher = frozenset(one for one in running if one.priority > stopped)
+    taken, owed = {one.attributes for one in found.pods}, _owed_a_place(cluster, running)
+    bans = frozenset(one for one in higher if one.priority > highest_lost), higher - taken, higher, higher | owed
+    for most, ban in dict.fromkeys(product((0, plan.damage.outages - 1), bans)):
+        staying = {one: LAST_REPLICA for one in kinds if one.harm is Harm.OUTAGE and not most}
+        staying |= {one: OF_HIGHER_PRIORITY if one in higher else "within their queue's fair share" for one in ban}
+        yield limits._replace(staying={**limits.staying, **staying}, most_outages=most)
+
+
+def _owed_a_place(cluster: Cluster, kinds: Iterable[VictimAttributes]) -> set[VictimAttributes]:
+    """Return those whose replacements could reclaim, since their queue is within its fair share."""
+    if not cluster.queues:
+        return set()
+    table, back = cluster.shares.current(), (one for one in kinds if one.harm is not Harm.END)
+    leaves = ((one, cluster.queues.leaf(one.queue)) for one in back if not (one.manager or one.is_placeholder))
+    return {one for one, leaf in leaves if table.dominant_share(table.charges.staying(leaf), table.entitled(leaf)) <= 1}
 
 
 def seconds_to_leave(found: Victims, now: float) -> float:
