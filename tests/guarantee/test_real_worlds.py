@@ -27,6 +27,7 @@ KEPT = {
     "older members go in place of their whole gang": 20918,
     "a bare pod spares a service, where a cheaper victim would reclaim its place": 30436,
     "a higher priority that goes anyway helps to spare a service": 30480,
+    "a quick victim of a low priority is no reason to await a slow terminating pod": 40423,
 }
 
 

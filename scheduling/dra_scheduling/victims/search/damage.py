@@ -109,6 +109,9 @@ def is_better(cluster: Cluster, other: VictimPlan, first: VictimPlan) -> bool:
         return not _is_too_dear_for_service(cluster, other, first, spared)
     # A wait or a share is not worth more of the own queue's work, nor a higher priority even if it has no replacement.
     spared = [one for one in before.union(first.replaced) - after if not (one.is_leaving or one.job.is_placeholder)]
+    if mine.slowness < theirs.slowness:
+        # Quick pods would have gone in any case. For their sake the job would wait beyond what its quota promises.
+        spared = [one for one in spared if one.pod.grace_seconds > SLOW_SECONDS]
     return len(_preempted(other.victims)) <= len(_preempted(first.victims)) and not _outrank(taken, spared)
 
 
