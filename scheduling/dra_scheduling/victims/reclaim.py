@@ -112,7 +112,7 @@ class Reclaim(Rights):
         return any(isinstance(rank, int) for rank in self._ranks.values())
 
     def protection(self, unit: Unit) -> str:
-        """Return why the unit's queue keeps it, even if all other consumers of its claims went with it."""
+        """Return why the unit's queue keeps it, whether or not the other consumers of its claims go with it."""
         job = unit.job
         if Protection.FROM_RECLAIM in [one.attributes.protection for one in unit.occupants]:
             return NEVER_RECLAIMED
@@ -120,8 +120,13 @@ class Reclaim(Rights):
             return NEVER_RECLAIMED
         if job.is_guest and any(map(self._cluster.jobs.is_needed_guest, unit.pods)):
             return "guests in a gang with other pods"
-        pods = dict.fromkeys([*unit.occupants, *self._consumers(unit)])
-        charge = self._charge((unit,), list(pods))
+        pods = list(dict.fromkeys([*unit.occupants, *self._consumers(unit)]))
+        why = self._why_kept(unit, pods)
+        # With the other consumers it may take too much of a share, although it could go without them.
+        return "" if why and len(pods) > len(unit.occupants) and not self._why_kept(unit, unit.occupants) else why
+
+    def _why_kept(self, unit: Unit, pods: Sequence[Occupant]) -> str:
+        job, charge = unit.job, self._charge((unit,), pods)
         doubts = self._doubts_binds((unit,))
         terms = job.queue, job.priority, charge.is_cpu_job, charge.serves
         key = terms, (*charge.amounts.items(),), (*charge.surplus.items(),), doubts

@@ -116,3 +116,7 @@ def test_a_service_stays_if_all_users_of_another_claim_may_go_together() -> None
 
 def test_a_service_stays_if_pods_of_its_priority_make_room_in_another_queue() -> None:
     assert verdict_on(1209, Counter()) == "minimal"
+
+
+def test_a_gang_may_go_although_it_would_take_too_much_with_the_other_user_of_its_claim() -> None:
+    assert verdict_on(805, Counter()) in {"minimal", "irreducible"}
