@@ -128,7 +128,7 @@ class Reclaim(Rights):
     def _why_kept(self, unit: Unit, pods: Sequence[Occupant]) -> str:
         job, charge = unit.job, self._charge((unit,), pods)
         doubts = self._doubts_binds((unit,))
-        terms = job.queue, job.priority, charge.is_cpu_job, charge.serves
+        terms = job.queue, charge.priority, charge.is_cpu_job, charge.serves
         key = terms, (*charge.amounts.items(),), (*charge.surplus.items(),), doubts
         if key not in self._protections:
             refusal = self._take(self._tally(self._rights, (unit,)), charge)
@@ -385,7 +385,10 @@ class Reclaim(Rights):
     def _charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
         if (key := (*units, *pods)) not in self._charged:
             serves = any(self._cluster.jobs.serves(one.pod) for one in pods) if self._reclaimer.shortage else False
-            charge = replace(self._new_charge(units, pods), priority=units[0].job.priority, serves=serves)
+            # Its priority counts for what its replacement would preempt, and a bare pod has none.
+            priority = units[0].job.priority
+            priority = priority if priority > 0 and any(map(self._cluster.jobs.is_replaced, units[0].pods)) else 0
+            charge = replace(self._new_charge(units, pods), priority=priority, serves=serves)
             if all(map(self._is_of_cpu_job, pods)):
                 charge = replace(charge, is_cpu_job=True)
             guessed = self._guessed and self._cluster.charges.guessed(one.pod for one in pods).get(charge.queue)

@@ -219,6 +219,11 @@ class VictimOracle:
             return False
         return gone == preempted or self._held(OWN, preempted) + self._demand <= self._shares[OWN]
 
+    def would_reclaim(self, gone: Pods, pod: str, queue: str, other: str) -> bool:
+        """Whether a victim's queue is within its share once that pod is back, while the other is above its own."""
+        own, theirs = (max(self._quota(one), self._shares[one]) for one in (queue, other))
+        return self._held(queue, gone - {pod}) <= own and self._held(other, gone) > theirs
+
     def _fall(self, queue: str, gone: Pods) -> int:
         """Return how far the queue ends below its share."""
         return max(max(self._quota(queue), self._shares[queue]) - self._held(queue, gone), 0)

@@ -48,6 +48,15 @@ def spares_services(cluster: RandomCluster, pods: Pods, others: Pods) -> bool:
     return ours == theirs and cluster.rank(pods)[0] <= priority
 
 
+def takes_place_back(cluster: RandomCluster, oracle: VictimOracle, pods: Pods, others: Pods) -> bool:
+    """Whether the replacement of one of the pods would reclaim from a service that the others stop."""
+    serving = {pod["queue"] for pod in cluster.pods.values() if pod.get("replicaOf") in cluster.outages(others)}
+    back = {name: pod["queue"] for name in pods if (pod := cluster.pods[name]).get("moves") or "replicaOf" in pod}
+    return any(
+        oracle.would_reclaim(pods, name, queue, one) for name, queue in back.items() for one in serving - {queue}
+    )
+
+
 def features_of(cluster: RandomCluster, oracle: VictimOracle, victims: Pods) -> dict[str, object]:
     """Return what had a part in the answer, as opposed to being somewhere in the world."""
     freed = [claim for claim in cluster.claims.values() if victims.issuperset(claim["users"])]
@@ -89,7 +98,8 @@ def verdict_on(seed: int, features: Counter[str]) -> str:
         return "missed" if allowed else "impossible"
     assert oracle.solutions_within(victims) == [victims], seed
     assert not any(spares_gang(cluster, one, victims) for one in allowed), seed
-    assert not any(spares_services(cluster, one, victims) for one in allowed), seed
+    sparing = (one for one in allowed if spares_services(cluster, one, victims))
+    assert all(takes_place_back(cluster, oracle, one, victims) for one in sparing), seed
     world.finish_evictions()
     world.run()
     assert (len(world.placed), sorted(world.victims)) == (cluster.members, sorted(victims)), (seed, world.says)
@@ -120,3 +130,7 @@ def test_a_service_stays_if_pods_of_its_priority_make_room_in_another_queue() ->
 
 def test_a_gang_may_go_although_it_would_take_too_much_with_the_other_user_of_its_claim() -> None:
     assert verdict_on(805, Counter()) in {"minimal", "irreducible"}
+
+
+def test_a_bare_pod_does_not_weigh_as_the_larger_job_that_a_replacement_would_preempt() -> None:
+    assert verdict_on(874, Counter()) == "minimal"
