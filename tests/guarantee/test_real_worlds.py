@@ -15,7 +15,6 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
 from dra_histories.checker.promise.quotas import Quotas
 from dra_histories.checker.room import bind_faults
-from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 SAMPLE = range(10, 18)
 KEPT = {
@@ -28,12 +27,11 @@ KEPT = {
     "a bare pod spares a service, where a cheaper victim would reclaim its place": 30436,
     "a higher priority that goes anyway helps to spare a service": 30480,
     "a quick victim of a low priority is no reason to await a slow terminating pod": 40423,
+    "a job that comes within its quota stops awaiting a slow terminating pod": 10820,
+    "so does one for which a quick victim turns up": 60538,
+    "a team below its share does not pay for its sibling's gang": 60638,
+    "a victim above its quota does not move the job that evicted it": 60664,
 }
-
-
-@pytest.fixture
-def without_evictions(monkeypatch):
-    monkeypatch.setattr(play, "settings_of", lambda _: {"eviction": EvictionSettings(mode=EvictionMode.OFF)})
 
 
 def test_the_promise_holds_in_a_sample_in_which_many_jobs_are_owed_a_start():

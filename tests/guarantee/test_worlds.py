@@ -19,7 +19,7 @@ from dra_histories.stage import FAULTS, settings_of
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.jobs.owners.owner_kinds import FAMILIES
 from dra_scheduling.model.crds import holds
-from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+from dra_scheduling.victims.settings import EvictionSettings
 
 SAMPLE = range(30)
 LENT = Plan(
@@ -29,11 +29,6 @@ LENT = Plan(
     (Step(1, "submit", "old"), Step(2, "submit", "idle"), Step(10, "submit", "new")),
     rest_seconds=300,
 )
-
-
-@pytest.fixture
-def without_evictions(monkeypatch):
-    monkeypatch.setattr(play, "settings_of", lambda _: {"eviction": EvictionSettings(mode=EvictionMode.OFF)})
 
 
 def test_the_promise_holds_in_a_sample_in_which_many_jobs_are_owed_a_start():

@@ -132,7 +132,7 @@ class ReclaimRights:
         below = {
             one for queue, (_, payer) in pairs.items() if payer in self._path(queue)[1:] for one in self._path(queue)
         }
-        self._held_below = {name: table.charges.staying(name) for name in below}
+        self._below = {name: _position(table, name) for name in below}
         self._unwritten = {queue: names for queue, names in table.tree.remainder.takers.items() if queue in pairs}
         self._guaranteed: dict[str, frozenset[str]] = {}
         self._leaf: _Position | None = None
@@ -220,32 +220,46 @@ class ReclaimRights:
     def _is_unwritten(self, victim: VictimCharge, names: Iterable[str]) -> bool:
         return victim.queue in self._unwritten and self._unwritten[victim.queue].issuperset(names)
 
-    def weigh(self, victim: VictimCharge, taken: Amounts, fallen: Amounts) -> Amounts | Refusal:
+    def weigh(self, victim: VictimCharge, taken: Mapping[str, Amounts], fallen: Amounts) -> Amounts | Refusal:
         """Return how far queues are below their fair shares with a victim that has no `protection`, or a refusal.
 
         `fallen` is that figure for the earlier victims. It grows only for a job above its quota, and must stay below
         what waiting jobs gain. They count as far as this victim alone has room for them, so that taking more never
-        lifts the refusal.
+        lifts the refusal. The one of the `losers` counts that falls furthest: a team below its share would take the
+        place back, however much its siblings borrow. `taken` is as for `hardship`.
         """
         (own, other), balance = self._pairs[victim.queue], self._balance
-        over = self._above_quota(victim, taken)[1]
+        over = self._above_quota(victim, self.taken_from(other.name, taken))[1]
         if self._is_unwritten(victim, over) or self._is_within_quota(own, over):
             return fallen
         instead = self._passed_on(victim, GPU if victim.amounts.get(GPU) else min(over))
         lost = self._table.tree.models.judged(instead or victim.amounts)
         weighed = [name for name in lost if balance.unit(name) == GPU or name in over.keys() - _OF_NODES]
         weighed = weighed or [name for name in lost if name in over]
-        left = plus(plus(other.held, taken, -1), lost, -1)
-        fall = balance.fall({name: lost[name] for name in weighed}, left, other.entitled)
+        fall, loser = dict[str, int](), other.name
+        for queue in self._with_own_share(victim, weighed):
+            before = other if queue == other.name else self._below[queue]
+            left = plus(plus(before.held, self.taken_from(queue, taken), -1), lost, -1)
+            for unit, amount in balance.fall({name: lost[name] for name in weighed}, left, before.entitled).items():
+                if amount > fall.get(unit, 0):
+                    fall[unit], loser = amount, queue
         for unit, amount in fall.items():
             if (loss := amount + fallen.get(unit, 0)) < balance.own_gain(unit):
                 continue
             gain = max(balance.gain(name, other.name, lost[name]) for name in weighed if balance.unit(name) == unit)
             if loss >= gain:
-                who = f"queue {other.name} and others" if loss > amount else f"queue {other.name}"
+                who = f"queue {loser} and others" if loss > amount else f"queue {loser}"
                 figures = f"{figure(unit, loss)} {unit}, while waiting jobs gain {figure(unit, gain)}"
                 return _refusal("WithinFairShare", f"{who} would lose too much of the fair share ({figures})")
         return plus(fallen, fall) if fall else fallen
+
+    def _with_own_share(self, victim: VictimCharge, names: Collection[str]) -> Iterator[str]:
+        """Yield the `losers` from the payer down, as far as each parent's quota covers those of its children."""
+        yield self.payer(victim)
+        for parent, queue in pairwise(reversed(self.losers(victim))):
+            if not self._guaranteed_by(parent).issuperset(names):
+                return
+            yield queue
 
     def _passed_on(self, victim: VictimCharge, name: str) -> Amounts:
         if (key := (victim.queue, victim.priority, name, victim.amounts[name])) not in self._passed:
@@ -276,7 +290,7 @@ class ReclaimRights:
         names = [name for name, amount in victim.amounts.items() if amount]
         earlier = plus(victim.amounts, last_part(victim), -1)
         for queue in self.losers(victim):
-            held = self._held_below.get(queue, self._pairs[victim.queue][1].held)
+            held = self._below.get(queue, self._pairs[victim.queue][1]).held
             if self._table.guarantees(queue, names, plus(held, plus(earlier, taken.get(queue, NO_AMOUNTS)), -1)):
                 return False
         return bool(names)
@@ -286,13 +300,13 @@ class ReclaimRights:
 
         Where the quotas of siblings add up to more than their parent's, all of them may be within theirs.
         """
-        if not self._held_below or self._table.tree.leaf(victim.queue) not in self._held_below:
+        if not self._below or self._table.tree.leaf(victim.queue) not in self._below:
             return None
         at_stake, last = self._at_stake(victim), last_part(victim)
         for parent, queue in pairwise(reversed(self.losers(victim))):
             if not self._guaranteed_by(parent).issuperset(at_stake):
                 return None
-            rests = plus(plus(self._held_below[queue], taken.get(queue, NO_AMOUNTS), -1), victim.amounts, -1)
+            rests = plus(plus(self._below[queue].held, taken.get(queue, NO_AMOUNTS), -1), victim.amounts, -1)
             deserved = self._kept(victim, queue, self._table.deserved(queue))
             if all(rests.get(name, 0) + last.get(name, 0) <= deserved[name] for name in at_stake):
                 return self._nothing_left(queue, deserved)
@@ -464,7 +478,7 @@ class VictimTally:
         if refusal is not None and self._rights.gives_way(victim, self._taken):
             refusal = None
         elif refusal is None:
-            if isinstance(fallen := self._rights.weigh(victim, taken, self._fallen), Refusal):
+            if isinstance(fallen := self._rights.weigh(victim, self._taken, self._fallen), Refusal):
                 return fallen
             self._fallen = fallen
         if refusal is None:

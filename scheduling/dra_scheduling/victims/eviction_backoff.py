@@ -114,11 +114,15 @@ def may_return(cluster: Cluster, pod: Pod) -> bool:
 
 def was_victim(cluster: Cluster, pod: Pod, now: float) -> bool:
     """Whether the pod's job is being evicted, or was evicted for another within an hour."""
-    if (record := cluster.eviction_records.get(record_key(cluster, pod))) is None:
-        return False
-    return bool(record.spec.under_way) or any(
-        now < seconds_of(one.time) + WINDOW_SECONDS for one in record.spec.evicted_for
-    )
+    record = cluster.eviction_records.get(record_key(cluster, pod))
+    return record is not None and bool(record.spec.under_way or beneficiaries(cluster, pod, now))
+
+
+def beneficiaries(cluster: Cluster, pod: Pod, now: float) -> dict[str, float]:
+    """Return the records of the jobs for which the pod's was evicted within an hour, each with that hour's end."""
+    record = cluster.eviction_records.get(record_key(cluster, pod)) if cluster.eviction_records else None
+    ends = ((one.record, seconds_of(one.time) + WINDOW_SECONDS) for one in (record.spec.evicted_for if record else ()))
+    return {name: end for name, end in ends if now < end}
 
 
 def last_eviction(cluster: Cluster, pod: Pod) -> float:

@@ -156,6 +156,8 @@ def left_behind(cluster: Cluster, job: Job, victims: Sequence[Pod]) -> list[Pod]
         return []
     jobs, gone = cluster.jobs, {pod.key for pod in victims}
     rest = [pod for pod in _placed_members(cluster, job) if pod.key not in gone and not is_foreign_launcher(jobs, pod)]
+    # A member whose node was deleted runs no more.
+    rest = [pod for pod in rest if not pod.spec.node_name or pod.spec.node_name in cluster.nodes]
     if not rest or job.disruption is DisruptionMode.ALL:
         return rest
     lost = Counter(jobs.leaf_of(job, pod) for pod in victims)
@@ -219,16 +221,10 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     idle = (one.pod for one in running if found.ground_of(one.uid) == IDLE and one.hold is None)
     yield from (f"{pod.key} is not idle for its maxIdleTime" for pod in cluster.idle_jobs.not_over(idle, now))
     for job, pods in _by_job(running):
-        # A member whose node was deleted is in no unit, and runs no more.
-        rest = (pod for pod in left_behind(cluster, job, pods) if not _is_orphan(cluster, pod))
-        yield from (f"{pod.key} would be left behind by {job.key}" for pod in rest)
+        yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
     may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and not rights.keeps_budgets
     unasked = found.later.union(one.uid for one in found.violating if may_violate)
     yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in unasked))
-
-
-def _is_orphan(cluster: Cluster, pod: Pod) -> bool:
-    return bool(pod.spec.node_name) and pod.spec.node_name not in cluster.nodes
 
 
 def _guessed_full(cluster: Cluster, eviction: ForJob, rights: Rights, units: Sequence[Unit]) -> Iterator[str]:

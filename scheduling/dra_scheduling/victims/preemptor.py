@@ -1,7 +1,7 @@
 """The job for which victims are searched: its pending pods, what they demand, and where they could go."""
 
 from collections import Counter
-from collections.abc import Collection, Hashable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from math import inf
 
 import msgspec
@@ -23,7 +23,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 from dra_scheduling.state.assignments import Outcome, OutOfBudget, Refused, Unschedulable
 from dra_scheduling.state.kubelet_rejections import SUSPECT
-from dra_scheduling.victims.eviction_backoff import has_yielded, record_key, was_idle
+from dra_scheduling.victims.eviction_backoff import beneficiaries, has_yielded, record_key, was_idle
 from dra_scheduling.victims.move_gain import limiting_run_time
 from dra_scheduling.victims.search.bounds import PodDemand
 
@@ -73,6 +73,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Its `_ties` to nodes and to possible victims."""
     gains_for: float = inf
     """The run time that limits its gain by a move. Where it finds no victims, a shorter equal job finds none."""
+    evicted_for: Mapping[str, float] = {}
+    """Its `beneficiaries`."""
 
     @property
     def is_preemptible(self) -> bool:
@@ -110,7 +112,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         job, pod = self.job, self.pods[0]
         is_special = job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage or self.has_overruns
         own = job.key if is_special else None
-        policy = self.outranks_equals, self.prohibition, self.is_system, self.ties
+        policy = self.outranks_equals, self.prohibition, self.is_system, self.ties, (*self.evicted_for,)
         terms = job_terms(job, is_preemptible=self.is_preemptible, serves=self.serves)
         return own, self.classes, self.count, terms, policy
 
@@ -203,6 +205,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         has_overruns=job.key in cluster.reservations.overruns,
         ties=tuple(_ties(cluster, pods[0])),
         gains_for=limiting_run_time(cluster, pods),
+        evicted_for=beneficiaries(cluster, pods[0], cluster.clock.now),
     )
     return with_present_quota(cluster, preemptor)
 

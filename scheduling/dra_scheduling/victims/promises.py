@@ -10,6 +10,7 @@ from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
+from dra_scheduling.cluster.restarts import RESTART_SECONDS
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.disruption.service_outages import START_SECONDS, ServiceOutages
 from dra_scheduling.jobs.members.cpu_jobs import has_idle_members
@@ -120,6 +121,14 @@ def staying_pods(cluster: Cluster, promises: Sequence[Promise]) -> list[Pod]:
     at = cluster.placements
     awaited = (uid for one in promises if one.assignment.promise for uid in one.assignment.promise.awaited)
     return [pod for uid in awaited if at.takes_room(uid) and not is_leaving(cluster, uid) and (pod := at.pod_with(uid))]
+
+
+def awaits_slow_pod(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
+    """Whether the promises await a terminating pod for longer than the restart of a victim would take."""
+    at = cluster.placements
+    awaited = (uid for one in promises if one.assignment.promise for uid in one.assignment.promise.awaited)
+    pods = (at.pod_with(uid) for uid in awaited if at.takes_room(uid) and at.is_terminating(uid))
+    return any(pod and end_of(pod, now) > now + RESTART_SECONDS for pod in pods)
 
 
 def _awaits_turn(cluster: Cluster, pods: Sequence[Pod]) -> bool:

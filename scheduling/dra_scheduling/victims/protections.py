@@ -13,7 +13,7 @@ from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.bindrequests import EVICTION_REFUSED
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
-from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
+from dra_scheduling.victims.eviction_backoff import EvictionBackoff, record_key, spared_message
 from dra_scheduling.victims.eviction_units import FREE, AllowanceDraw, Tier, Unit
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.handover import evicting_nominees
@@ -26,6 +26,7 @@ from dra_scheduling.victims.rights import BEING_BOUND, IN_QUOTA, NOT_PREEMPTIBLE
 OVERDUE_SECONDS = 30.0
 """So long after the end of its grace period, nobody counts on a pod to go."""
 BIND_SECONDS = 2.0
+EVICTED_THIS_JOB = "of a job for which this one was evicted within the last hour"
 
 
 class Protections:
@@ -157,7 +158,19 @@ class Protections:
         if self._lasts(max(stays_until(one.pod) for one in unit.occupants)):
             return f"annotated with {DO_NOT_DISRUPT}"
         end, why = max(unmovable_until(self._cluster, one.pod) for one in unit.occupants)
-        return why if self._lasts(end) else ""
+        if self._lasts(end):
+            return why
+        return EVICTED_THIS_JOB if self._lasts(self._evicted_for_until(unit)) else ""
+
+    def _evicted_for_until(self, unit: Unit) -> float:
+        """Return until when a job above its quota may not move the unit, because it was evicted for that job.
+
+        The moved pod could be reclaimed in its new place, and would then evict this job again.
+        """
+        if not (ends := self._preemptor.evicted_for):
+            return 0.0
+        end = ends.get(str(record_key(self._cluster, unit.occupants[0].pod)), 0.0)
+        return 0.0 if end and self._preemptor.is_within_quota(self._cluster) else end
 
     def _spared(self, unit: Unit) -> str:
         until = self._backoff.spared_until(one.pod for one in unit.occupants) if self._backoff else 0.0

@@ -237,7 +237,7 @@ class Reclaim(Rights):
             held = plus(held, amounts, -1) if queue in table.tree.path(table.tree.leaf(loser)) else held
         if has_job and queue in table.tree.path(table.tree.leaf(self._job.queue)):
             held = plus(held, self._reclaimer.demand)
-        return table.dominant_share(held, table.entitled(queue)) <= 1
+        return table.is_within_share(queue, held)
 
     def _rank_queues(self) -> None:
         table = self._table

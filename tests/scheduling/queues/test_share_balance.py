@@ -24,6 +24,12 @@ LINES = {
     "a smaller victim goes instead": ("4+1 | a; b | a1=4@0 a2=1@1 | b1=1", "a2 > b1"),
     "but not if it would preempt the gang": ("4+1 | a; b | a1=4@0 a2=1p60@1 | b1=1", "- > -"),
     "departments are compared": ("4 | d; d/a; e; e/b | a1=4 | b1=1", "- > -"),
+    "a team below its share counts, whatever its sibling borrows": (
+        "4+4+4+4 | d; d/a; d/b; c | a1=4x3@0,1,2 b1=4@3 | c1=4",
+        "- > -",
+    ),
+    "the sibling pays if it can": ("4+4+4+4 | d; d/a; d/b; c | a1=4x2@0,1 a2=4@2 b1=4@3 | c1=4", "a2 > c1"),
+    "so does the team if others gain more": ("4+4+4+4 | d; d/a; d/b; c | a1=4x3@0,1,2 b1=2@3 | c1=4", "b1 > c1"),
     "a quota needs no balance": ("4+4 | a q4; b q1 | a1=4x2@0,1 | b1=1", "a1*2 > b1"),
 }
 

@@ -57,9 +57,10 @@ from dra_scheduling.victims.actions import (
 from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
+from dra_scheduling.victims.lost_work import SLOW_SECONDS
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_preemptor
-from dra_scheduling.victims.promises import staying_pods
+from dra_scheduling.victims.promises import awaits_slow_pod, staying_pods
 from dra_scheduling.victims.reclaim_delay import delay_end, reclaim_delay
 from dra_scheduling.victims.rights import BEING_BOUND, Preempt
 from dra_scheduling.victims.search.damage import seconds_to_leave
@@ -193,10 +194,11 @@ class Preemption(LoopPart):
         return self._promised(preemptor, result.victims, refused, now), result.steps + PROMISE_STEPS
 
     def instead_of_turns(self, pods: Sequence[Pod], now: float, is_late: IsLate) -> SearchResult:
-        """Return the victims of a job within quota that only awaits the turn of replicas, which may take long."""
+        """Return the victims of a job within quota that only awaits the turn of replicas, or a slow terminating pod."""
         cluster, held = self._cluster, self.promises.held_by(pods)
         victims = (each.uid for one in held if one.assignment.promise for each in one.assignment.promise.victims)
-        if not staying_pods(cluster, held) or any(map(cluster.placements.takes_room, victims)):
+        is_slow = awaits_slow_pod(cluster, held, now)
+        if not (is_slow or staying_pods(cluster, held)) or any(map(cluster.placements.takes_room, victims)):
             return SearchResult()
         with cluster.statement():
             for one in held:
@@ -208,7 +210,8 @@ class Preemption(LoopPart):
                 return last
             attempt = self.backoffs.next_attempt(preemptor, now)
             result = self.checked(preemptor, now, is_late, attempt)
-            if result.victims and not result.victims.later:
+            found = result.victims
+            if found and not found.later and not (is_slow and seconds_to_leave(found, now) > SLOW_SECONDS):
                 self.backoffs.forget(preemptor.uid)
                 return result
             # Equal jobs do not have its promised room.

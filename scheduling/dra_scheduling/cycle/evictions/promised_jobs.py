@@ -34,6 +34,7 @@ from dra_scheduling.state.planned_placements import as_promise
 from dra_scheduling.victims.occupants import OccupantState
 from dra_scheduling.victims.promises import (
     awaits_only_volumes,
+    awaits_slow_pod,
     detach_seconds,
     expiry,
     gone_by,
@@ -376,6 +377,8 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         wake = MAY_FIT_DEVICES if all(may_ignore_room(self._cluster, pods, one) for one in wakes) else MAY_FIT
         if later := sorted(str(pod.key) for pod in staying_pods(self._cluster, self.held_by(pods))):
             awaited, wake = f"{awaited}, and for {in_short(later, SHOWN_VICTIMS)} to move in turn", wake | NEW_RIGHTS
+        elif self._cluster.queues and awaits_slow_pod(self._cluster, self.held_by(pods), self._cluster.clock.now):
+            wake |= NEW_RIGHTS
         found: list[Outcome] = []
         for pod in pods:
             own = held.get(pod.metadata.uid)

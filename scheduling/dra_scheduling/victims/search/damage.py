@@ -171,9 +171,8 @@ def _owed_a_place(cluster: Cluster, kinds: Iterable[VictimAttributes]) -> set[Vi
     """Return those whose replacements could reclaim, since their queue is within its fair share."""
     if not cluster.queues:
         return set()
-    table, back = cluster.shares.current(), (one for one in kinds if one.harm is not Harm.END)
-    leaves = ((one, cluster.queues.leaf(one.queue)) for one in back if not (one.manager or one.is_placeholder))
-    return {one for one, leaf in leaves if table.dominant_share(table.charges.staying(leaf), table.entitled(leaf)) <= 1}
+    back = (one for one in kinds if not (one.harm is Harm.END or one.manager or one.is_placeholder))
+    return {one for one in back if cluster.shares.current().is_within_share(cluster.queues.leaf(one.queue))}
 
 
 def seconds_to_leave(found: Victims, now: float) -> float:
