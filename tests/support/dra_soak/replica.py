@@ -55,7 +55,7 @@ class Replica(Weather):
         """What it reads with DRA_PROMETHEUS_URL."""
         self._dice = Random(dice.getrandbits(64))
         self._lives = 0
-        self._life: _Life | None = None
+        self._life: Life | None = None
         network.server.add_namespace(self.environment["DRA_NAMESPACE"])
         _take_over_the_log(network.loop)
 
@@ -88,7 +88,11 @@ class Replica(Weather):
             self._lives += 1
             environment = {"DRA_IDENTITY": f"{self.name}-{self._lives}", **self.environment}
             self.note("started")
-            self._life = _Life(self, Settings.from_environment(environment), Random(self._dice.getrandbits(64)))
+            self._life = self.new_life(Settings.from_environment(environment), Random(self._dice.getrandbits(64)))
+
+    def new_life(self, settings: Settings, dice: Random) -> "Life":
+        """Return a process that has just been started."""
+        return Life(self, settings, dice)
 
     def kill(self) -> None:
         """SIGKILL: nothing more is sent, and what was sent may still arrive."""
@@ -157,7 +161,7 @@ class _Inbox(queue.SimpleQueue[Any]):
             self.wake()
 
 
-class _Turns:
+class Turns:
     """Calls the turns of a scheduling thread on the loop. Each takes time, and its results arrive at its end."""
 
     def __init__(self, thread: SchedulingThread, link: Link) -> None:
@@ -177,15 +181,20 @@ class _Turns:
         self._is_waiting = False
         self._next = self._loop.call_soon_threadsafe(self._turn)
 
+    def timed_turn(self) -> tuple[bool, float]:
+        """Have a turn, and return whether the thread goes on, and how long the turn took."""
+        link = self._link
+        seconds = (SLOW_TURN_SECONDS if link.fault(("slow_thread",)) else TURN_SECONDS) * link.dice.random()
+        self._loop.threads_lag_until = link.world.now + seconds
+        return self._thread.turn(), seconds
+
     def _turn(self) -> None:
-        link, loop, thread = self._link, self._loop, self._thread
+        loop, thread = self._loop, self._thread
         self._is_waiting = False
         if loop.has_ended:
             return
-        seconds = (SLOW_TURN_SECONDS if link.fault(("slow_thread",)) else TURN_SECONDS) * link.dice.random()
-        loop.threads_lag_until = link.world.now + seconds
         try:
-            goes_on = thread.turn()
+            goes_on, seconds = self.timed_turn()
         except Exception:
             loop.call_soon(loop.end)
             raise
@@ -197,17 +206,19 @@ class _Turns:
             self._take_turn_soon()
 
 
-class _Life(OperatorHost):
+class Life(OperatorHost):
     """One process, and the machine as it sees it."""
+
+    loop_kind, turns_kind = ProcessLoop, Turns
 
     def __init__(self, replica: Replica, settings: Settings, dice: Random) -> None:
         self.replica, self._dice, self._world = replica, dice, replica.network.loop
-        self.loop = ProcessLoop(self._world, self.failed, uptime=dice.uniform(1.0, 100_000.0))
+        self.loop = self.loop_kind(self._world, self.failed, uptime=dice.uniform(1.0, 100_000.0))
         self.loop.set_rate(replica.clock_rate)
         self.monotonic = self.loop.time
         self.runtime: Runtime | None = None
         self._link = replica.connect(self.loop, dice)
-        self._turns: dict[threading.Thread, _Turns] = {}
+        self._turns: dict[threading.Thread, Turns] = {}
         self._stop = asyncio.Event()
         self.loop.context.run(HOST.set, self)
         self.loop.create_task(self._run(settings), context=self.loop.context.copy())
@@ -242,7 +253,7 @@ class _Life(OperatorHost):
 
     def start_thread(self, thread: threading.Thread) -> None:
         assert isinstance(thread, SchedulingThread)
-        self._turns[thread] = _Turns(thread, self._link)
+        self._turns[thread] = self.turns_kind(thread, self._link)
 
     async def join_thread(self, thread: threading.Thread, seconds: float) -> None:
         if thread in self._turns:
@@ -303,7 +314,7 @@ def _take_over_the_log(loop: VirtualLoop) -> None:
 
 def _to_replica(_: object, level: str, fields: structlog.typing.EventDict) -> NoReturn:
     life = HOST.get()
-    if isinstance(life, _Life) and not life.loop.has_ended:
+    if isinstance(life, Life) and not life.loop.has_ended:
         if fields.pop("exc_info", None):
             life.replica.failures.append(f"{fields}\n{traceback.format_exc()}")
         life.replica.note(" ".join([level, fields.pop("event"), *(f"{key}={one}" for key, one in fields.items())]))

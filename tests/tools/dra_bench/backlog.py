@@ -1,0 +1,218 @@
+"""What a full cluster with a backlog costs the role `scheduler`, and how quickly it answers, on the virtual clock.
+
+The server in memory and the other roles run in the same process, but their time is not counted.
+"""
+
+import asyncio
+import multiprocessing
+import os
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ProcessPoolExecutor
+from contextlib import AbstractContextManager, contextmanager, nullcontext
+from copy import copy
+from itertools import groupby
+from pathlib import Path
+from random import Random
+from statistics import fmean
+
+import msgspec
+
+from dra_bench.backlog_site import BacklogSite
+from dra_bench.backlog_workload import BacklogWorkload, shapes_of
+from dra_bench.processes import anonymous_mib
+from dra_bench.report import Say, Table, is_chosen
+from dra_bench.timed_replica import CpuSeconds, TimedReplica
+from dra_bench.timed_turns import percentile
+from dra_operator import metrics
+from dra_soak.replica import Replica
+
+SEEDS, ENDS = 3, 100
+SETTLE_SECONDS, QUIET_MINUTES = 600, 30
+"""A quiet cluster is measured for so many minutes, once the evictions of its start have ended."""
+LONGEST_MINUTES = 240
+PARTS = 6
+ALONE = {"DRA_LEADER_ELECT": "false"}
+
+
+class Backlog(msgspec.Struct, frozen=True):
+    """So many nodes and waiting jobs. With `shards`, one shard's part of them is played."""
+
+    nodes: int
+    waiting: int
+    is_quiet: bool = False
+    shards: int = 1
+
+    @property
+    def name(self) -> str:
+        return f"{self.nodes}/{self.waiting}" + "-quiet" * self.is_quiet + f"-{self.shards}-shards" * (self.shards > 1)
+
+
+ROWS = (
+    Backlog(500, 100, is_quiet=True),
+    Backlog(500, 1_000),
+    Backlog(500, 5_000),
+    Backlog(1_000, 1_000),
+    Backlog(2_000, 10_000),
+    Backlog(5_000, 10_000),
+    Backlog(5_000, 10_000, shards=4),
+)
+
+
+class Carried(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
+    """One play. Times are seconds, and `mib` is the most that the process had grown by in each sixth of the time."""
+
+    row: Backlog
+    seed: int
+    minutes: float
+    ends: int
+    spent: CpuSeconds
+    attempts: int
+    writes: int
+    evictions: int
+    use: float
+    quota_waits: list[float]
+    unplaced: int
+    """The jobs within quota that had no BindRequest in the end."""
+    refills: list[float]
+    restart_quota: float
+    """Until the jobs within quota that came while no scheduler ran have their BindRequests."""
+    restart: float
+    mib: list[float]
+
+
+class BacklogPlay:
+    """The site with its operator: one process is the scheduler, and another has the other roles."""
+
+    def __init__(self, row: Backlog, seed: int, traces: Path | None = None, replica: type[Replica] = TimedReplica) -> None:
+        workload = BacklogWorkload(row.nodes // row.shards, row.waiting // row.shards, shapes_of(traces), seed)
+        self.row, self.seed, self.site = row, seed, BacklogSite(workload)
+        self.others = Replica(self.site.network, "others", Random(seed), {"DRA_ROLES": "binder,podgroups", **ALONE})
+        self.scheduler = replica(self.site.network, "scheduler", Random(seed), {"DRA_ROLES": "scheduler", **ALONE})
+        self.scheduler.after_write = self._wrote
+        self.writes = 0
+
+    async def start(self) -> tuple[float, float]:
+        """Start the scheduler; return the seconds until the jobs within quota, and until all, have had a decision."""
+        site = self.site
+        for job in site.workload.owed:
+            site.submit(job, is_owed=True)
+        began = site.loop.now
+        self.scheduler.start()
+        await self._until(lambda: _gauge("waiting") and not _gauge("ready"), 0.1)
+        restart = site.loop.now - began
+        await asyncio.sleep(SETTLE_SECONDS if self.row.is_quiet else 60)
+        waits, site.quota_waits, site.refills = site.quota_waits, [], []
+        return max(waits, default=0.0), restart
+
+    async def measured(self, minutes: float, around: Callable[[], AbstractContextManager[object]]) -> Carried:
+        """Play for so many minutes, or without any until `ENDS` jobs have ended."""
+        site, scheduler, mib = self.site, self.scheduler, list[float]()
+        assert isinstance(scheduler, TimedReplica)
+        self.others.start()
+        await asyncio.sleep(SETTLE_SECONDS)
+        base = anonymous_mib(os.getpid())
+        restart_quota, restart = await self.start()
+        minutes = minutes or QUIET_MINUTES * self.row.is_quiet
+        scheduler.spent.longest_turn = 0.0
+        began, before, counts = site.loop.now, copy(scheduler.spent), (_attempts(), self.writes, site.evictions)
+        if not self.row.is_quiet:
+            site.begin()
+
+        def is_over() -> bool:
+            mib.append(anonymous_mib(os.getpid()) - base)
+            return site.loop.now - began >= 60 * (minutes or LONGEST_MINUTES) or (not minutes and site.ends >= ENDS)
+
+        with around():
+            await self._until(is_over, 5.0)
+        spent, part = scheduler.spent, -(-len(mib) // PARTS)
+        return Carried(
+            row=self.row,
+            seed=self.seed,
+            minutes=(site.loop.now - began) / 60,
+            ends=site.ends,
+            spent=CpuSeconds(
+                spent.own - before.own, spent.turns - before.turns, spent.copies - before.copies, spent.longest_turn
+            ),
+            attempts=_attempts() - counts[0],
+            writes=self.writes - counts[1],
+            evictions=site.evictions - counts[2],
+            use=site.use,
+            quota_waits=site.quota_waits,
+            unplaced=sum(since < site.loop.now - 5.0 for since in site.owed.values()),
+            refills=site.refills,
+            restart_quota=restart_quota,
+            restart=restart,
+            mib=[max(mib[at : at + part]) for at in range(0, len(mib), part)],
+        )
+
+    async def _until(self, is_done: Callable[[], object], pause: float) -> None:
+        while not is_done():
+            if failures := self.scheduler.failures + self.others.failures:
+                raise RuntimeError(failures[0])
+            await asyncio.sleep(pause)
+
+    def _wrote(self, _method: str, _path: str) -> None:
+        self.writes += 1
+
+
+def _gauge(state: str) -> float:
+    return next((one.value for one in metrics.QUEUE.collect()[0].samples if state in one.labels.values()), 0.0)
+
+
+def _attempts() -> int:
+    return round(sum(one.value for one in metrics.OUTCOMES.collect()[0].samples if one.name.endswith("_total")))
+
+
+def play(
+    row: Backlog,
+    seed: int,
+    traces: Path | None = None,
+    minutes: float = 0,
+    around: Callable[[], AbstractContextManager[object]] = nullcontext,
+) -> Carried:
+    """Play one row in this process. `around` is entered for the measured part."""
+    one = BacklogPlay(row, seed, traces)
+    return one.site.loop.run(one.measured(minutes, around))
+
+
+def measure(
+    say: Say, rows: Sequence[str] = (), traces: Path | None = None, minutes: int = 0, seeds: int = SEEDS
+) -> list[Carried]:
+    """Play each row and seed in a process of its own, one on each core."""
+    plays = [(row, seed) for row in ROWS if is_chosen(row.name, rows) for seed in range(seeds)]
+    with ProcessPoolExecutor(os.cpu_count(), multiprocessing.get_context("spawn"), max_tasks_per_child=1) as pool:
+        found = [pool.submit(play, row, seed, traces, minutes) for row, seed in plays]
+        for one in (each.result() for each in found):
+            say(f"{one.row.name}, seed {one.seed}: {_cpu([one]):.1f} CPU seconds a minute")
+    return [one.result() for one in found]
+
+
+def table(results: Sequence[Carried]) -> Table:
+    """Return one row for all seeds together."""
+    columns = ("nodes / waiting jobs", "ends", "CPU s a minute (worst seed)", "longest turn, s", "within quota, p99 s")
+    columns += ("refill, p99 s", "writes a minute", "restart: quota, all, s", "MiB", "use, %")
+    return Table(columns, tuple(_row(row, list(some)) for row, some in groupby(results, lambda one: one.row)))
+
+
+def _cpu(plays: Sequence[Carried]) -> float:
+    return sum(one.spent.own + one.spent.copies for one in plays) / sum(one.minutes for one in plays)
+
+
+def _row(row: Backlog, plays: Sequence[Carried]) -> tuple[str, ...]:
+    def p99(seconds: list[float], never: int = 0) -> str:
+        late = f", {never} never" if never else ""
+        return f"{percentile(sorted(seconds), 0.99):.2f} (of {len(seconds)}{late})" if seconds else ""
+
+    note = ", quiet" * row.is_quiet + f", each of {row.shards} shards" * (row.shards > 1)
+    return (
+        f"{row.nodes:,} / {row.waiting:,}{note}",
+        str(sum(one.ends for one in plays)),
+        f"{_cpu(plays):.2f} ({max(_cpu([one]) for one in plays):.2f})",
+        f"{max(one.spent.longest_turn for one in plays):.2f}",
+        p99([wait for one in plays for wait in one.quota_waits], sum(one.unplaced for one in plays)),
+        p99([wait for one in plays for wait in one.refills]),
+        f"{sum(one.writes for one in plays) / sum(one.minutes for one in plays):,.0f}",
+        f"{max(one.restart_quota for one in plays):.1f}, {max(one.restart for one in plays):.0f}",
+        f"{max(max(one.mib) for one in plays):,.0f}",
+        f"{100 * fmean(one.use for one in plays):.1f}",
+    )
