@@ -22,6 +22,9 @@ class KeyedHeap(Generic[K, R]):
     def __len__(self) -> int:
         return len(self._current)
 
+    def __contains__(self, key: object) -> bool:
+        return key in self._current
+
     def __iter__(self) -> Iterator[tuple[R, K]]:
         """Yield each rank with its key, unsorted."""
         return iter(self._current.values())

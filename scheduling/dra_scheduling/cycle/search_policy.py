@@ -1,12 +1,13 @@
 """May this job search now, and for how long? One thread decides about all pods, so no job or tenant may keep it busy.
 
-Four limits apply, each to its own kind of work:
+Five limits apply, each to its own kind of work:
 
 - Each attempt has a budget of steps and seconds. One that exceeds the foreground time limit goes on in the background.
 - A search for victims that finds none backs off. The more jobs do, the shorter their searches and the longer their
   back-offs, so that all of them together take about a fifth of the time.
 - A tenant with very many pods that are costly to decide is rate limited. It gets attempts in small batches, with a
   pause after each while other tenants have pods.
+- In a long backlog, jobs above their quota are asked for victims in turns, each at least once a minute.
 - Reviews of reservations take about a tenth of the time, after a short burst.
 
 A call of `decide` has limits of time, steps and pods, and always begins with the most important ready job.
@@ -55,6 +56,9 @@ STEPS_PER_SECOND = 20_000
 SHORTEST_PAUSE_SECONDS = 1.0
 DELAYED_PAUSE_SECONDS = 120.0
 """A job that spares costly victims looks for cheaper ones at most this often."""
+
+FEW_SETS, SET_SECONDS, LONGEST_TURN = 12, 1.0, 60
+"""Each further set of equal jobs lets the refusal of a job above its quota stand so much longer, up to a minute."""
 
 # Tenants
 CROWD, SMALL_CROWD = 500, 50
@@ -256,6 +260,11 @@ def flood_batch(waiting: int, *, has_rivals: bool) -> int:
 def flood_pause(took: float) -> float:
     """Return the pause of floods after a call that `took` so many seconds, while other tenants have pods."""
     return min(PAUSE_FACTOR * took, LONGEST_PAUSE)
+
+
+def turn_seconds(sets: int) -> int:
+    """Return for how long a change may go unnoticed by a job above its quota, while so many sets wait."""
+    return min(max(int((sets - FEW_SETS) * SET_SECONDS), 0), LONGEST_TURN)
 
 
 def next_review(earliest: float, now: float, steps: int) -> float:

@@ -12,6 +12,7 @@ from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.free_devices import NO_PROFILE
+from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.state.node_state import NodeState
 
@@ -129,3 +130,20 @@ class NodeCounter:
 def fewest_devices(alternatives: Alternatives) -> int:
     """Return how many devices a request takes at least. For `All`, that is one."""
     return min(ask.alternative.wanted or 1 for ask in alternatives)
+
+
+def least_of(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[int]) -> tuple[int, Mapping[str, int]]:
+    """Return what a pod of any of the classes takes at least: devices, from DRA or a device plugin, and resources."""
+    offered = frozenset[str]().union(*(one.needs.extended for one in classes))
+    if (least := NodeCounter(cluster, classes, shared).least_need(offered)) is None:
+        return 0, {}
+    return least.devices or sum(one for name, one in least.resources.items() if is_extended_name(name)), least.resources
+
+
+def idle_devices(cluster: Cluster, state: NodeState) -> int | None:
+    """Return a node's free devices, from DRA or a device plugin; None where they are shared, split or attached."""
+    pools = cluster.pools.on_node(state.place)
+    if any(one.shareable or one.profile is not NO_PROFILE or cluster.pools.is_shared(one.key) for one in pools):
+        return None
+    of_plugins = sum(max(amount, 0) for name, amount in state.free.items() if is_extended_name(name))
+    return of_plugins + sum(pool.free_devices(cluster.ledger).free.bit_count() for pool in pools)

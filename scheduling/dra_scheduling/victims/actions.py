@@ -13,7 +13,7 @@ from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
-from dra_scheduling.victims.consolidation import Consolidate, ConsolidateInTurn, is_queue_full, may_move
+from dra_scheduling.victims.consolidation import Consolidate, ConsolidateInTurn, is_queue_full, may_move, next_victim
 from dra_scheduling.victims.eviction_units import Cost
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants, OccupantState
@@ -421,7 +421,8 @@ def rights_of(
     yield from grounds
     has_others = any(one.victim_attributes for one in grounds)
     if has_queue:
-        if settings.consolidation and may_move(occupants, preemptor):
+        may_try = settings.consolidation and (least is None or not next_victim(occupants.cluster, preemptor))
+        if may_try and may_move(occupants, preemptor):
             yield Consolidate(occupants, preemptor)
         if least is None or Reclaim.may_apply(occupants, preemptor.job, least):
             yield (reclaim := Reclaim(occupants, preemptor))

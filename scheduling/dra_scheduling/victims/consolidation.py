@@ -18,11 +18,10 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cluster.restarts import return_risk, seconds_left
 from dra_scheduling.devices.bits import members
-from dra_scheduling.devices.free_devices import NO_PROFILE
 from dra_scheduling.devices.pool_shares import ONE, PoolShares, part_of_profile, part_of_resource
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter
+from dra_scheduling.gangs.node_counts import DEVICES, idle_devices, least_of
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.cpu_jobs import has_idle_members
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
@@ -101,15 +100,8 @@ class SpareDevices:
 
     def _count(self, node: str) -> float:
         cluster = self._occupants.cluster
-        state = cluster.nodes[node]
-        pools = cluster.pools.on_node(state.place)
-        if node in self._occupants.shared_pools or any(one.shareable or one.profile is not NO_PROFILE for one in pools):
-            return inf
-        return (
-            sum(pool.free_devices(cluster.ledger).free.bit_count() for pool in pools)
-            + sum(max(amount, 0) for name, amount in state.free.items() if is_extended_name(name))
-            + sum(_freed(one) for one in self._occupants.on[node] if one.is_leaving)
-        )
+        idle = idle_devices(cluster, cluster.nodes[node])
+        return inf if idle is None else idle + sum(_freed(one) for one in self._occupants.on[node] if one.is_leaving)
 
 
 class Consolidate(Rights):
@@ -127,7 +119,7 @@ class Consolidate(Rights):
         self._sizes = _sizes(occupants.cluster, preemptor)
         self._least = _devices(occupants.cluster, demand.classes, demand.shared)
         super().__init__(occupants, preemptor)
-        self.refusal = self._next_victim()
+        self.refusal = next_victim(occupants.cluster, preemptor)
         self._gains: list[MoveGain] = []
         """The gain, once it is needed. Copies of the rights share it."""
         self.out_of_turn: set[Unit] = set()
@@ -240,18 +232,6 @@ class Consolidate(Rights):
     def _spare(self) -> SpareDevices:
         return SpareDevices(self._occupants)
 
-    def _next_victim(self) -> str:
-        """Return why the job would soon be reclaimed: its queue is above its share, and another is short of its own."""
-        table, demand = self._cluster.shares.current(), self._cluster.charges.demand(self._pods)
-        queue, held = table.tree.leaf(self._job.queue), table.charges.staying
-        names = [name for name in demand if name not in NODE_RESOURCES] or demand
-        for name in sorted(table.contended.intersection(names)):
-            if table.above_share(queue, {name: demand[name]}, table.entitled(queue)):
-                others = table.shares[name].keys() - table.tree.path(queue)
-                if any(held(one).get(name, 0) < table.shares[name][one] for one in others):
-                    return f"queue {queue} would be above its fair share of {name}, and the job the next victim"
-        return ""
-
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         if attributes.priority > self._job.priority:
             return "of higher priority"
@@ -296,6 +276,19 @@ def _further_replicas(cluster: Cluster, units: Sequence[Unit]) -> list[Unit]:
         if any(first.setdefault(one.service, one) != one for one in replicas):
             found.append(unit)
     return found
+
+
+def next_victim(cluster: Cluster, preemptor: Preemptor) -> str:
+    """Return why the job would soon be reclaimed: its queue is above its share, and another is short of its own."""
+    table, demand = cluster.shares.current(), cluster.charges.demand(preemptor.pods[: preemptor.count])
+    queue, held = table.tree.leaf(preemptor.job.queue), table.charges.staying
+    names = [name for name in demand if name not in NODE_RESOURCES] or demand
+    for name in sorted(table.contended.intersection(names)):
+        if table.above_share(queue, {name: demand[name]}, table.entitled(queue)):
+            own = table.tree.path(queue)
+            if any(held(one).get(name, 0) < share for one, share in table.shares[name].items() if one not in own):
+                return f"queue {queue} would be above its fair share of {name}, and the job the next victim"
+    return ""
 
 
 def is_queue_full(cluster: Cluster, preemptor: Preemptor) -> bool:
@@ -351,10 +344,7 @@ def _sizes(cluster: Cluster, preemptor: Preemptor) -> list[int]:
 
 def _devices(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[int] = ()) -> int:
     """Return how many devices a pod of any of the classes takes at least, from DRA or from a device plugin."""
-    offered = frozenset[str]().union(*(one.needs.extended for one in classes))
-    if (least := NodeCounter(cluster, classes, shared).least_need(offered)) is None:
-        return 0
-    return least.devices or sum(amount for name, amount in least.resources.items() if is_extended_name(name))
+    return least_of(cluster, classes, shared)[0]
 
 
 def _freed(one: Occupant) -> int:

@@ -83,7 +83,9 @@ class Carried(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
 class BacklogPlay:
     """The site with its operator: one process is the scheduler, and another has the other roles."""
 
-    def __init__(self, row: Backlog, seed: int, traces: Path | None = None, replica: type[Replica] = TimedReplica) -> None:
+    def __init__(
+        self, row: Backlog, seed: int, traces: Path | None = None, replica: type[Replica] = TimedReplica
+    ) -> None:
         workload = BacklogWorkload(row.nodes // row.shards, row.waiting // row.shards, shapes_of(traces), seed)
         self.row, self.seed, self.site = row, seed, BacklogSite(workload)
         self.others = Replica(self.site.network, "others", Random(seed), {"DRA_ROLES": "binder,podgroups", **ALONE})

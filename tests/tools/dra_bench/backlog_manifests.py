@@ -83,7 +83,9 @@ def claim(job: BacklogJob, user: Json, place: tuple[int, int] | None = None) -> 
     node, names = world.node_name(place[0]), (f"gpu-{place[1] + one}" for one in range(job.gpus))
     results = (manifests.result("gpu", driver=DRIVER, pool_name=node, device_name=one) for one in names)
     made["metadata"]["finalizers"] = [FINALIZER]
-    return made | {"status": {"allocation": manifests.allocation(node, *results), "reservedFor": [manifests.consumer(user)]}}
+    return made | {
+        "status": {"allocation": manifests.allocation(node, *results), "reservedFor": [manifests.consumer(user)]}
+    }
 
 
 def _template(job: BacklogJob) -> Json:

@@ -167,7 +167,11 @@ class BacklogSite:
             self._time(run)
 
     def _request_changed(self, _: Json | None, new: Json | None) -> None:
-        if new is None or new.get("status") or (run := self._runs.get(new["spec"]["podName"].rpartition("-")[0])) is None:
+        if (
+            new is None
+            or new.get("status")
+            or (run := self._runs.get(new["spec"]["podName"].rpartition("-")[0])) is None
+        ):
             return
         now, (time, nodes), spec = self.loop.now, self._released, new["spec"]
         if (arrived := self.owed.pop(run.job.name, None)) is not None:

@@ -2,26 +2,31 @@
 
 Refused jobs that are equal wait as one set. A change wakes only the first of a set, and only if it passes a precheck.
 Once that one has a place or a promise, the next is ready, so a release costs about as many attempts as it starts jobs.
+The sets of a line are asked in the order of their ages, and only until one has room. `put_off_jobs` says which sets
+a change reaches at once.
 """
 
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Collection, Container, Iterable, Sequence
 
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.attempts.idle_room import IdleRoom
 from dra_scheduling.cycle.attempts.prechecks import PrecheckResult, Prechecks
+from dra_scheduling.cycle.attempts.put_off_jobs import next_turn, phase_of, urgent_sets
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.pending.equivalence import equivalence_key_of, owners_of, refusal_of_equal
 from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetSeat
 from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET, SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
-from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
+from dra_scheduling.cycle.pending.waiting_sets import NEVER, WaitingLine, WaitingSet
+from dra_scheduling.cycle.search_policy import turn_seconds
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.model.crds.holds import MOVE, PAUSED_SIZE, QUEUE_SPEC, QUOTA, RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, Unschedulable, reclaim_delay_of
+from dra_scheduling.state.assignments import Assignment, Outcome, Unschedulable, reclaim_delay_of
 
 COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
 """What `Prechecks` counts. A job that waits for none of this would have more attempts in a set than alone."""
@@ -30,6 +35,7 @@ FEW_JOBS, EAGER_TRIES = 2, 10
 """While no more jobs wait, each change brings their messages up to date, for so many tries."""
 LONGEST_SILENCE = 1_800.0
 """The sets take turns at the safety net, but the messages of none get older than this."""
+_OF_NODES = ClusterEvent.NODE | ClusterEvent.SLICES
 
 
 class EqualJobs:
@@ -48,7 +54,11 @@ class EqualJobs:
     ) -> None:
         self._cluster, self._queue, self._sets = cluster, queue, queue.sets
         self._has_plans, self._yielding = has_plans, yielding
-        self._prechecks = Prechecks(cluster, preemption)
+        self._prechecks, self._idle = Prechecks(cluster, preemption), IdleRoom(cluster, queue.idle_room)
+        self._turn_seconds = 0
+        """As of the last `wake`. While it is 0, no job is put off and `_idle` is not kept."""
+        self._halted: dict[str, QueueEntry] = {}
+        """By line, the ready pod whose attempt the unasked sets await."""
         self._to_report: dict[EquivalenceKey, str] = {}
         """By set, the UID of the pod whose refusal is to be reported for the other jobs, too."""
         self._may_be_outrun = self._has_hold_ended = False
@@ -58,28 +68,38 @@ class EqualJobs:
         """Make the first job of each set ready that the changes since the last call, or the time, may have helped."""
         self._may_be_outrun = self._has_hold_ended = False
         change, new_terms = self._sets.take_changes()
-        self._prechecks.begin(() if new_terms else list(self._sets))
+        self._prechecks.begin(self._sets, new_terms)
+        self._halted.clear()
         if not self._sets:
             return
+        self._turn_seconds = turn_seconds(len(self._sets))
+        if new_terms or not self._turn_seconds:
+            self._idle.forget()
+        elif not self._sets.with_unasked:
+            self._idle.forget_fresh()
+        for equal in self._sets.take_due(now):
+            self._owe_turn(equal, now)
+        for line in self._sets.take_turns(now):
+            self._sets.ask(line.sets, may_search=True)
         if change:
             self._release_beneficiaries()
-        are_few = sum(len(one.jobs) for one in self._sets) <= FEW_JOBS
-        has_holds = change & FREES_ROOM and self._has_holds()
-        for equal in self._sets:
-            terms = equal.terms
-            news = change if are_few and equal.first[0].tries < EAGER_TRIES else new_terms
-            if terms.due <= now or (news and news & terms.wake) or (has_holds and not terms.knows_holds):
-                terms.is_owed_turn, terms.due = True, now + SAFETY_NET
-            if change or terms.is_owed_turn:
-                self._rouse(equal, now)
+            self._start_nets(now)
+            self._update_messages(change, new_terms, now)
+        self._look()
+        if change:
+            self._ask_all(now)
+        self._go_on(now)
 
     def follow_holds(self, now: float) -> None:
-        """Wake the jobs that a hold kept out which the last attempt has ended, before later jobs take its room."""
-        if self._has_hold_ended:
-            self._has_hold_ended = False
-            self._prechecks.outdate()
-            for equal in self._sets:
-                self._rouse(equal, now)
+        """Wake the jobs that are next after an attempt, before later jobs take their room.
+
+        These are the next sets of the job's line, and the jobs that a hold kept out which the attempt has ended.
+        """
+        if self._has_hold_ended and self._sets:
+            self._outdate()
+            self._ask_all(now)
+        self._has_hold_ended = False
+        self._go_on(now)
 
     def passes_over(self, pod: Pod) -> bool:
         """Let a pod that was taken wait on if earlier jobs have used up its chance; return whether it does."""
@@ -104,7 +124,7 @@ class EqualJobs:
         refused = [one for one in found if type(one) is Unschedulable]
         is_refused = bool(refused) and len(refused) == len(found) and refused[0].pod.key == pod.key
         if not is_refused:
-            self._prechecks.outdate()
+            self._outdate()
             self._may_be_outrun = True
             if not self._sets:
                 return
@@ -119,6 +139,7 @@ class EqualJobs:
         if seat is not None:
             self._note_refusal(self._sets.join(seat, entries), refused[0], now)
         if before is not None and before.jobs and (seat is None or seat.likeness != before.likeness):
+            before.terms.may_search |= bool(found) and not isinstance(found[0], Assignment)
             self._queue.activate_entry(before.first[0], now, at_once=True)
 
     def retold(self, conditions: Iterable[object]) -> list[Unschedulable]:
@@ -156,7 +177,7 @@ class EqualJobs:
         if key is not None and (delay := reclaim_delay_of(outcome)):
             # An older job must not wait for the end of this one's delay.
             key = key._replace(terms=f"{key.terms} {delay.until:.0f}")
-        if key is None or not self._sets.has_room_for(key):
+        if key is None:
             return None
         positions = JobPositions(cluster, self._queue.arrival_or_zero)
         sort_key, first = min((positions.sort_key(one.pod, one.arrived), one.uid) for one in entries)
@@ -168,16 +189,17 @@ class EqualJobs:
         return equal is not None and has_it and len(equal.jobs[seat.first]) == len(entries)
 
     def _note_refusal(self, equal: WaitingSet, outcome: Unschedulable, now: float) -> None:
-        """Start the safety net again. Figures in a message change with each release, so the others get it seldom."""
+        """End the safety net. Figures in a message change with each release, so the others get it seldom."""
         terms, reasons = equal.terms, tuple(sorted({one.reason for one in outcome.reasons}))
-        pause = min(SAFETY_NET * len(self._sets), LONGEST_SILENCE)
         reserving = tuple(sorted(self._cluster.reservations.terms))
         is_news = terms.is_owed_turn or (reasons, reserving) != (terms.reasons, terms.reserving)
-        if is_news or now >= terms.told_at + pause / 2 or len(equal.jobs) == 1:
+        if is_news or now >= terms.told_at + self._net_seconds / 2 or len(equal.jobs) == 1:
             terms.told_at, terms.reasons, terms.reserving = now, reasons, reserving
             terms.knows_holds = self._has_holds()
             self._to_report[equal.likeness] = outcome.pod.metadata.uid
-        terms.is_owed_turn, terms.due = False, terms.told_at + pause
+        terms.is_owed_turn = terms.has_net = False
+        self._sets.without_net[equal] = None
+        self._sets.set_due(equal, NEVER)
         # A NodePool that appears is to be used.
         terms.wake = outcome.wake | ClusterEvent.SUPPLY if self._has_plans else outcome.wake
 
@@ -188,15 +210,82 @@ class EqualJobs:
                 if entry.seat is not None and (hold.pod is not None or not entry.seat.likeness.is_own):
                     self._queue.leave_set(entry)
 
-    def _rouse(self, equal: WaitingSet, now: float) -> None:
+    @property
+    def _net_seconds(self) -> float:
+        return min(SAFETY_NET * len(self._sets), LONGEST_SILENCE)
+
+    def _start_nets(self, now: float) -> None:
+        """Let the sets have an attempt some time after a change, whatever it was. Many take turns at that."""
+        for equal in self._sets.without_net:
+            part = 1 - phase_of("".join(equal.likeness[:3])) / 2 if self._turn_seconds else 1
+            equal.terms.has_net = True
+            self._sets.set_due(equal, min(equal.terms.due, now + part * self._net_seconds))
+        self._sets.without_net.clear()
+
+    def _update_messages(self, change: ClusterEvent, new_terms: ClusterEvent, now: float) -> None:
+        """Owe an attempt to the sets that may wait for another cause now. Nodes change too often to tell all."""
+        are_few = len(self._sets) <= FEW_JOBS and sum(len(one.jobs) for one in self._sets) <= FEW_JOBS
+        has_holds = change & FREES_ROOM and self._has_holds()
+        for line in self._sets.lines.values() if are_few or new_terms or has_holds else ():
+            urgent = self._urgent(line)
+            for equal in line.sets if new_terms & ~_OF_NODES else urgent:
+                news = change if are_few and equal.first[0].tries < EAGER_TRIES else new_terms
+                if news & equal.terms.wake or (has_holds and not equal.terms.knows_holds and equal in urgent):
+                    self._owe_turn(equal, now)
+
+    def _owe_turn(self, equal: WaitingSet, now: float) -> None:
+        equal.terms.is_owed_turn = True
+        self._sets.set_due(equal, now + SAFETY_NET)
+        self._sets.ask((equal,), may_search=True)
+
+    def _urgent(self, line: WaitingLine) -> Collection[WaitingSet]:
+        return urgent_sets(self._cluster, line) if self._turn_seconds else line.sets
+
+    def _outdate(self) -> None:
+        self._prechecks.outdate()
+        self._look()
+
+    def _look(self) -> None:
+        if self._turn_seconds:
+            self._idle.look()
+
+    def _ask_all(self, now: float) -> None:
+        """Ask the sets that a change reaches at once, and give the lines of the others a turn."""
+        sets, has_room = self._sets, self._turn_seconds and self._idle.has_news
+        for name, line in sets.lines.items():
+            sets.ask(urgent := self._urgent(line), may_search=True)
+            if len(urgent) < len(line.sets):
+                if name not in sets.turns:
+                    sets.turns.push(name, (next_turn(line, now, self._turn_seconds), name))
+                if has_room:
+                    sets.ask([one for one in line.sets if self._may_fit(one, only_news=True)], may_search=False)
+
+    def _go_on(self, now: float) -> None:
+        """Ask the unasked sets of each line, until one is ready for free room. Those behind it might get no more."""
+        for name, line in sorted(self._sets.with_unasked.items()) if self._sets.with_unasked else ():
+            if name in self._halted and self._halted[name].state is EntryState.READY:
+                continue
+            for equal in sorted(line.unasked, key=lambda one: one.order.peek()):
+                self._sets.asked(equal)
+                if self._rouse(equal, now):
+                    self._halted[name] = equal.first[0]
+                    break
+
+    def _rouse(self, equal: WaitingSet, now: float) -> bool:
+        """Wake the first job of a set if it passes its precheck; return whether it is ready for free room now."""
         first = equal.first
         if first[0].state is not EntryState.WAITING:
-            return
+            return False
         if (result := self._precheck(equal)) is PrecheckResult.ROOM:
             self._queue.activate_entry(first[0], now, at_once=True)
-        elif result or equal.terms.is_owed_turn:
+            return self._queue.state_of(first[0].uid) is EntryState.READY
+        if result or equal.terms.is_owed_turn:
             for entry in first:
                 self._queue.activate_entry(entry, now, at_once=False)
+        return False
+
+    def _may_fit(self, equal: WaitingSet, *, only_news: bool) -> bool:
+        return not self._turn_seconds or self._idle.may_hold(self._prechecks.sizes(equal), only_news=only_news)
 
     def _has_holds(self) -> bool:
         """Whether room is held that looks free, which a refusal explains. A move is over within a grace period."""
@@ -211,6 +300,9 @@ class EqualJobs:
 
     def _precheck(self, equal: WaitingSet) -> PrecheckResult:
         try:
-            return self._prechecks.of(equal)
+            is_urgent = equal in self._urgent(self._sets.lines[equal.likeness.terms])
+            may_search = is_urgent or equal.terms.may_search
+            may_fit = self._may_fit(equal, only_news=not may_search)
+            return self._prechecks.of(equal, may_fit=may_fit, may_search=may_search, is_put_off=not is_urgent)
         except Exception:  # noqa: BLE001  the attempt meets the same defect, and reports it for this job alone
             return PrecheckResult.UNSURE

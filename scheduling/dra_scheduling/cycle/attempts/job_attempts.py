@@ -225,8 +225,8 @@ class JobAttempts:
                 uid = pod.metadata.uid
                 if uid not in outcomes and not self._equal.passes_over(pod):
                     steps -= max(attempt(pod, outcomes, now), LEAST_STEPS)
-                    self._equal.follow_holds(now)
                     admitted += self._count_attempt(pod, outcomes.get(uid), now)
+                self._equal.follow_holds(now)
                 entry, outcome = queue.entry(pod), outcomes.get(uid)
                 is_retry = (entry is not None and entry.tries > 0) or uid in queue.round.tried
                 # A member is ready again if its gang was placed without it.

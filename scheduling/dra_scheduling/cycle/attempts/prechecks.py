@@ -12,13 +12,14 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import usable_claims
+from dra_scheduling.cycle.attempts.idle_room import PodSizes, sizes_of
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.pending.queue_state import QueueEntry
-from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
+from dra_scheduling.cycle.pending.waiting_sets import WaitingSet, WaitingSets
 from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
@@ -57,56 +58,77 @@ class Prechecks:
     def __init__(self, cluster: Cluster, preemption: Preemption) -> None:
         self._cluster, self._preemption = cluster, preemption
         self._asks: dict[Hashable, _Ask] = {}
+        self._sizes: dict[str, tuple[PodSizes, ...]] = {}
         self._room: dict[Hashable, PrecheckResult] = {}
         self._rights: dict[Hashable, bool] = {}
         self._budget = SearchBudget(steps=POD_STEPS)
 
-    def begin(self, sets: Collection[WaitingSet]) -> None:
+    def begin(self, sets: Collection[WaitingSet] | WaitingSets, new_terms: ClusterEvent = ClusterEvent.NOTHING) -> None:
         """Start a call of `decide`, with the steps of one pod for all answers. Only these sets ask for the same."""
         self._budget = SearchBudget(steps=POD_STEPS)
         self.outdate()
-        if len(self._asks) > 2 * len(sets):
+        if new_terms:
+            self._asks = {}
+        elif len(self._asks) > 2 * len(sets):
             self._asks = {one.likeness: self._asks[one.likeness] for one in sets if one.likeness in self._asks}
+        if new_terms & ClusterEvent.CLASSES or len(self._sizes) > 2 * len(sets):
+            self._sizes = {}
 
     def outdate(self) -> None:
         """Forget the answers, since the cluster has changed."""
         self._room.clear()
         self._rights.clear()
 
-    def of(self, equal: WaitingSet) -> PrecheckResult:
-        """Return the result for the first job of a set."""
+    def sizes(self, equal: WaitingSet) -> tuple[PodSizes, ...]:
+        """Return what the set's jobs take at least of nodes with idle devices; nothing if that is not known."""
+        if (found := self._sizes.get(equal.likeness.pods)) is None:
+            try:
+                ask = self._ask(equal)
+            except Exception:  # noqa: BLE001  the attempt meets the same defect, and reports it for this job alone
+                ask = None
+            if ask is None:
+                return ()
+            found = self._sizes[equal.likeness.pods] = sizes_of(self._cluster, ask.preemptor.demands)
+        return found
+
+    def of(
+        self, equal: WaitingSet, *, may_fit: bool = True, may_search: bool = True, is_put_off: bool = False
+    ) -> PrecheckResult:
+        """Return the result for the first job of a set. Only free room counts unless it `may_search`."""
         key = equal.likeness
         shape = self._for_nodes(equal), key.terms
-        if self._room.get(shape) is PrecheckResult.NONE and self._rights.get(shape) is False:
+        may_fit = may_fit and self._room.get(shape) is not PrecheckResult.NONE
+        if not (may_fit or (may_search and self._rights.get(shape, True))):
             return PrecheckResult.NONE
         ask = self._ask(equal)
         if ask is None:
             return PrecheckResult.UNSURE
         is_within = self._is_within_limits(ask)
-        if shape not in self._room:
-            with self._cluster.reservations.waived():
-                self._room[shape] = self._room_for(equal, ask, ()) if is_within else PrecheckResult.NONE
-        if self._room[shape] and (result := self._beside_reservations(equal, ask, self._room[shape])):
+        if may_fit and is_within and (result := self._for_room(equal, ask, shape, is_put_off=is_put_off)):
             return result
-        if shape not in self._rights:
+        if may_search and shape not in self._rights:
             preemptor = replace(with_present_quota(self._cluster, ask.preemptor), is_over_limit=not is_within)
             self._rights[shape] = self._preemption.has_rights(preemptor, ask.least)
-        return PrecheckResult.UNSURE if self._rights[shape] else PrecheckResult.NONE
+        return PrecheckResult.UNSURE if may_search and self._rights[shape] else PrecheckResult.NONE
 
     def _for_nodes(self, equal: WaitingSet) -> Hashable:
         """Return what nodes read of the set's pods, apart from reservations and limits."""
         key = equal.likeness
         return (key.pods, key.run_time) if self._cluster.depends_on_start else key.pods
 
-    def _beside_reservations(self, equal: WaitingSet, ask: _Ask, without: PrecheckResult) -> PrecheckResult:
+    def _for_room(self, equal: WaitingSet, ask: _Ask, shape: Hashable, *, is_put_off: bool) -> PrecheckResult:
         reserved = self._cluster.reservations
-        closed = tuple(tuple(reserved.closed_to(pod)) for pod, _ in ask.kinds) if reserved.terms else ()
+        if shape not in self._room:
+            with reserved.waived():
+                self._room[shape] = self._room_for(equal, ask, ())
+        without = self._room[shape]
+        closed = tuple(tuple(reserved.closed_to(pod)) for pod, _ in ask.kinds) if without and reserved.terms else ()
         if not any(closed):
             return without
-        # A job that only reservations keep out is to say whose they are.
+        # A job that only reservations keep out is to say whose they are. In a long backlog these change all the time.
         unreported = {terms.number for key, terms in reserved.terms.items() if key not in equal.terms.reserving}
-        otherwise = PrecheckResult.NONE if unreported.isdisjoint(closed[0]) else PrecheckResult.UNSURE
-        return self._room_for(equal, ask, closed) or otherwise
+        is_told = unreported.isdisjoint(closed[0]) or (is_put_off and equal.terms.reserving)
+        return self._room_for(equal, ask, closed) or (PrecheckResult.NONE if is_told else PrecheckResult.UNSURE)
 
     def _ask(self, equal: WaitingSet) -> _Ask | None:
         entries, known = equal.first, self._asks.get(equal.likeness)

@@ -71,10 +71,45 @@ class SetTerms(msgspec.Struct, kw_only=True):
     told_at: float = 0.0
     due: float = 0.0
     is_owed_turn: bool = False
+    is_unasked: bool = False
+    """Whether a change may have helped, and the set awaits its precheck."""
+    may_search: bool = True
+    """Whether that precheck also asks for victims, and for reserved room that has not changed."""
+    has_net: bool = True
+    """Whether `due` includes the safety net, which only a change after the last attempt starts."""
 
     def copy(self) -> "SetTerms":
         """Return terms that do not follow these."""
         return copy(self)
+
+
+class IdleNode(NamedTuple):
+    """What is free on a node. `devices` is None where they cannot be counted, `reservation` 0 if there is none."""
+
+    devices: int | None
+    cpu: int
+    memory: int
+    reservation: int
+
+    @property
+    def is_open(self) -> bool:
+        """Whether any job may find new room there: it is not reserved, or no count shows what has come free."""
+        return not self.reservation or self.devices is None
+
+    def has_more_than(self, other: "IdleNode") -> bool:
+        """Whether it has more of anything."""
+        return (self.devices or 0) > (other.devices or 0) or self.cpu > other.cpu or self.memory > other.memory
+
+
+class IdleRoomState(msgspec.Struct):
+    """What `IdleRoom` saw last."""
+
+    nodes: dict[str, IdleNode] = {}
+    fresh: set[str] = set()
+
+    def copy(self) -> "IdleRoomState":
+        """Return a state that does not follow this one."""
+        return IdleRoomState(dict(self.nodes), set(self.fresh))
 
 
 class QueueEntry(msgspec.Struct, kw_only=True, metaclass=OldKeywords):
@@ -141,3 +176,6 @@ class QueueState(Value, frozen=True, kw_only=True):
     pacing: RateLimitState = RateLimitState()
     tried_in_round: tuple[str, ...] = ()
     sitting_out: dict[str, int] = msgspec.field(default_factory=dict)
+    line_turns: dict[str, float] = msgspec.field(default_factory=dict)
+    idle_room: IdleRoomState = msgspec.field(default_factory=IdleRoomState)
+    without_net: tuple[str, ...] = ()

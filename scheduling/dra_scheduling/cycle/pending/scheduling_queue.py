@@ -1,8 +1,8 @@
 """Which pending pods are worth a try now: those that are new, or that a change could have helped.
 
 A pod that was refused waits for the kinds of change that its refusal names (`ClusterEvent`), a pod whose bind failed
-for the end of its backoff, and every waiting pod for a slow safety net as well. All work is in proportion to the pods
-that change state. Pods with a seat among equal jobs (`sets`) are woken by `equal_jobs` instead.
+for the end of its backoff. Any other change starts a slow safety net, so in a cluster at rest no pod is tried. All work
+is in proportion to the pods that change state. Pods with a seat among equal jobs (`sets`) are woken by `equal_jobs`.
 Times are seconds on one clock of the caller's, which is passed in.
 """
 
@@ -90,8 +90,11 @@ class SchedulingQueue(OldSchedulingQueue):
         self.lacking_room: Callable[[], Container[str]] = tuple
         """Returns the UIDs of the pods that are known to have too little room even with what has come free."""
         self.rate_limiter = TenantRateLimiter(state.pacing)
+        self._without_net = dict.fromkeys(state.without_net)
+        """The UIDs of the waiting pods that have seen no change since their attempt."""
+        self.idle_room = state.idle_room.copy()
         self._restore(state)
-        self.sets = WaitingSets(state.sets, list(self._entries.values()))
+        self.sets = WaitingSets(state.sets, list(self._entries.values()), state.line_turns)
         self.sets.change, self.sets.new_terms = state.change, state.new_terms
 
     def __len__(self) -> int:
@@ -246,6 +249,9 @@ class SchedulingQueue(OldSchedulingQueue):
             self.rate_limiter.hurry()
         if not self._entries:
             return
+        for uid in self._without_net:
+            self._set_timer(now + SAFETY_NET, self._entries[uid])
+        self._without_net.clear()
         if change & ClusterEvent.CLAIMS and (claim := [one for one in states if isinstance(one, Claim)]):
             change &= ~ClusterEvent.CLAIMS
             for uid in dict.fromkeys(uid for state in claim for uid in self._concerned_by(state)):
@@ -308,7 +314,7 @@ class SchedulingQueue(OldSchedulingQueue):
         """Make a pod that waits for a change ready at that time at the latest."""
         entry = self._entries.get(uid)
         if entry is not None and (equal := self.sets.of(entry)) is not None:
-            equal.terms.due = min(equal.terms.due, when)
+            self.sets.set_due(equal, min(equal.terms.due, when))
         elif entry is not None and entry.state is EntryState.WAITING:
             self._set_timer(when, entry)
 
@@ -357,13 +363,14 @@ class SchedulingQueue(OldSchedulingQueue):
         entry.settled = now
         entry.tries += 1
         entry.spent_budgets = entry.spent_budgets + 1 if isinstance(outcome, OutOfBudget) else 0
-        pause = backoff(entry.spent_budgets) if entry.spent_budgets else SAFETY_NET
         node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
         entry.is_nominated = bool(node_claim)
         entry.place = outcome.place if isinstance(outcome, Nominated) else 0
         self._wait_for(entry, outcome.wake if entry.seat is None else outcome.wake & ClusterEvent.CLAIMS, node_claim)
-        if entry.seat is None:
-            self._set_timer(now + pause, entry)
+        if entry.seat is None and entry.spent_budgets:
+            self._set_timer(now + backoff(entry.spent_budgets), entry)
+        elif entry.seat is None:
+            self._without_net[uid] = None
 
     def end_call(self, tried: Iterable[str], now: float) -> None:
         """Add these pods to the round, or end the round if no pod is ready."""
@@ -418,6 +425,9 @@ class SchedulingQueue(OldSchedulingQueue):
             pacing=self.rate_limiter.state,
             tried_in_round=tuple(sorted(self.round.tried)),
             sitting_out=dict(self.round.sitting_out),
+            line_turns={name: when for (when, _), name in self.sets.turns},
+            idle_room=self.idle_room.copy(),
+            without_net=tuple(self._without_net),
         )
 
     def next_time(self) -> float | None:
@@ -448,9 +458,9 @@ class SchedulingQueue(OldSchedulingQueue):
 
     def _single_out(self, entry: QueueEntry) -> None:
         """Take a job out of its set because of a change of its own. Its attempt passes to the next job."""
-        if entry.seat is not None:
+        if (equal := self.sets.of(entry)) is not None:
             self.leave_set(entry)
-            self.sets.note(ClusterEvent.VICTIMS)
+            self.sets.ask((equal,) if equal.jobs else (), may_search=True)
 
     def _wait_for(self, entry: QueueEntry, wake: ClusterEvent, node_claim: str = "") -> None:
         self._enter(entry, EntryState.WAITING)
@@ -550,6 +560,7 @@ class SchedulingQueue(OldSchedulingQueue):
             self.rate_limiter.remove(entry)
         elif entry.state is EntryState.WAITING:
             self._delayed.pop(uid, None)
+            self._without_net.pop(uid, None)
             remove_member(self._by_wake, entry.wake, uid)
             for key in entry.claims:
                 remove_member(self._by_claim, key, uid)

@@ -1,10 +1,11 @@
 """Sets of equal jobs that wait for room. What the first of a set is refused, the others would be refused too.
 
 Only the first has attempts, and a release wakes it only if counting finds room or it may evict. An attempt for every
-waiting job would make the cost grow with the square of the backlog.
+waiting job would make the cost grow with the square of the backlog. The sets whose jobs have the same terms, such as
+queue and priority, form a *line*.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from math import inf
 
 from dra_deprecated.old_members import OldAttribute
@@ -12,12 +13,13 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import grouped, move_member
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.cycle.pending.queue_state import EquivalenceKey, QueueEntry, SetSeat, SetTerms
+from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetSeat, SetTerms
 from dra_scheduling.cycle.pending.sort_keys import JobSortKey
 from dra_scheduling.jobs.members.membership import member_rank
+from dra_scheduling.model.pods import Pod
 
-MOST_SETS = 256
-"""Every release costs a look at each set. Jobs of further kinds wait by themselves."""
+NEVER = 2.0**62
+"""As the `due` of a set. A recording has no infinity."""
 _HELPS_ANY_JOB = ~(ClusterEvent.POD | ClusterEvent.MEMBERS | ClusterEvent.CLAIMS | ClusterEvent.VOLUMES)
 _NEW_TERMS = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES | ClusterEvent.SUPPLY
 
@@ -37,10 +39,33 @@ class WaitingSet:
         """The entries of the job that is first in the order of the loop."""
         return self.jobs[self.order.peek()[1]]
 
+    @property
+    def is_waiting(self) -> bool:
+        """Whether its first job is due no attempt."""
+        return (first := self.first[0]).state is EntryState.WAITING and not first.is_due
+
     def add(self, seat: SetSeat, entries: list[QueueEntry]) -> None:
         """Take in a job."""
         self.jobs[seat.first] = entries
         self.order.push(seat.first, seat.turn)
+
+
+class WaitingLine:
+    """The sets whose jobs have these `terms`. They are served by age."""
+
+    def __init__(self, terms: str) -> None:
+        self.terms = terms
+        self.sets: dict[WaitingSet, None] = {}
+        self.unasked: dict[WaitingSet, None] = {}
+        self.urgent: dict[WaitingSet, None] = {}
+        self.unjudged: dict[WaitingSet, None] = {}
+        self.judged_by: object = None
+        """These three are the cache of `urgent_sets`."""
+
+    @property
+    def any_pod(self) -> Pod:
+        """One of its pods."""
+        return next(iter(self.sets)).first[0].pod
 
 
 class WaitingSets:
@@ -48,8 +73,23 @@ class WaitingSets:
 
     is_stirred = OldAttribute("is_dirty")
 
-    def __init__(self, terms: Sequence[tuple[EquivalenceKey, SetTerms]], entries: Sequence[QueueEntry]) -> None:
-        self._sets = {likeness: WaitingSet(likeness, one.copy()) for likeness, one in terms}
+    def __init__(
+        self,
+        terms: Sequence[tuple[EquivalenceKey, SetTerms]],
+        entries: Sequence[QueueEntry],
+        turns: Mapping[str, float] | None = None,
+    ) -> None:
+        self._sets: dict[EquivalenceKey, WaitingSet] = {}
+        self.lines: dict[str, WaitingLine] = {}
+        self.with_unasked: dict[str, WaitingLine] = {}
+        self.without_net: dict[WaitingSet, None] = {}
+        self.turns: KeyedHeap[str, tuple[float, str]] = KeyedHeap()
+        """When the lines are asked that a change has not reached yet."""
+        self._timers: KeyedHeap[EquivalenceKey, tuple[float, EquivalenceKey]] = KeyedHeap()
+        for likeness, one in terms:
+            self._add(likeness, one.copy())
+        for name, when in (turns or {}).items():
+            self.turns.push(name, (when, name))
         self._by_owner: dict[tuple[str, str, str], set[tuple[EquivalenceKey, str]]] = {}
         self.change = ClusterEvent.NOTHING
         self.new_terms = ClusterEvent.NOTHING
@@ -70,7 +110,42 @@ class WaitingSets:
 
     def next_time(self) -> float:
         """Return when the sets are to be looked at; infinite if there are none."""
-        return 0.0 if self.is_dirty else min([one.terms.due for one in self._sets.values()], default=inf)
+        if self.is_dirty:
+            return 0.0
+        return min(self._timers.peek()[0][0] if self._timers else inf, self.turns.peek()[0][0] if self.turns else inf)
+
+    def set_due(self, equal: WaitingSet, when: float) -> None:
+        """Set when the first job of a set is owed an attempt."""
+        equal.terms.due = when
+        if when < NEVER:
+            self._timers.push(equal.likeness, (when, equal.likeness))
+        else:
+            self._timers.discard(equal.likeness)
+
+    def take_due(self, now: float) -> Iterator[WaitingSet]:
+        """Yield the sets whose time has come."""
+        while self._timers and self._timers.peek()[0][0] <= now:
+            yield self._sets[self._timers.pop()]
+
+    def take_turns(self, now: float) -> Iterator[WaitingLine]:
+        """Yield the lines whose turn has come."""
+        while self.turns and self.turns.peek()[0][0] <= now:
+            yield self.lines[self.turns.pop()]
+
+    def ask(self, sets: Collection[WaitingSet], *, may_search: bool) -> None:
+        """Let these sets await their precheck."""
+        for equal in sets:
+            terms, line = equal.terms, self.lines[equal.likeness.terms]
+            is_awake = terms.is_unasked or not equal.is_waiting
+            terms.is_unasked, terms.may_search = True, may_search or (is_awake and terms.may_search)
+            line.unasked[equal], self.with_unasked[line.terms] = None, line
+
+    def asked(self, equal: WaitingSet) -> None:
+        """Take note that a set awaits no precheck any more."""
+        equal.terms.is_unasked, line = False, self.lines[equal.likeness.terms]
+        line.unasked.pop(equal, None)
+        if not line.unasked:
+            self.with_unasked.pop(line.terms, None)
 
     def note(self, change: ClusterEvent, *, is_of_object: bool = False) -> None:
         """Take note of a change. The end of a hold may pass for that of a node, but leaves the nodes as they are."""
@@ -87,7 +162,7 @@ class WaitingSets:
     @property
     def is_dirty(self) -> bool:
         """Whether a change may have helped a job."""
-        return bool(self.change and self._sets)
+        return bool((self.change and self._sets) or self.with_unasked)
 
     def of(self, entry: QueueEntry) -> WaitingSet | None:
         """Return the set in which the pod waits."""
@@ -98,14 +173,14 @@ class WaitingSets:
         found = self._by_owner.get(owner)
         return [self._sets[likeness].jobs[uid][0] for likeness, uid in sorted(found)] if found else []
 
-    def has_room_for(self, likeness: EquivalenceKey) -> bool:
-        """Whether such a job can join."""
-        return likeness in self._sets or len(self._sets) < MOST_SETS
+    def has_room_for(self, likeness: EquivalenceKey) -> bool:  # noqa: ARG002  released with a limit of sets
+        """Whether such a job can join, as any can."""
+        return True
 
     def join(self, seat: SetSeat, entries: Sequence[QueueEntry]) -> WaitingSet:
         """Let the pods of a job, which are in no set, wait with equal jobs; return their set."""
         if (found := self._sets.get(seat.likeness)) is None:
-            found = self._sets[seat.likeness] = WaitingSet(seat.likeness, SetTerms())
+            found = self._add(seat.likeness, SetTerms(due=NEVER))
         for entry in entries:
             entry.seat = seat
         for owner in seat.owners:
@@ -123,8 +198,29 @@ class WaitingSets:
         for owner in seat.owners:
             move_member(self._by_owner, (seat.likeness, seat.first), owner, None)
         if not found.jobs:
-            del self._sets[seat.likeness]
+            self._remove(found)
         return entries
+
+    def _add(self, likeness: EquivalenceKey, terms: SetTerms) -> WaitingSet:
+        equal = self._sets[likeness] = WaitingSet(likeness, terms)
+        line = self.lines[likeness.terms] = self.lines.get(likeness.terms) or WaitingLine(likeness.terms)
+        line.sets[equal] = line.unjudged[equal] = None
+        self.set_due(equal, terms.due)
+        if terms.is_unasked:
+            line.unasked[equal], self.with_unasked[line.terms] = None, line
+        if not terms.has_net:
+            self.without_net[equal] = None
+        return equal
+
+    def _remove(self, equal: WaitingSet) -> None:
+        self.asked(equal)
+        self._timers.discard(equal.likeness)
+        line = self.lines[self._sets.pop(equal.likeness).likeness.terms]
+        for sets in (line.sets, line.urgent, line.unjudged, self.without_net):
+            sets.pop(equal, None)
+        if not line.sets:
+            del self.lines[line.terms]
+            self.turns.discard(line.terms)
 
 
 keep_old_names(__name__)

@@ -1,0 +1,113 @@
+"""Counts for how many pods of a job the nodes with idle devices have room. In a full cluster these are few.
+
+The count only ever says no. It reads no rule, so it costs the same for any number of different jobs.
+"""
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState
+from dra_scheduling.gangs.node_counts import idle_devices, least_of
+from dra_scheduling.state.change_log import Everything
+from dra_scheduling.victims.search.bounds import PodDemand
+
+
+class PodSizes(NamedTuple):
+    """At least so many pods of a job take at least so much each."""
+
+    pods: int
+    devices: int
+    cpu: int
+    memory: int
+
+
+def sizes_of(cluster: Cluster, demands: Iterable[PodDemand]) -> tuple[PodSizes, ...]:
+    """Return the sizes of those demands that ask for devices."""
+    found = ((one.count, *least_of(cluster, one.classes, one.shared)) for one in demands)
+    return tuple(
+        PodSizes(count, devices, others.get("cpu", 0), others.get("memory", 0))
+        for count, devices, others in found
+        if devices and count
+    )
+
+
+class IdleRoom:
+    """The nodes with idle devices. One is `fresh` if it has more room than at an earlier look, or another reserver."""
+
+    def __init__(self, cluster: Cluster, state: IdleRoomState) -> None:
+        self._cluster, self._state = cluster, state
+        self._cursor = -1
+        self._answers: dict[tuple[PodSizes, bool], bool] = {}
+
+    @property
+    def has_news(self) -> bool:
+        """Whether any room is fresh, or is not reserved."""
+        return bool(self._state.fresh) or any(one.is_open for one in self._state.nodes.values())
+
+    def look(self) -> None:
+        """Read the nodes that have changed. Not during a trial."""
+        cluster, known = self._cluster, self._state.nodes
+        changed, self._cursor = cluster.changes.since(self._cursor), cluster.changes.end
+        moved = [name for name, one in known.items() if one.reservation != self._reservation_on(name)]
+        for name in {*cluster.nodes, *known} if changed is Everything.EVERYTHING else changed.union(moved):
+            before, now = known.get(name), self._read(name)
+            if now == before:
+                continue
+            self._answers.clear()
+            if now is None:
+                del known[name]
+                self._state.fresh.discard(name)
+                continue
+            known[name] = now
+            if before is None or now.reservation != before.reservation or now.has_more_than(before):
+                self._state.fresh.add(name)
+
+    def forget_fresh(self) -> None:
+        """Let no node be fresh, once all jobs have been asked."""
+        if self._state.fresh:
+            self._state.fresh.clear()
+            self._answers.clear()
+
+    def forget(self) -> None:
+        """Let all idle room be fresh at the next look."""
+        self._cursor = -1
+        self._state.nodes.clear()
+        self._state.fresh.clear()
+        self._answers.clear()
+
+    def may_hold(self, sizes: Iterable[PodSizes], *, only_news: bool) -> bool:
+        """Whether there may be room. With `only_news`, reserved room counts only if the job could use a fresh node."""
+        for one in sizes:
+            if (answer := self._answers.get(key := (one, only_news))) is None:
+                answer = self._answers[key] = self._may_hold(one, only_news=only_news)
+            if not answer:
+                return False
+        return True
+
+    def _may_hold(self, sizes: PodSizes, *, only_news: bool) -> bool:
+        nodes = self._state.nodes
+        if only_news and not _has_room(sizes._replace(pods=1), map(nodes.__getitem__, self._state.fresh)):
+            return _has_room(sizes, (one for one in nodes.values() if one.is_open))
+        return _has_room(sizes, nodes.values())
+
+    def _read(self, name: str) -> IdleNode | None:
+        state = self._cluster.nodes.get(name)
+        if state is None or (devices := idle_devices(self._cluster, state)) == 0:
+            return None
+        return IdleNode(devices, state.free.get("cpu", 0), state.free.get("memory", 0), self._reservation_on(name))
+
+    def _reservation_on(self, name: str) -> int:
+        hold = self._cluster.reservations.on(name)
+        return hold.reservation.terms.number + 1 if hold and hold.reservation else 0
+
+
+def _has_room(sizes: PodSizes, nodes: Iterable[IdleNode]) -> bool:
+    lacking, devices, cpu, memory = sizes
+    for one in nodes:
+        if one.cpu >= cpu or not cpu:
+            pods = lacking if one.devices is None else one.devices // devices
+            lacking -= max(min(pods, one.cpu // cpu if cpu else pods, one.memory // memory if memory else pods), 0)
+            if lacking <= 0:
+                return True
+    return False

@@ -1,0 +1,42 @@
+"""Which waiting jobs are asked after each change, and which only at their line's next turn.
+
+In a full cluster every start and end changes some fair share and some possible victim, and nearly always to no avail.
+A job that only borrows has no promise, so its last refusal may stand for a while. A job within its quota is never put
+off, and neither is any job for room that comes free.
+"""
+
+from math import ceil
+from zlib import crc32
+
+from dra_scheduling.charges.quota_position import own_placeholders, quota_position
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.pending.waiting_sets import WaitingLine, WaitingSet
+
+
+def phase_of(name: str) -> float:
+    """Return a fraction by which timers that are set together end apart."""
+    return crc32(name.encode()) / 2**32
+
+
+def next_turn(line: WaitingLine, now: float, pause: int) -> float:
+    """Return when a line is asked next. Each has its own second of the pause, so that no call has to ask all."""
+    second = int(phase_of(line.terms) * pause)
+    return float(second + pause * ceil((now - second) / pause))
+
+
+def urgent_sets(cluster: Cluster, line: WaitingLine) -> dict[WaitingSet, None]:
+    """Return the line's sets that are never put off. They are judged anew only if their queue has changed."""
+    job = cluster.jobs.job_of(pod := line.any_pod)
+    is_borrower = cluster.queues and not (job.manager or cluster.jobs.serves(pod))
+    if not (is_borrower and cluster.charges.is_preemptible(pod, job)):
+        return line.sets
+    table, leaf = cluster.shares.current(), cluster.queues.leaf(job.queue)
+    held, spare = table.charges.staying(leaf), own_placeholders(cluster.charges, job.queue, job.priority)
+    if line.judged_by != (basis := (held, spare, table.deserved(leaf), table.contended, table.tree.revision)):
+        line.judged_by, line.urgent, line.unjudged = (dict(held), *basis[1:]), {}, dict(line.sets)
+    for equal in line.unjudged:
+        own = cluster.jobs.job_of(pod := equal.first[0].pod)
+        if quota_position(cluster, own, cluster.reservations.attempt_of(own, pod)).is_within_quota:
+            line.urgent[equal] = None
+    line.unjudged = {}
+    return line.urgent
