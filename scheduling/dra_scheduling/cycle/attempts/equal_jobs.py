@@ -54,7 +54,8 @@ class EqualJobs:
     ) -> None:
         self._cluster, self._queue, self._sets = cluster, queue, queue.sets
         self._has_plans, self._yielding = has_plans, yielding
-        self._prechecks, self._idle = Prechecks(cluster, preemption), IdleRoom(cluster, queue.idle_room)
+        self._idle = IdleRoom(cluster, queue.idle_room)
+        self._prechecks = Prechecks(cluster, preemption, self._idle.few_nodes)
         self._turn_seconds = 0
         """As of the last `wake`. While it is 0, no job is put off and `_idle` is not kept."""
         self._halted: dict[str, QueueEntry] = {}

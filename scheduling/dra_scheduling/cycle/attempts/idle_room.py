@@ -4,6 +4,7 @@ The count only ever says no. It reads no rule, so it costs the same for any numb
 """
 
 from collections.abc import Iterable
+from itertools import islice
 from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
@@ -11,6 +12,8 @@ from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState
 from dra_scheduling.gangs.node_counts import idle_devices, least_of
 from dra_scheduling.state.change_log import Everything
 from dra_scheduling.victims.search.bounds import PodDemand
+
+FEW_NODES = 128
 
 
 class PodSizes(NamedTuple):
@@ -84,6 +87,14 @@ class IdleRoom:
             if not answer:
                 return False
         return True
+
+    def few_nodes(self, sizes: PodSizes) -> list[str] | None:
+        """Return the nodes that may take one such pod; None if there are many, or before the first look."""
+        nodes, one_pod = self._state.nodes, sizes._replace(pods=1)
+        if self._cursor < 0:
+            return None
+        found = list(islice((name for name, one in nodes.items() if _has_room(one_pod, (one,))), FEW_NODES + 1))
+        return sorted(found) if len(found) <= FEW_NODES else None
 
     def _may_hold(self, sizes: PodSizes, *, only_news: bool) -> bool:
         nodes = self._state.nodes

@@ -4,7 +4,7 @@ It counts the pods that each node would take, without the rules across nodes, an
 to evict anybody. Only `PrecheckResult.NONE` is a proof. For everything else the job has an attempt, which decides.
 """
 
-from collections.abc import Collection, Hashable
+from collections.abc import Callable, Collection, Hashable
 from enum import IntEnum
 from typing import NamedTuple
 
@@ -24,6 +24,7 @@ from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.ranking.node_ranking import Refused as RefusedNode
 from dra_scheduling.gangs.node_room import NodeRoom
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
@@ -50,13 +51,20 @@ class _Ask(NamedTuple):
     is_plain: bool
     least: Amounts
     """What its queue is charged at least; nothing if it is open which of the pods would be placed."""
+    sizes: tuple[PodSizes, ...]
 
 
 class Prechecks:
     """The prechecks for the first jobs of sets. Sets that differ only in part share that part of the answer."""
 
-    def __init__(self, cluster: Cluster, preemption: Preemption) -> None:
-        self._cluster, self._preemption = cluster, preemption
+    def __init__(
+        self,
+        cluster: Cluster,
+        preemption: Preemption,
+        few_nodes: Callable[[PodSizes], Collection[str] | None] = lambda _: None,
+    ) -> None:
+        """`few_nodes` returns the only nodes that may take such a pod, None if that is not known."""
+        self._cluster, self._preemption, self._few_nodes = cluster, preemption, few_nodes
         self._asks: dict[Hashable, _Ask] = {}
         self._sizes: dict[str, tuple[PodSizes, ...]] = {}
         self._room: dict[Hashable, PrecheckResult] = {}
@@ -88,7 +96,7 @@ class Prechecks:
                 ask = None
             if ask is None:
                 return ()
-            found = self._sizes[equal.likeness.pods] = sizes_of(self._cluster, ask.preemptor.demands)
+            found = self._sizes[equal.likeness.pods] = ask.sizes
         return found
 
     def of(
@@ -143,7 +151,8 @@ class Prechecks:
         is_plain = len(by_class) == 1 and preemptor.is_monotone and not (root.children or root.constraint.is_set)
         kinds = tuple((some[0], len(some)) for some in by_class.values())
         least = self._cluster.charges.least_demand(pods) if len(pods) == preemptor.count else NO_AMOUNTS
-        found = self._asks[equal.likeness] = _Ask(entries, preemptor, kinds, is_plain, least)
+        sizes = sizes_of(self._cluster, preemptor.demands)
+        found = self._asks[equal.likeness] = _Ask(entries, preemptor, kinds, is_plain, least, sizes)
         return found
 
     def _is_within_limits(self, ask: _Ask) -> bool:
@@ -173,20 +182,28 @@ class Prechecks:
             if found is None or found.refusal is not None:
                 return PrecheckResult.UNSURE
             local = found.local or found
-            ranking = local.ordered.ranking
             evaluator = Evaluator(local, cluster.nodes, devices, self._budget, cluster.changes)
-            ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
+            fits = self._fitting(local, evaluator, ask)
             self._budget = self._budget.after(evaluator.steps)
             if self._budget.is_spent:
                 return PrecheckResult.UNSURE
-            if 0 < len(ranking.fits) < count:
+            if 0 < len(fits) < count:
                 bounds = NodeRoom(cluster, local, ask.preemptor.demands[0].shared)
-                room += min(sum(bounds.on(cluster.nodes[node]).pods for node in ranking.fits), count)
+                room += min(sum(bounds.on(cluster.nodes[node]).pods for node in fits), count)
             else:
-                room += min(len(ranking.fits), count)
+                room += min(len(fits), count)
         if room < ask.preemptor.count:
             return PrecheckResult.NONE
         return PrecheckResult.ROOM if ask.is_plain else PrecheckResult.UNSURE
+
+    def _fitting(self, local: PodClass, evaluator: Evaluator, ask: _Ask) -> Collection[str]:
+        """Return the nodes that take a pod. A ranking pays only where many do: its first look reads all nodes."""
+        cluster = self._cluster
+        if (few := self._few_nodes(ask.sizes[0]) if ask.sizes and not ask.kinds[1:] else None) is not None:
+            return [node for node in few if not isinstance(evaluator.evaluate(node), RefusedNode)]
+        ranking = local.ordered.ranking
+        ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
+        return ranking.fits
 
     def _class_of(self, pod: Pod) -> PodClass | None:
         cluster = self._cluster

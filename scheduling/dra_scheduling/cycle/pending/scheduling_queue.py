@@ -460,7 +460,7 @@ class SchedulingQueue(OldSchedulingQueue):
         """Take a job out of its set because of a change of its own. Its attempt passes to the next job."""
         if (equal := self.sets.of(entry)) is not None:
             self.leave_set(entry)
-            self.sets.ask((equal,) if equal.jobs else (), may_search=True)
+            self.sets.ask((equal,) if equal.jobs else (), may_search=False)
 
     def _wait_for(self, entry: QueueEntry, wake: ClusterEvent, node_claim: str = "") -> None:
         self._enter(entry, EntryState.WAITING)

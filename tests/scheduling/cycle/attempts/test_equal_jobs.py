@@ -8,7 +8,6 @@ from dra_cases.backlogs import Backlog, RandomBacklog
 from dra_cases.gpu_clusters import objects
 from dra_scheduling.cycle.attempts.equal_jobs import EAGER_TRIES, LONGEST_SILENCE
 from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET
-from dra_scheduling.cycle.pending.waiting_sets import MOST_SETS
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.podgroups import PodGroup
@@ -225,7 +224,7 @@ def test_a_job_that_is_given_a_short_run_time_passes_the_equal_ones_before_it() 
 
 def test_jobs_of_more_kinds_than_there_are_sets_are_woken_too() -> None:
     world = full({}, {})
-    for number in range(MOST_SETS):
+    for number in range(256):
         world.submit(f"odd{number}", gpus=2, spec={"activeDeadlineSeconds": 1000 + number})
     waiting(world, 1)
 
