@@ -70,6 +70,12 @@ class DriverAdmission:
             return None
         return self._crowded(pod, job)
 
+    def patience_ends(self, now: float) -> float:
+        """Return when the next driver that runs is too old to hold others back. No event tells that."""
+        at = self._sources.placements
+        placed = (at.pods[key] for keys in self._jobs.drivers.drivers.values() for key in keys if at.commitment_of(key))
+        return min((end + 1 for one in placed if now <= (end := start_of(one, now) + PATIENCE_SECONDS)), default=inf)
+
     def _is_idle(self, driver: Pod) -> bool:
         """Whether it has no executor, and is to get one. A cluster that serves users may well stay without."""
         jobs = self._jobs

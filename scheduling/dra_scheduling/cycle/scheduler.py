@@ -39,6 +39,8 @@ from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import RESERVATION
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, key_of
 
@@ -73,6 +75,7 @@ STEPS = (
     steps.review_holds,  # those that the decisions have made needless
 )
 _WHILE_PLANNING = STEPS[STEPS.index(steps.provision) :]
+_WITH_OWN_STATUS = Queue, PodGroup
 UNLIMITED = 10**15
 """Search steps, for a caller that has nothing else to do meanwhile."""
 AT_ONCE = 0.0
@@ -269,6 +272,16 @@ class Scheduler(OldScheduler):
                 loop.wake(freed, now)
         if wake:
             loop.pods.queue.wake(wake, now, None if is_removed else claim, value)
+        elif _may_matter(change):
+            loop.pods.queue.start_nets(now)
+
+
+def _may_matter(change: ObservedChange) -> bool:
+    """Whether a change that wakes nobody is more than the echo of a status which the scheduler writes itself."""
+    value = change.value
+    if type(value) is Pod:
+        return change.is_removed or change.before is None or bool(value.spec.node_name)
+    return change.is_removed or not isinstance(value, _WITH_OWN_STATUS)
 
 
 class SchedulingLoop(Protocol):

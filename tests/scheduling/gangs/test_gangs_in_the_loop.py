@@ -155,7 +155,8 @@ def test_fifty_failed_tries_of_a_gang_leave_nothing_behind() -> None:
     nodes = {f"n{number}": {"gpus": 4} for number in range(15)}
     pods = {"p": {"count": 16, "gpus": 4, "group": "g"}}
     world = VictimWorld(objects_of({"nodes": nodes, "groups": {"g": {"min": 16}}, "pods": pods}))
-    for _ in range(50):
+    for number in range(50):
+        world.put(*objects({"priorities": {"unused": number}}))
         assert sum(len(one.conditions) for one in world.run(SAFETY_NET)) == 16
         world.assert_consistent()
 

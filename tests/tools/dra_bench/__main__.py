@@ -15,6 +15,7 @@ from rich.table import Table as Drawn
 
 from dra_bench import (
     against,
+    backlog,
     binds,
     candidates,
     churn,
@@ -72,6 +73,7 @@ BINDS_WITHOUT_DEVICES = {
     f"binds-{one.kind}": Section(partial(binds.measure, workloads=(one,)), binds.table) for one in binds.WITHOUT_DEVICES
 }
 SECTIONS: Mapping[str, Section] = {
+    "backlog": Section(backlog.measure, backlog.table, ("rows", "traces", "minutes", "seeds")),
     "decisions": Section(decisions.measure, decisions.table),
     "decision-rates": Section(decision_rates.measure, decision_rates.table, ("size", "traces")),
     "close-devices": Section(closeness.measure, closeness.table, ("size",)),
@@ -116,7 +118,7 @@ PAGE = "page"
 WORK = "work"
 """Counts instructions, and is judged."""
 GROUPS: Mapping[str, tuple[str, ...]] = {
-    "all": (*(name for name in SECTIONS if name != "churn"), QUALITY),
+    "all": (*(name for name in SECTIONS if name not in {"backlog", "churn"}), QUALITY),
     QUALITY: (QUALITY,),
     PAGE: (PAGE,),
     WORK: (WORK,),
@@ -167,9 +169,10 @@ def _arguments() -> argparse.Namespace:
         type=int,
         help="scale to this many nodes (or queues, fleets or worlds), in the sections that can",
     )
-    parser.add_argument("--minutes", type=int, help="how long the churn lasts; 60 by default")
+    parser.add_argument("--minutes", type=int, help="how long the churn or a backlog is played")
+    parser.add_argument("--seeds", type=int, help="how many of each backlog are played; 3 by default")
     parser.add_argument(
-        "--traces", type=Path, metavar="FOLDER", help="the public traces, for quality and decision-rates"
+        "--traces", type=Path, metavar="FOLDER", help="the public traces, for quality, decision-rates and backlog"
     )
     parser.add_argument("--tables", nargs="+", choices=TABLES, default=(), help="of the page: measure only these")
     parser.add_argument("--against", metavar="COMMIT", help="measure this commit and the tree in turn, and compare")
@@ -219,6 +222,7 @@ def row_patterns(text: str) -> tuple[str, ...]:
         *decided,
         *job_binds.GANG_ROWS,
         *overload.FLOODS,
+        *(one.name for one in backlog.ROWS),
         *nvidia_nodes.BIND_ROWS,
         *work.ROWS,
     ]

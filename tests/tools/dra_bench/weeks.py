@@ -195,8 +195,8 @@ def played(week: Week, settings: SchedulerSettings = DEFAULT_SETTINGS, policy: s
 def rare_retries() -> Iterator[None]:
     """Let a waiting job that nothing wakes be tried once a day. Every five minutes, that takes most of a replay."""
     with (
-        patch.object(scheduling_queue, "SAFETY_NET", 24 * HOUR),
-        patch.multiple(equal_jobs, SAFETY_NET=24 * HOUR, LONGEST_SILENCE=24 * HOUR),
+        patch.multiple(scheduling_queue, SAFETY_NET=24 * HOUR, LONGEST_SILENCE=24 * HOUR),
+        patch.object(equal_jobs, "SAFETY_NET", 24 * HOUR),
     ):
         yield
 

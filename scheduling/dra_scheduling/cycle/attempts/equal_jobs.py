@@ -11,11 +11,12 @@ from collections.abc import Collection, Container, Iterable, Sequence
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.attempts.idle_room import IdleRoom
 from dra_scheduling.cycle.attempts.prechecks import PrecheckResult, Prechecks
-from dra_scheduling.cycle.attempts.put_off_jobs import next_turn, phase_of, urgent_sets
+from dra_scheduling.cycle.attempts.put_off_jobs import next_turn, urgent_sets
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.pending.equivalence import equivalence_key_of, owners_of, refusal_of_equal
 from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetSeat
@@ -33,8 +34,6 @@ COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
 FREES_ROOM = COUNTED | ClusterEvent.DOMAINS
 FEW_JOBS, EAGER_TRIES = 2, 10
 """While no more jobs wait, each change brings their messages up to date, for so many tries."""
-LONGEST_SILENCE = 1_800.0
-"""The sets take turns at the safety net, but the messages of none get older than this."""
 _OF_NODES = ClusterEvent.NODE | ClusterEvent.SLICES
 
 
@@ -84,7 +83,6 @@ class EqualJobs:
             self._sets.ask(line.sets, may_search=True)
         if change:
             self._release_beneficiaries()
-            self._start_nets(now)
             self._update_messages(change, new_terms, now)
         self._look()
         if change:
@@ -194,7 +192,7 @@ class EqualJobs:
         terms, reasons = equal.terms, tuple(sorted({one.reason for one in outcome.reasons}))
         reserving = tuple(sorted(self._cluster.reservations.terms))
         is_news = terms.is_owed_turn or (reasons, reserving) != (terms.reasons, terms.reserving)
-        if is_news or now >= terms.told_at + self._net_seconds / 2 or len(equal.jobs) == 1:
+        if is_news or now >= terms.told_at + self._queue.net_seconds / 2 or len(equal.jobs) == 1:
             terms.told_at, terms.reasons, terms.reserving = now, reasons, reserving
             terms.knows_holds = self._has_holds()
             self._to_report[equal.likeness] = outcome.pod.metadata.uid
@@ -210,18 +208,6 @@ class EqualJobs:
             for entry in self._sets.of_owner(hold.beneficiary):
                 if entry.seat is not None and (hold.pod is not None or not entry.seat.likeness.is_own):
                     self._queue.leave_set(entry)
-
-    @property
-    def _net_seconds(self) -> float:
-        return min(SAFETY_NET * len(self._sets), LONGEST_SILENCE)
-
-    def _start_nets(self, now: float) -> None:
-        """Let the sets have an attempt some time after a change, whatever it was. Many take turns at that."""
-        for equal in self._sets.without_net:
-            part = 1 - phase_of("".join(equal.likeness[:3])) / 2 if self._turn_seconds else 1
-            equal.terms.has_net = True
-            self._sets.set_due(equal, min(equal.terms.due, now + part * self._net_seconds))
-        self._sets.without_net.clear()
 
     def _update_messages(self, change: ClusterEvent, new_terms: ClusterEvent, now: float) -> None:
         """Owe an attempt to the sets that may wait for another cause now. Nodes change too often to tell all."""
@@ -307,3 +293,6 @@ class EqualJobs:
             return self._prechecks.of(equal, may_fit=may_fit, may_search=may_search, is_put_off=not is_urgent)
         except Exception:  # noqa: BLE001  the attempt meets the same defect, and reports it for this job alone
             return PrecheckResult.UNSURE
+
+
+keep_old_names(__name__)

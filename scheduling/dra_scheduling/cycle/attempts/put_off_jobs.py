@@ -6,16 +6,10 @@ off, and neither is any job for room that comes free.
 """
 
 from math import ceil
-from zlib import crc32
 
 from dra_scheduling.charges.quota_position import own_placeholders, quota_position
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.pending.waiting_sets import WaitingLine, WaitingSet
-
-
-def phase_of(name: str) -> float:
-    """Return a fraction by which timers that are set together end apart."""
-    return crc32(name.encode()) / 2**32
+from dra_scheduling.cycle.pending.waiting_sets import WaitingLine, WaitingSet, phase_of
 
 
 def next_turn(line: WaitingLine, now: float, pause: int) -> float:

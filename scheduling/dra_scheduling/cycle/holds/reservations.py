@@ -28,7 +28,7 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import REVIEW_STEPS, next_review
-from dra_scheduling.fit.backfill import BRIEF_SECONDS, HELD_BACK_SECONDS
+from dra_scheduling.fit.backfill import BRIEF_SECONDS, HELD_BACK_SECONDS, HOLD_BACK_SECONDS
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
@@ -247,9 +247,11 @@ class Reservations(LoopPart):
                     self._jobs[key], self._due = replace(self._jobs[key], state=ReservationState.REFUSED), 0.0
 
     def _retry_after_hold_back(self, pod: Pod, now: float) -> None:
-        """No event tells a pod that it is too old to be held back."""
-        if now < (until := seconds_of(pod.metadata.creation_timestamp) + HELD_BACK_SECONDS):
-            self._queue.retry_at(pod.metadata.uid, until)
+        """No event tells a pod that it is too old to be held back, or old enough to hold others back."""
+        created = seconds_of(pod.metadata.creation_timestamp)
+        for age in (HOLD_BACK_SECONDS, HELD_BACK_SECONDS) if self._record_of(pod) else (HELD_BACK_SECONDS,):
+            if now < created + age:
+                self._queue.retry_at(pod.metadata.uid, created + age)
 
     def _note_refusal(self, outcome: Unschedulable, now: float) -> bool:
         """Return whether the pod is to be sorted in again."""

@@ -10,6 +10,7 @@ from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.driver_admission import TOO_MANY_DRIVERS
 from dra_scheduling.cluster.failed_volume_binds import with_failure
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
@@ -167,6 +168,8 @@ class PendingPods(LoopPart, OldPendingPods):
         self.queue.done(outcome, now)
         if (entry := self.queue.entry(outcome.pod)) is not None:
             self.queue.assign(entry, *self._line_of(entry.pod))
+            if not isinstance(outcome, Assignment) and any(one.reason == TOO_MANY_DRIVERS for one in outcome.reasons):
+                self.queue.retry_at(entry.uid, self._cluster.driver_admission.patience_ends(now))
         if isinstance(outcome, Assignment):
             self.begin_write(outcome.pod.metadata.uid)
 

@@ -41,6 +41,8 @@ FIRST_BACKOFF = 1.0
 LONGEST_BACKOFF = 300.0
 MOST_FAILURES = 2**31
 SAFETY_NET = 300.0
+LONGEST_SILENCE = 1_800.0
+"""The sets take turns at the safety net, but no message is out of date for longer than this."""
 # A pod whose circumstances keep changing to no avail is tried at once so often, and then at this interval.
 PROMPT_TRIES = 5
 RETRY_INTERVAL = 1.0
@@ -249,9 +251,7 @@ class SchedulingQueue(OldSchedulingQueue):
             self.rate_limiter.hurry()
         if not self._entries:
             return
-        for uid in self._without_net:
-            self._set_timer(now + SAFETY_NET, self._entries[uid])
-        self._without_net.clear()
+        self.start_nets(now)
         if change & ClusterEvent.CLAIMS and (claim := [one for one in states if isinstance(one, Claim)]):
             change &= ~ClusterEvent.CLAIMS
             for uid in dict.fromkeys(uid for state in claim for uid in self._concerned_by(state)):
@@ -265,6 +265,20 @@ class SchedulingQueue(OldSchedulingQueue):
             spared = lacking if (mask & change) | PASSING == PASSING else ()
             for uid in list(filterfalse(spared.__contains__, self._by_wake[mask])):
                 self._activate_or_delay(self._entries[uid], now)
+
+    def start_nets(self, now: float) -> None:
+        """Let each waiting pod have an attempt some time after this change, even if it should be of no use."""
+        if self._without_net:
+            for uid in self._without_net:
+                self._set_timer(now + SAFETY_NET, self._entries[uid])
+            self._without_net.clear()
+        if self.sets.without_net:
+            self.sets.start_nets(now, self.net_seconds)
+
+    @property
+    def net_seconds(self) -> float:
+        """How long the safety net of a set of equal jobs takes at most."""
+        return min(SAFETY_NET * len(self.sets), LONGEST_SILENCE)
 
     def has_waiting(self, change: ClusterEvent) -> bool:
         """Whether any pod waits for a change of these kinds, or may do so once its search has ended."""
@@ -315,7 +329,7 @@ class SchedulingQueue(OldSchedulingQueue):
         entry = self._entries.get(uid)
         if entry is not None and (equal := self.sets.of(entry)) is not None:
             self.sets.set_due(equal, min(equal.terms.due, when))
-        elif entry is not None and entry.state is EntryState.WAITING:
+        elif entry is not None and entry.state is EntryState.WAITING and when < inf:
             self._set_timer(when, entry)
 
     def arrival_or_zero(self, pod: Pod) -> float:

@@ -7,6 +7,7 @@ queue and priority, form a *line*.
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from math import inf
+from zlib import crc32
 
 from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
@@ -15,6 +16,7 @@ from dra_scheduling.basics.mappings import grouped, move_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetSeat, SetTerms
 from dra_scheduling.cycle.pending.sort_keys import JobSortKey
+from dra_scheduling.cycle.search_policy import turn_seconds
 from dra_scheduling.jobs.members.membership import member_rank
 from dra_scheduling.model.pods import Pod
 
@@ -22,6 +24,11 @@ NEVER = 2.0**62
 """As the `due` of a set. A recording has no infinity."""
 _HELPS_ANY_JOB = ~(ClusterEvent.POD | ClusterEvent.MEMBERS | ClusterEvent.CLAIMS | ClusterEvent.VOLUMES)
 _NEW_TERMS = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES | ClusterEvent.SUPPLY
+
+
+def phase_of(name: str) -> float:
+    """Return a fraction by which timers that are set together end apart."""
+    return crc32(name.encode()) / 2**32
 
 
 class WaitingSet:
@@ -121,6 +128,14 @@ class WaitingSets:
             self._timers.push(equal.likeness, (when, equal.likeness))
         else:
             self._timers.discard(equal.likeness)
+
+    def start_nets(self, now: float, seconds: float) -> None:
+        """Owe the sets without a safety net an attempt within so many seconds. Many are spread over half of that."""
+        for equal in self.without_net:
+            part = 1 - phase_of("".join(equal.likeness[:3])) / 2 if turn_seconds(len(self)) else 1
+            equal.terms.has_net = True
+            self.set_due(equal, min(equal.terms.due, now + part * seconds))
+        self.without_net.clear()
 
     def take_due(self, now: float) -> Iterator[WaitingSet]:
         """Yield the sets whose time has come."""

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 from dra_builders.shorthand import Json
 from dra_cases.backlogs import Backlog, RandomBacklog
 from dra_cases.gpu_clusters import objects
-from dra_scheduling.cycle.attempts.equal_jobs import EAGER_TRIES, LONGEST_SILENCE
-from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET
+from dra_scheduling.cycle.attempts.equal_jobs import EAGER_TRIES
+from dra_scheduling.cycle.pending.scheduling_queue import LONGEST_SILENCE, SAFETY_NET
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.podgroups import PodGroup
@@ -134,13 +134,16 @@ def test_only_the_first_job_of_a_queue_that_gets_a_quota_searches_in_vain() -> N
     assert set(world.turns) == {"w0", "w1", "w2"}
 
 
-def test_the_safety_net_gives_one_attempt_to_all_equal_jobs() -> None:
+def test_the_safety_net_gives_one_attempt_to_all_equal_jobs_and_only_after_a_change() -> None:
     world = full({}, {})
     waiting(world, *[1] * 20)
+    world.settle(3 * SAFETY_NET)
+    assert world.turns == []
 
+    world.put(*objects({"priorities": {"unused": 7}}))
     world.settle(3 * SAFETY_NET)
 
-    assert world.turns == ["w0"] * 3
+    assert world.turns == ["w0"]
 
 
 def test_a_job_that_waits_alone_is_not_tried_at_every_release_for_ever() -> None:
@@ -222,7 +225,7 @@ def test_a_job_that_is_given_a_short_run_time_passes_the_equal_ones_before_it() 
     assert world.started == ["w2-0"]
 
 
-def test_jobs_of_more_kinds_than_there_are_sets_are_woken_too() -> None:
+def test_a_release_costs_no_attempt_of_hundreds_of_unlike_jobs() -> None:
     world = full({}, {})
     for number in range(256):
         world.submit(f"odd{number}", gpus=2, spec={"activeDeadlineSeconds": 1000 + number})

@@ -139,6 +139,7 @@ def test_a_search_that_was_in_vain_before_keeps_only_an_equal_pod_waiting(late: 
     world = BackgroundWorld({"nodes": {"n": {"gpus": 2}}, "pods": pods} | BY_USER, readings=0)
     world.run()
     world.finish()
+    world.put(*objects({"priorities": {"unused": 7}}))
     world.run(600)
     assert world.searches.started
     world.ports["deadlines"].readings = 1_000

@@ -126,9 +126,11 @@ def test_a_pod_that_changes_never_helped_is_tried_once_a_second() -> None:
     assert tries == PROMPT_TRIES - 1 + 9
 
 
-def test_a_pod_that_nothing_could_help_is_tried_by_the_safety_net() -> None:
+def test_a_pod_that_nothing_could_help_is_tried_by_the_safety_net_after_any_change() -> None:
     queue = waiting_queue(pod("p"), ClusterEvent.NOTHING)
 
+    assert queue.next_time() is None
+    queue.wake(ClusterEvent.DEVICES, 0)
     assert queue.next_time() == SAFETY_NET
     assert queue.pop(SAFETY_NET - 1, 10) == ()
     assert names(queue.pop(SAFETY_NET, 10)) == ["p"]
@@ -250,6 +252,7 @@ def test_timers_of_pods_that_moved_on_do_not_pile_up() -> None:
         queue.wake(ClusterEvent.DEVICES, now)
         queue.done(refused(queue.pop(now, 1)[0]), now)
 
+    queue.start_nets(4_999)
     assert queue.next_time() == 4_999 + SAFETY_NET
     assert len(queue._timers) == 1  # noqa: SLF001  what is measured is not visible outside
 
@@ -275,4 +278,5 @@ def test_every_known_pod_is_in_exactly_one_state_and_none_is_lost(steps: list[tu
         depth = queue.depth
         assert depth.ready + depth.waiting + depth.held == len(queue) == len(known)
 
+    queue.start_nets(len(steps))
     assert sorted(names(queue.pop(len(steps) + 1_000, 10))) == sorted(known)
