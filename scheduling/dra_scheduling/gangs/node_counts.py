@@ -132,7 +132,7 @@ def fewest_devices(alternatives: Alternatives) -> int:
     return min(ask.alternative.wanted or 1 for ask in alternatives)
 
 
-def least_of(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[int]) -> tuple[int, Mapping[str, int]]:
+def needs_of(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[int]) -> tuple[int, Mapping[str, int]]:
     """Return what a pod of any of the classes takes at least: devices, from DRA or a device plugin, and resources."""
     offered = frozenset[str]().union(*(one.needs.extended for one in classes))
     if (least := NodeCounter(cluster, classes, shared).least_need(offered)) is None:

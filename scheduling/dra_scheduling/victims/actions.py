@@ -282,7 +282,7 @@ class _Searches(msgspec.Struct):
         # A reclaim that is only delayed is not among the failures.
         if self.delay or any(one.is_cut for title, one in failures.items() if title != Consolidate.title):
             return
-        if widest is not None and widest.tiers and self._may_move(widest):
+        if widest is not None and widest.victim_attributes and self._may_move(widest):
             # If counting has ruled out every domain, only further candidates can help.
             others = (one for one, why in widest.verdicts.items() if isinstance(why, str))
             was_searched = any(one.searched for title, one in failures.items() if title != Consolidate.title)

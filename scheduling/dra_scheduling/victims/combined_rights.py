@@ -41,7 +41,7 @@ class CombinedRights(Reclaim):
         self._own_rank = OWN_WORK_RANK if preemptor.is_within_quota(occupants.cluster) else PREEMPT_RANK
         if own is None:
             kinds = {one for ground in self.grounds for one in ground.victim_attributes if one.queue == queue}
-            own = [one for one in occupants.by_uid.values() if one.attributes in kinds] if kinds else ()
+            own = occupants.having(kinds)
         freed = (
             occupants.cluster.charges.freed_by([one.pod for one in own if not one.job.is_placeholder]) if own else {}
         )

@@ -7,7 +7,7 @@ have a controller and a place on another node.
 from collections import Counter
 from collections.abc import Collection, Container, Iterable, Mapping, Sequence
 from functools import cached_property
-from itertools import accumulate
+from itertools import accumulate, compress
 from math import inf
 
 from dra_deprecated.old_places import keep_old_names
@@ -21,7 +21,7 @@ from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.pool_shares import ONE, PoolShares, part_of_profile, part_of_resource
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.gangs.node_counts import DEVICES, idle_devices, least_of
+from dra_scheduling.gangs.node_counts import DEVICES, idle_devices, needs_of
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.cpu_jobs import has_idle_members
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
@@ -59,6 +59,10 @@ class SpareDevices:
         self.most = max(self._on.values(), default=0)
         self.total = sum(self._on.values())
 
+    def nodes(self) -> Collection[str]:
+        """Return the nodes that could give any."""
+        return dict.fromkeys(compress(self._on, self._on.values()))
+
     def counted_on(self, nodes: Iterable[str]) -> float:
         """Return the sum over those of the nodes whose devices can be counted."""
         return sum(one for node in nodes if (one := self._on[node]) < inf)
@@ -73,7 +77,7 @@ class SpareDevices:
 
     def without(self, node: str, pods: Sequence[Occupant]) -> float:
         """Return the most devices that the node has once these of its pods are gone."""
-        return self._on[node] + sum([_freed(one) for one in pods if not one.is_leaving])
+        return self._on[node] + sum([freed_devices(one) for one in pods if not one.is_leaving])
 
     def part_asked(self, pod_class: PodClass) -> int:
         """Return the largest part of a device that the class asks for, in thousandths."""
@@ -101,7 +105,11 @@ class SpareDevices:
     def _count(self, node: str) -> float:
         cluster = self._occupants.cluster
         idle = idle_devices(cluster, cluster.nodes[node])
-        return inf if idle is None else idle + sum(_freed(one) for one in self._occupants.on[node] if one.is_leaving)
+        return (
+            inf
+            if idle is None
+            else idle + sum(freed_devices(one) for one in self._occupants.on[node] if one.is_leaving)
+        )
 
 
 class Consolidate(Rights):
@@ -180,9 +188,10 @@ class Consolidate(Rights):
 
     def has_enough_with(self, gone: Container[VictimAttributes]) -> bool:
         """Whether the cluster may have the job's devices once the pods with these attributes are gone."""
-        pods = (one for one in self._occupants.by_uid.values() if one.attributes in gone and not one.is_leaving)
+        kinds = (one for one in self._present.attributes if one in gone and one.state is not OccupantState.LEAVING)
+        pods = (one for kind in kinds for one in self._occupants.having((kind,)))
         lacking = sum(self._sizes) - self._spare.total
-        return any(freed >= lacking for freed in accumulate(map(_freed, pods), initial=0))
+        return any(freed >= lacking for freed in accumulate(map(freed_devices, pods), initial=0))
 
     def may_complete(self, nodes: Collection[str], gone: Collection[VictimAttributes]) -> bool:
         """Whether cheap moves may make room in a domain, once the pods with these attributes are gone."""
@@ -303,8 +312,9 @@ def may_move(occupants: Occupants, preemptor: Preemptor) -> bool:
     """Whether the job may move pods at all, and what is free on all nodes together would be enough for it."""
     if is_queue_full(occupants.cluster, preemptor):
         return False
-    is_enough = sum(_sizes(occupants.cluster, preemptor)) <= SpareDevices(occupants).total
-    return is_enough and DemandRooms(occupants, preemptor.demands[0]).has_spare()
+    spare = SpareDevices(occupants)
+    is_enough = sum(_sizes(occupants.cluster, preemptor)) <= spare.total
+    return is_enough and DemandRooms(occupants, preemptor.demands[0]).has_spare(spare.nodes())
 
 
 def has_idle_devices(occupants: Occupants, preemptor: Preemptor) -> bool:
@@ -344,10 +354,11 @@ def _sizes(cluster: Cluster, preemptor: Preemptor) -> list[int]:
 
 def _devices(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[int] = ()) -> int:
     """Return how many devices a pod of any of the classes takes at least, from DRA or from a device plugin."""
-    return least_of(cluster, classes, shared)[0]
+    return needs_of(cluster, classes, shared)[0]
 
 
-def _freed(one: Occupant) -> int:
+def freed_devices(one: Occupant) -> int:
+    """Return the most devices that a pod's eviction frees, from DRA or from a device plugin."""
     return sum([amount for name, amount in one.gain.items() if name == DEVICES or is_extended_name(name)])
 
 

@@ -1,7 +1,7 @@
 """The pods on each node, as possible victims. This is a cache: a node and a pod are read again after a change."""
 
 from collections import Counter
-from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sized
 from enum import IntEnum
 from functools import cached_property, partial
 from math import inf
@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.mappings import add_count, discard_member, grouped_by
+from dra_scheduling.basics.mappings import add_count, discard_member, grouped_by, remove_member
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.protection import Protection, is_infrastructure
 from dra_scheduling.cluster import Cluster
@@ -21,7 +21,7 @@ from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.devices.pool_shares import ONE, PARENT, part_of_resource, part_of_result
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.node_counts import DEVICES, DRA_GONE, PLUGIN_GONE, WAY_PER_DEVICE
-from dra_scheduling.jobs.job import LONE_POD, NON_PREEMPTIBLE_PRIORITY, DisruptionMode, Job, JobKey
+from dra_scheduling.jobs.job import GUEST_QUEUE, LONE_POD, NON_PREEMPTIBLE_PRIORITY, DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.priority_classes import names_priority
@@ -37,10 +37,13 @@ from dra_scheduling.state.node_state import charge_of
 from dra_scheduling.victims.harm import Harm, HarmChanges, harm_of
 from dra_scheduling.victims.search.node_bounds import NodeBounds
 
-KEPT_TABLES = 64
+KEPT_TABLES, KEPT_ENTRIES = 64, 300_000
+"""More tables are kept while they have no more entries together, of about 500 bytes each."""
+TABLE_WEIGHT = 200
+"""A table counts as so many more, since each change of a node visits all tables."""
 ORDINAL_SECONDS, NEVER_STARTED = 2.0**-16, 2.0**34
 """Of pods that started in the same second, or have yet to, a higher ordinal counts as so much younger."""
-Table = TypeVar("Table")
+Table = TypeVar("Table", bound=Sized)
 
 
 class OccupantState(IntEnum):
@@ -92,6 +95,19 @@ class VictimAttributes(NamedTuple):
         """Whether it is preemptible, or would be without its quota. Such replicas move in turn, with no outage."""
         is_by_default = not self.is_preemptibility_set and self.priority < NON_PREEMPTIBLE_PRIORITY
         return self.is_preemptible or (self.is_in_quota and is_by_default)
+
+
+class PresentAttributes:
+    """The attributes that any pod has. A new one replaces it when that changes, so answers may be kept in it."""
+
+    def __init__(self, attributes: Iterable[VictimAttributes]) -> None:
+        self.attributes = tuple(attributes)
+        self.lowest_priority = min((one.priority for one in self.attributes), default=inf)
+        ours = (one for one in self.attributes if one.state is not OccupantState.FOREIGN)
+        self.queues = sorted({one.queue for one in ours if not one.manager})
+        """Those that have pods, whether or not a Queue of that name exists."""
+        self.has_guests = any(one.queue == GUEST_QUEUE for one in self.attributes)
+        self.answers: dict[Hashable, Any] = {}
 
 
 class Occupant:
@@ -329,6 +345,7 @@ class Occupants:
         """How many of these are not bound yet, by group and leaf."""
         self.binding: dict[VictimAttributes, set[Occupant]] = {}
         self.attribute_counts = Counter[VictimAttributes]()
+        self._by_attributes: dict[VictimAttributes, dict[Occupant, None]] = {}
         self.shared_pools: dict[str, frozenset[PoolKey]] = {}
         """By node, the pools that other nodes reach too. Most nodes have no entry."""
         self.now = -inf
@@ -339,6 +356,7 @@ class Occupants:
         self._overdue_at: dict[str, float] = {}
         """By node, when the next of its pods outlives its estimate."""
         self._changed_gangs: set[JobKey] = set()
+        self._present: PresentAttributes | None = None
         self._cursor = -1
         self._stale: set[str] = set()
         self._touched_groups: set[JobKey] = set()
@@ -387,22 +405,30 @@ class Occupants:
         for node in stale:
             if node in self.cluster.nodes:
                 self._read(node, former)
+        if stale and self._present and self._present.attributes != tuple(self.attribute_counts):
+            self._present = None
         while self._changed_gangs:
             leaves = self.groups.get(self._changed_gangs.pop(), {}).values()
             for node in {one.node for leaf in leaves for one in leaf} - stale:
                 self._drop_costs(node)
 
+    @property
+    def present(self) -> PresentAttributes:
+        """The keys of `attribute_counts`."""
+        self._present = self._present or PresentAttributes(self.attribute_counts)
+        return self._present
+
     def table(self, key: Hashable) -> dict[str, Any]:
         """Return a cache by node name, from which a node's entry is dropped when the node changes."""
-        return _used(self._tables, key, dict)
+        return _used(self._tables, key, dict, KEPT_ENTRIES)
 
     def cost_table(self, key: Hashable) -> dict[str, Any]:
         """Return a `table` for lower bounds of costs. An entry is also dropped whenever a cost on the node may fall."""
-        return _used(self._cost_tables, key, dict)
+        return _used(self._cost_tables, key, dict, 0)
 
     def bounds(self, key: Hashable) -> NodeBounds[Any]:
         """Return lower bounds of costs in their order. They are dropped like the entries of a `cost_table`."""
-        return _used(self._bounds, key, lambda: NodeBounds(self.on))
+        return _used(self._bounds, key, lambda: NodeBounds(self.on), 0)
 
     def inseparable(self, job: Job) -> list[Occupant]:
         """Return the placed members of a gang that can lose none without all the others, else nothing."""
@@ -417,16 +443,19 @@ class Occupants:
         """Return those of the pods that take room on a known node."""
         return [one for pod in pods if (one := self.by_uid.get(pod.metadata.uid)) is not None]
 
+    def having(self, attributes: Iterable[VictimAttributes]) -> list[Occupant]:
+        """Return the occupants with any of these attributes, in no particular order."""
+        return [one for kind in attributes for one in self._by_attributes.get(kind, ())]
+
     def other_queues(self, job: Job) -> set[str]:
         """Return the queues besides the job's that have pods, whether or not a Queue of that name exists."""
-        ours = (one for one in self.attribute_counts if one.state is not OccupantState.FOREIGN)
-        return {one.queue for one in ours if not one.manager} - {job.queue}
+        return set(self.present.queues) - {job.queue}
 
     def lower_jobs(self, queue: str, priority: int) -> Iterator[tuple[int, Mapping[str, int]]]:
         """Yield the priority and the charge of each gang and other pod of the queue that this priority may preempt."""
         running = (one for one in self.attribute_counts if one.state is OccupantState.RUNNING and one.is_preemptible)
         for kind in sorted(one for one in running if one.queue == queue and 0 <= one.priority < priority):
-            pods = (one for one in self.by_uid.values() if one.attributes == kind)
+            pods = self.having((kind,))
             for some in grouped_by(pods, lambda one: one.job.key if one.job.is_gang else one.uid).values():
                 yield kind.priority, self.cluster.charges.freed_by(one.pod for one in some).get(queue, {})
 
@@ -503,6 +532,7 @@ class Occupants:
                 discard_member(self.binding, one.attributes, one)
                 add_count(self.being_bound, (one.job.key, one.leaf), -one.is_grouped)
             add_count(self.attribute_counts, one.attributes, -1)
+            remove_member(self._by_attributes, one.attributes, one)
         return found
 
     def _drop_entries(self, node: str) -> None:
@@ -542,6 +572,7 @@ class Occupants:
         self.by_uid.update({one.pod.metadata.uid: one for one in found})
         self.attribute_counts.update([one.attributes for one in found])
         for one in found:
+            self._by_attributes.setdefault(one.attributes, {})[one] = None
             if one.is_placed_member:
                 if one.job.key in self.groups:
                     self._group_changed(one.job)
@@ -556,11 +587,14 @@ class Occupants:
             self.shared_pools[node] = shared
 
 
-def _used(tables: dict[Hashable, Table], key: Hashable, new: Callable[[], Table]) -> Table:
+def _used(tables: dict[Hashable, Table], key: Hashable, new: Callable[[], Table], entries: int) -> Table:
     """Return the table of the key, which is the last to be forgotten now."""
-    table = tables[key] = tables.pop(key) if key in tables else new()
-    if len(tables) > KEPT_TABLES:
-        del tables[next(iter(tables))]
+    is_new = key not in tables
+    table = tables[key] = new() if is_new else tables.pop(key)
+    if is_new and len(tables) > KEPT_TABLES:
+        held = sum(map(len, tables.values())) + TABLE_WEIGHT * len(tables)
+        while held > entries and len(tables) > KEPT_TABLES:
+            held -= len(tables.pop(next(iter(tables)))) + TABLE_WEIGHT
     return table
 
 

@@ -72,8 +72,9 @@ class Reclaim(Rights):
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
         if not (self.refusal or released) and _lacks_kept_quota(occupants, preemptor):
             self.refusal = f"pods of other queues free no room in queue {job.queue}"
-        self._ranks: dict[str, int | str] = dict.fromkeys(sorted(occupants.other_queues(job)), self.refusal)
-        if cluster.queues.has_remainder and any(one.queue == GUEST_QUEUE for one in occupants.attribute_counts):
+        self._ranks: dict[str, int | str] = dict.fromkeys(occupants.present.queues, self.refusal)
+        self._ranks.pop(job.queue, None)
+        if cluster.queues.has_remainder and occupants.present.has_guests:
             self._ranks[GUEST_QUEUE] = self.refusal
         guessed = {} if self.refusal else cluster.charges.guessed()
         self._guessed = [VictimCharge(queue=queue, amounts=amounts) for queue, amounts in guessed.items()]
@@ -105,6 +106,11 @@ class Reclaim(Rights):
     def is_relevant(self) -> bool:
         """Whether another queue has pods."""
         return bool(self._ranks)
+
+    @property
+    def victim_attributes(self) -> list[VictimAttributes]:
+        """The attributes of the pods that it may evict. Most waiting jobs are refused, and need not read any."""
+        return [] if self.refusal else super().victim_attributes
 
     @property
     def has_payers(self) -> bool:
@@ -216,7 +222,7 @@ class Reclaim(Rights):
         back = (unit for unit in self.reclaimed(lost) if all(map(self._cluster.jobs.is_replaced, unit.pods)))
         ranks, gone = {one.job.queue: one.job.priority for one in spared}, {*spared, *occupants_of(lost)}
         kinds = {one for one in self.victim_attributes if one.priority <= ranks.get(one.queue, -inf)}
-        rest = (one for one in self._occupants.by_uid.values() if one.attributes in kinds and one not in gone)
+        rest = (one for one in self._occupants.having(kinds) if one not in gone)
         other_room = sum(one.weight for one in rest if one.attributes.harm is not Harm.OUTAGE)
         for unit in (unit for unit in back if other_room < sum(one.weight for one in unit.occupants) <= room):
             for queue in {one.job.queue for one in spared} - {unit.job.queue}:

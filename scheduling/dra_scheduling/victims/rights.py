@@ -1,13 +1,15 @@
 """Whom a job may evict. This is all that preemption, reclaim and consolidation differ in."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from copy import copy
+from functools import cached_property
 from math import inf
-from typing import ClassVar, NamedTuple, Self
+from typing import ClassVar, NamedTuple, Self, TypeVar
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.protection import Protection
+from dra_scheduling.cluster.job_terms import job_terms
 from dra_scheduling.disruption.service_outages import ServiceOutages
 from dra_scheduling.jobs.job import GUESTS, Job
 from dra_scheduling.jobs.priority_classes import has_default_class
@@ -32,6 +34,7 @@ RANKED_ABOVE = "ranked above the victims by"
 IDLE_RANK = -1
 """Idle jobs go before overruns that work."""
 _EXEMPTIONS = {Protection.QUOTA: IN_QUOTA, Protection.CLASS: NOT_PREEMPTIBLE, Protection.INFRASTRUCTURE: INFRASTRUCTURE}
+Answer = TypeVar("Answer")
 
 
 class SearchLimits(NamedTuple):
@@ -53,10 +56,7 @@ class SearchLimits(NamedTuple):
 
 
 class Rights:
-    """The rights of one job. They are asked while nobody is evicted by trial.
-
-    `verdicts` has, for all `VictimAttributes` in the cluster, the tier of such pods as victims or why they stay.
-    """
+    """The rights of one job. They are asked while nobody is evicted by trial."""
 
     reason: ClassVar[str]
     title: ClassVar[str]
@@ -75,13 +75,27 @@ class Rights:
         self.outages = ServiceOutages(self._cluster)
         self.unmoved: set[str] = set()
         """Why replicas were out of turn, for the job's message."""
-        self.verdicts = {attributes: self._verdict(attributes) for attributes in occupants.attribute_counts}
-        self.tiers = {attributes: tier for attributes, tier in self.verdicts.items() if isinstance(tier, Tier)}
+        self._present = occupants.present
+
+    @cached_property
+    def verdicts(self) -> Mapping[VictimAttributes, Tier | str]:
+        """For all attributes in the cluster, the tier of such pods as victims or why they stay."""
+        return self._shared("verdicts", lambda: {one: self._verdict(one) for one in self._present.attributes})
+
+    @cached_property
+    def tiers(self) -> Mapping[VictimAttributes, Tier]:
+        """The `verdicts` on those that may go."""
+        return self._shared("tiers", lambda: {one: it for one, it in self.verdicts.items() if isinstance(it, Tier)})
+
+    def _shared(self, question: str, answer: Callable[[], Answer]) -> Answer:  # noqa: ARG002 - by default nothing
+        """Return an answer that reads all attributes. Rights that read little of their job keep it for equal ones."""
+        return answer()
 
     @property
     def is_relevant(self) -> bool:
         """Whether any pod is of the queue and priority of a victim, be it protected or leaving."""
-        return any(not isinstance(self._queue_rank(attributes), str) for attributes in self.verdicts)
+        ranks = map(self._queue_rank, self._present.attributes)
+        return self._shared("is_relevant", lambda: any(not isinstance(one, str) for one in ranks))
 
     @property
     def victim_attributes(self) -> list[VictimAttributes]:
@@ -232,7 +246,13 @@ class Preempt(Rights):
     @staticmethod
     def may_apply(occupants: Occupants, job: Job) -> bool:
         """Whether any pod has a lower priority. This costs less than making the rights."""
-        return any(one.priority < job.priority for one in occupants.attribute_counts)
+        return occupants.present.lowest_priority < job.priority
+
+    def _shared(self, question: str, answer: Callable[[], Answer]) -> Answer:
+        terms = job_terms(self._job, is_preemptible=False), self._preemptor.outranks_equals, bool(self._cluster.queues)
+        key, known = (type(self), question, terms, self._job.is_placeholder), self._present.answers
+        found: Answer = known[key] if key in known else known.setdefault(key, answer())
+        return found
 
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
         """Return the units that only a protected replica may preempt, if the job would be none."""
@@ -263,7 +283,7 @@ class EvictPlaceholders(Preempt):
     @staticmethod
     def may_apply(occupants: Occupants, job: Job) -> bool:
         """Whether any pod is a placeholder for the job."""
-        return any(_replaces(job, one) for one in occupants.attribute_counts)
+        return occupants.present.lowest_priority < 0 and any(_replaces(job, one) for one in occupants.attribute_counts)
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         return self._by_priority(attributes) if attributes.is_placeholder else NO_PLACEHOLDER

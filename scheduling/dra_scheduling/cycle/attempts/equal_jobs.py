@@ -27,7 +27,7 @@ from dra_scheduling.cycle.search_policy import turn_seconds
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.model.crds.holds import MOVE, PAUSED_SIZE, QUEUE_SPEC, QUOTA, RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Assignment, Outcome, Unschedulable, reclaim_delay_of
+from dra_scheduling.state.assignments import Outcome, Unschedulable, reclaim_delay_of
 
 COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
 """What `Prechecks` counts. A job that waits for none of this would have more attempts in a set than alone."""
@@ -54,7 +54,7 @@ class EqualJobs:
         self._cluster, self._queue, self._sets = cluster, queue, queue.sets
         self._has_plans, self._yielding = has_plans, yielding
         self._idle = IdleRoom(cluster, queue.idle_room)
-        self._prechecks = Prechecks(cluster, preemption, self._idle.few_nodes)
+        self._prechecks = Prechecks(cluster, preemption, self._idle)
         self._turn_seconds = 0
         """As of the last `wake`. While it is 0, no job is put off and `_idle` is not kept."""
         self._halted: dict[str, QueueEntry] = {}
@@ -133,13 +133,16 @@ class EqualJobs:
         if seat is not None and before is not None and self._is_seated(entries, seat):
             self._note_refusal(before, refused[0], now)
             return
+        line = before and self._sets.lines[before.likeness.terms]
         for entry in entries:
             self._queue.leave_set(entry)
         if seat is not None:
             self._note_refusal(self._sets.join(seat, entries), refused[0], now)
         if before is not None and before.jobs and (seat is None or seat.likeness != before.likeness):
-            before.terms.may_search |= bool(found) and not isinstance(found[0], Assignment)
             self._queue.activate_entry(before.first[0], now, at_once=True)
+        if self._turn_seconds and line and self._cluster.placements.promise_of(pod.metadata.uid):
+            # It has searched for the others of its line too, and there may be further victims.
+            self._sets.ask(line.sets, may_search=True)
 
     def retold(self, conditions: Iterable[object]) -> list[Unschedulable]:
         """Return copies of one call's refusals for the other jobs of their sets, where a report is due."""

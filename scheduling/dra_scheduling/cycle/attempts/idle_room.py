@@ -9,8 +9,10 @@ from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState
-from dra_scheduling.gangs.node_counts import idle_devices, least_of
+from dra_scheduling.gangs.node_counts import idle_devices, needs_of
 from dra_scheduling.state.change_log import Everything
+from dra_scheduling.victims.consolidation import freed_devices
+from dra_scheduling.victims.occupants import Occupant
 from dra_scheduling.victims.search.bounds import PodDemand
 
 FEW_NODES = 128
@@ -27,7 +29,7 @@ class PodSizes(NamedTuple):
 
 def sizes_of(cluster: Cluster, demands: Iterable[PodDemand]) -> tuple[PodSizes, ...]:
     """Return the sizes of those demands that ask for devices."""
-    found = ((one.count, *least_of(cluster, one.classes, one.shared)) for one in demands)
+    found = ((one.count, *needs_of(cluster, one.classes, one.shared)) for one in demands)
     return tuple(
         PodSizes(count, devices, others.get("cpu", 0), others.get("memory", 0))
         for count, devices, others in found
@@ -93,14 +95,24 @@ class IdleRoom:
         nodes, one_pod = self._state.nodes, sizes._replace(pods=1)
         if self._cursor < 0:
             return None
-        found = list(islice((name for name, one in nodes.items() if _has_room(one_pod, (one,))), FEW_NODES + 1))
+        found = list(islice((name for name, one in nodes.items() if has_room(one_pod, (one,))), FEW_NODES + 1))
         return sorted(found) if len(found) <= FEW_NODES else None
+
+    def without(self, victims: Iterable[Occupant]) -> list[IdleNode]:
+        """Return the nodes that would have idle devices if these pods were gone."""
+        found = dict(self._state.nodes)
+        for one in victims:
+            free, gain = self._cluster.nodes[one.node].free, one.gain
+            devices, cpu, memory, _ = found.get(one.node) or (0, free.get("cpu", 0), free.get("memory", 0), 0)
+            devices = None if devices is None else devices + freed_devices(one)
+            found[one.node] = IdleNode(devices, cpu + gain.get("cpu", 0), memory + gain.get("memory", 0), 0)
+        return list(found.values())
 
     def _may_hold(self, sizes: PodSizes, *, only_news: bool) -> bool:
         nodes = self._state.nodes
-        if only_news and not _has_room(sizes._replace(pods=1), map(nodes.__getitem__, self._state.fresh)):
-            return _has_room(sizes, (one for one in nodes.values() if one.is_open))
-        return _has_room(sizes, nodes.values())
+        if only_news and not has_room(sizes._replace(pods=1), map(nodes.__getitem__, self._state.fresh)):
+            return has_room(sizes, (one for one in nodes.values() if one.is_open))
+        return has_room(sizes, nodes.values())
 
     def _read(self, name: str) -> IdleNode | None:
         state = self._cluster.nodes.get(name)
@@ -113,7 +125,8 @@ class IdleRoom:
         return hold.reservation.terms.number + 1 if hold and hold.reservation else 0
 
 
-def _has_room(sizes: PodSizes, nodes: Iterable[IdleNode]) -> bool:
+def has_room(sizes: PodSizes, nodes: Iterable[IdleNode]) -> bool:
+    """Whether so many such pods fit into what these nodes have."""
     lacking, devices, cpu, memory = sizes
     for one in nodes:
         if one.cpu >= cpu or not cpu:

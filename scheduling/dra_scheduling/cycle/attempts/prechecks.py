@@ -1,11 +1,12 @@
 """Finds out, for a fraction of the cost of an attempt, whether a refused job could start or evict by now.
 
 It counts the pods that each node would take, without the rules across nodes, and then asks whether the job has a right
-to evict anybody. Only `PrecheckResult.NONE` is a proof. For everything else the job has an attempt, which decides.
+to evict anybody. `PrecheckResult.NONE` is a proof, unless the job is put off. For everything else it has an attempt.
 """
 
-from collections.abc import Callable, Collection, Hashable
+from collections.abc import Collection, Hashable, Iterable
 from enum import IntEnum
+from math import inf
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -16,9 +17,10 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import usable_claims
-from dra_scheduling.cycle.attempts.idle_room import PodSizes, sizes_of
+from dra_scheduling.cycle.attempts.idle_room import IdleRoom, PodSizes, has_room, sizes_of
 from dra_scheduling.cycle.evictions.preempt import Preemption
-from dra_scheduling.cycle.pending.queue_state import QueueEntry
+from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
+from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState, QueueEntry
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSet, WaitingSets
 from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.fit.evaluate import Evaluator
@@ -28,6 +30,7 @@ from dra_scheduling.fit.ranking.node_ranking import Refused as RefusedNode
 from dra_scheduling.gangs.node_room import NodeRoom
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+from dra_scheduling.victims.occupants import VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor, with_present_quota
 
 NO_MORE = QueueSums()
@@ -52,19 +55,18 @@ class _Ask(NamedTuple):
     least: Amounts
     """What its queue is charged at least; nothing if it is open which of the pods would be placed."""
     sizes: tuple[PodSizes, ...]
+    hardware: Hashable
+    """Which nodes and devices it selects, how many of these it needs, and in which topology."""
 
 
 class Prechecks:
     """The prechecks for the first jobs of sets. Sets that differ only in part share that part of the answer."""
 
-    def __init__(
-        self,
-        cluster: Cluster,
-        preemption: Preemption,
-        few_nodes: Callable[[PodSizes], Collection[str] | None] = lambda _: None,
-    ) -> None:
-        """`few_nodes` returns the only nodes that may take such a pod, None if that is not known."""
-        self._cluster, self._preemption, self._few_nodes = cluster, preemption, few_nodes
+    def __init__(self, cluster: Cluster, preemption: Preemption, idle: IdleRoom | None = None) -> None:
+        self._cluster, self._preemption, self._idle = cluster, preemption, idle or IdleRoom(cluster, IdleRoomState())
+        self._freeable: dict[frozenset[VictimAttributes], list[IdleNode]] = {}
+        self._searchers: dict[Hashable, WaitingSet] = {}
+        """The set that searches for all of its line that ask for as many of the same devices."""
         self._asks: dict[Hashable, _Ask] = {}
         self._sizes: dict[str, tuple[PodSizes, ...]] = {}
         self._room: dict[Hashable, PrecheckResult] = {}
@@ -86,6 +88,8 @@ class Prechecks:
         """Forget the answers, since the cluster has changed."""
         self._room.clear()
         self._rights.clear()
+        self._freeable.clear()
+        self._searchers.clear()
 
     def sizes(self, equal: WaitingSet) -> tuple[PodSizes, ...]:
         """Return what the set's jobs take at least of nodes with idle devices; nothing if that is not known."""
@@ -114,10 +118,40 @@ class Prechecks:
         is_within = self._is_within_limits(ask)
         if may_fit and is_within and (result := self._for_room(equal, ask, shape, is_put_off=is_put_off)):
             return result
+        if may_search and is_put_off and ask.sizes:
+            return PrecheckResult.UNSURE if self._is_searcher(equal, ask, is_within=is_within) else PrecheckResult.NONE
         if may_search and shape not in self._rights:
-            preemptor = replace(with_present_quota(self._cluster, ask.preemptor), is_over_limit=not is_within)
-            self._rights[shape] = self._preemption.has_rights(preemptor, ask.least)
+            self._rights[shape] = self._preemption.has_rights(self._present(ask, is_within=is_within), ask.least)
         return PrecheckResult.UNSURE if may_search and self._rights[shape] else PrecheckResult.NONE
+
+    def _present(self, ask: _Ask, *, is_within: bool) -> Preemptor:
+        return replace(with_present_quota(self._cluster, ask.preemptor), is_over_limit=not is_within)
+
+    def _is_searcher(self, equal: WaitingSet, ask: _Ask, *, is_within: bool) -> bool:
+        """Whether a set that was put off searches for victims now.
+
+        A line has hundreds of sets that differ only in cpu, memory and run time, and mostly lack the same right to the
+        same GPUs. So only the oldest one searches for which the possible victims are enough by counting. If they are
+        not, but moves might add the rest, the oldest of all does.
+        """
+        group = equal.likeness.terms, ask.hardware
+        if (group, False) in self._searchers:
+            return equal in {self._searchers[group, False], self._searchers.get((group, True))}
+        rights = list(self._preemption.usable_rights(self._present(ask, is_within=is_within), ask.least))
+        if not rights:
+            return False
+        kinds = frozenset(kind for one in rights if not one.has_moves for kind in one.tiers)
+        if kinds not in self._freeable:
+            self._freeable[kinds] = self._idle.without(self._preemption.occupants.having(kinds))
+        needs_moves = not all(has_room(one, self._freeable[kinds]) for one in ask.sizes)
+        if needs_moves and not self._may_move(ask, self._freeable[kinds]):
+            return False
+        return self._searchers.setdefault((group, needs_moves), equal) is equal
+
+    def _may_move(self, ask: _Ask, nodes: Iterable[IdleNode]) -> bool:
+        """Whether these nodes have the job's devices in all. A move frees none."""
+        devices = sum(inf if one.devices is None else one.devices for one in nodes)
+        return self._preemption.settings.consolidation and all(one.pods * one.devices <= devices for one in ask.sizes)
 
     def _for_nodes(self, equal: WaitingSet) -> Hashable:
         """Return what nodes read of the set's pods, apart from reservations and limits."""
@@ -152,7 +186,10 @@ class Prechecks:
         kinds = tuple((some[0], len(some)) for some in by_class.values())
         least = self._cluster.charges.least_demand(pods) if len(pods) == preemptor.count else NO_AMOUNTS
         sizes = sizes_of(self._cluster, preemptor.demands)
-        found = self._asks[equal.likeness] = _Ask(entries, preemptor, kinds, is_plain, least, sizes)
+        # Rules across nodes, such as an affinity, may keep one job out and not the next.
+        own = None if preemptor.is_monotone else equal.likeness.pods
+        hardware = reservation_class(self._cluster, pods[-1]), tuple(one[:2] for one in sizes), repr(root), own
+        found = self._asks[equal.likeness] = _Ask(entries, preemptor, kinds, is_plain, least, sizes, hardware)
         return found
 
     def _is_within_limits(self, ask: _Ask) -> bool:
@@ -199,7 +236,7 @@ class Prechecks:
     def _fitting(self, local: PodClass, evaluator: Evaluator, ask: _Ask) -> Collection[str]:
         """Return the nodes that take a pod. A ranking pays only where many do: its first look reads all nodes."""
         cluster = self._cluster
-        if (few := self._few_nodes(ask.sizes[0]) if ask.sizes and not ask.kinds[1:] else None) is not None:
+        if (few := self._idle.few_nodes(ask.sizes[0]) if ask.sizes and not ask.kinds[1:] else None) is not None:
             return [node for node in few if not isinstance(evaluator.evaluate(node), RefusedNode)]
         ranking = local.ordered.ranking
         ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)

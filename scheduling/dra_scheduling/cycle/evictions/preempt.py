@@ -4,7 +4,7 @@ A search is costly, so it is skipped where queues and priorities rule out any vi
 the cluster is unchanged, and a job whose search found nobody pauses before the next.
 """
 
-from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from functools import cached_property
 from math import inf
@@ -62,7 +62,7 @@ from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_preemptor
 from dra_scheduling.victims.promises import awaits_slow_pod, staying_pods
 from dra_scheduling.victims.reclaim_delay import delay_end, reclaim_delay
-from dra_scheduling.victims.rights import BEING_BOUND, Preempt
+from dra_scheduling.victims.rights import BEING_BOUND, Preempt, Rights
 from dra_scheduling.victims.search.damage import seconds_to_leave
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -134,13 +134,16 @@ class Preemption(LoopPart):
 
     def has_rights(self, preemptor: Preemptor, least: Amounts) -> bool:
         """Whether a search could find victims, judged by queues and priorities. The job asks for `least` or more."""
+        return any(self.usable_rights(preemptor, least))
+
+    def usable_rights(self, preemptor: Preemptor, least: Amounts) -> Iterator[Rights]:
+        """Yield the kinds of rights for which `has_rights` holds."""
         if self.settings.mode is EvictionMode.OFF or preemptor.prohibition:
-            return False
+            return
         self.occupants.refresh()
-        return any(
-            not one.refusal and (one.tiers or BEING_BOUND in one.verdicts.values()) and one.is_relevant
-            for one in rights_of(self.occupants, preemptor, self.settings, least)
-        )
+        for one in rights_of(self.occupants, preemptor, self.settings, least):
+            if not one.refusal and one.is_relevant and (one.tiers or BEING_BOUND in one.verdicts.values()):
+                yield one
 
     def search(
         self,

@@ -7,6 +7,7 @@ where the scheduler has committed to one: a forecast changes all the time, and w
 long a new node takes.
 """
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from enum import IntEnum
 from functools import partial
@@ -64,6 +65,11 @@ NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch"
 _WITH_ROOM = dict.fromkeys((OVER_LIMIT, OVER_QUOTA, ANNOUNCED_TWICE), 3)
 _NEARNESS = _OF_ROOM | _WITH_ROOM | {"UntoleratedTaint": -1} | dict.fromkeys(NOT_WANTED, -2)
 """Nodes where only a limit or room is short say more about a wait than any number that are not for the pod."""
+_COUNTS = re.compile(
+    r"(?:(?<=\b0/)|(?<=\bon )|(?<=at most )|(?<=would hold )|(?<=fair share of )|(?<=room for )|(?<=: ))"
+    r"\d[\d.]*[a-zA-Z]{0,2}(?![\w-])|(?<=\()\d[\d.]*[a-zA-Z]{0,2}(?= free)"
+)
+_PARTS = re.compile(r"; |(?<=nodes fit): ")
 
 
 class Keep(IntEnum):
@@ -152,6 +158,11 @@ def wait_message(
         return shortened(text, room) + start
     clauses = list(_clauses(cluster, _with_names(outcome, named), counted))
     return fitted(_with_room_for_the_end(clauses), LONGEST_MESSAGE)
+
+
+def without_counts(message: str) -> frozenset[str]:
+    """Return what a message says apart from the figures that every start and end changes, and from their order."""
+    return frozenset(_PARTS.split(_COUNTS.sub("#", message)))
 
 
 def in_other_shard(cluster: Cluster, pod: Pod, other_shard: OtherShardOf) -> QueueInOtherShard | None:

@@ -4,6 +4,7 @@ A bound only ever says no. Whether a job fits is for the rules to say.
 """
 
 from collections.abc import Collection, Iterable, Mapping
+from itertools import chain
 from typing import NamedTuple
 
 import msgspec
@@ -73,18 +74,19 @@ class DemandRooms:
                     found[node] = gaps
         return found
 
-    def has_spare(self) -> bool:
-        """Whether all nodes together would meet the demand with what is free, or being freed by leaving pods."""
-        for node in self._nodes.keys() - self._known.keys():
-            self._read(node)
-        rooms = [room.spare for room in self._known.values()]
+    def has_spare(self, first: Collection[str] = ()) -> bool:
+        """Whether all nodes together would meet the demand with what is free, or being freed by leaving pods.
 
-        def suffices(name: str) -> bool:
-            parts = [room[name] for room in rooms if name in room]
-            return not parts or round(sum(parts), 6) >= self.count
-
-        # Devices come first because they are short most often.
-        return suffices(DEVICES) and all(map(suffices, set[str]().union(*rooms)))
+        If the `first` nodes do, no other is read.
+        """
+        sums: dict[str, float] = {}
+        for node in chain(first, (one for one in self._nodes if one not in first)):
+            for name, pods in (self._known.get(node) or self._read(node)).spare.items():
+                sums[name] = sums.get(name, 0.0) + pods
+            # Devices are short most often, so a yes has to have seen some.
+            if DEVICES in sums and min(sums.values()) >= self.count:
+                return True
+        return all(round(amount, 6) >= self.count for amount in sums.values())
 
     def lacks_anywhere(self, names: Collection[str]) -> bool:
         """Whether a node on which evictions could help has too little of one of these resources for a pod."""

@@ -16,11 +16,12 @@ from dra_scheduling.allocation.search_budget import never
 from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.plugins.inter_pod_affinity import AntiAffinityDomains
-from dra_scheduling.gangs.node_counts import NodeCounts
+from dra_scheduling.gangs.node_counts import NodeCounts, needs_of
 from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.topology.domains import Domains
+from dra_scheduling.victims.consolidation import SpareDevices
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit, key_of_tiers, units_of
 from dra_scheduling.victims.lost_work import fractional_loss, loss_of, stop_loss
 from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
@@ -37,6 +38,8 @@ COUNT_STEPS = 5
 """What it costs to count one node."""
 FEW_NODES = 32
 """A domain of up to so many nodes is always read as a whole."""
+MANY_NODES = 256
+BARREN = Refusal(reason="NoVictims", message="no idle device and no allowed victim", wake=ClusterEvent.ROOM, found=-1)
 CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
 Domain = Collection[str]
 Answer = TypeVar("Answer")
@@ -245,8 +248,10 @@ class Candidates:
         bounds: NodeBounds[Cost] = (
             NodeBounds(occupants.on) if self._first_remote else occupants.bounds((key, self._preemptor.demands))
         )
-        fresh = []
-        for node in bounds.missing:
+        fresh, barren = [], self._barren(bounds.missing)
+        for node in barren:
+            bounds.count(node, BARREN, occupants.now)
+        for node in bounds.missing - barren:
             least = rough.get(node) or rough.setdefault(node, self._once(node, Cost, self._cheapest_pod))
             fresh.append((least_of([least, *self._first_remote]) if self._first_remote else least, node))
         bounds.fill(fresh)
@@ -268,6 +273,19 @@ class Candidates:
                 yield cost, node
             else:
                 heapq.heappush(heap, (found, node))
+
+    def _barren(self, nodes: Domain) -> set[str]:
+        """Return the nodes of a large cluster with neither idle devices nor candidates. For a preemption that is most.
+
+        Counting them would only say in more detail why they are of no use.
+        """
+        occupants, demand = self._occupants, self._preemptor.demands[0]
+        if len(occupants.on) <= MANY_NODES or self._first_remote or not nodes:
+            return set()
+        if not needs_of(self._cluster, demand.classes, demand.shared)[0]:
+            return set()
+        full = set(nodes).difference(SpareDevices(occupants).nodes())
+        return {node for node in full if self._tiers.keys().isdisjoint([one.attributes for one in occupants.on[node]])}
 
     def _once(self, node: str, question: Hashable, answer: Callable[[Domain], Answer]) -> Answer:
         """Return the answer for a node, which is kept for this moment while its own pods keep their tiers.
@@ -413,7 +431,7 @@ class Candidates:
     def _first_with(self, related: Collection[VictimAttributes]) -> Iterator[Occupant]:
         """Yield the first victims, with and without devices, that have any of these attributes."""
         tiers = self._tiers
-        pods = [one for one in self._occupants.by_uid.values() if one.attributes in related]
+        pods = self._occupants.having(related)
         pods.sort(key=lambda one: (tiers[one.attributes], not one.is_starting, -one.started, one.pod.metadata.uid))
         most = LIMIT_VICTIMS * self._preemptor.count
         self.is_complete &= len(pods) <= most

@@ -21,6 +21,9 @@ class NodeBounds(Generic[Bound]):
         """The results that are more than a rough bound, each with its time."""
         self._entries: dict[str, tuple[Bound, str]] = {}
 
+    def __len__(self) -> int:
+        return len(self.order)
+
     def fill(self, rough: Sequence[tuple[Bound, str]]) -> None:
         """Take over a rough bound for each of the missing nodes."""
         self.missing = set()

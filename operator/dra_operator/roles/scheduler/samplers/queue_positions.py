@@ -8,6 +8,7 @@ from functools import partial
 from dra_deprecated.old_members import OldAttribute
 from dra_operator.host import cpu_seconds
 from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS, CopyBackground
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.queue_positions import find_positions, is_outdated, stored_position
 from dra_scheduling.jobs.job import JobKey
@@ -29,7 +30,10 @@ _Round = tuple[dict[JobKey, QueuePosition], float]
 
 @dataclass(eq=False)
 class QueuePositionSampler:
-    """The sampler of queue positions. It runs only while a group waits. `reserve_after` is the loop's setting."""
+    """The sampler of queue positions. It runs only while a group waits, and after a change.
+
+    `reserve_after` is the loop's setting.
+    """
 
     told = OldAttribute("reported")
 
@@ -44,6 +48,9 @@ class QueuePositionSampler:
         self.reported: dict[JobKey, QueuePosition | None] = {}
         """For each waiting group, the place that its status is to show; None until the first round."""
         self._due, self._rest_until = math.inf, 0.0
+        self._seen: object = None
+        for watchers in (self.cluster.jobs.watchers, self.cluster.jobs.time_watchers):
+            watchers.append(self._job_changed)
 
     @property
     def due(self) -> float:
@@ -58,6 +65,7 @@ class QueuePositionSampler:
             if not self.reported:
                 self._ended, self._tried_since = None, math.inf
             self._due = min(self._due if self.reported else math.inf, now + FIRST_SECONDS)
+            self._seen = None
             # What an earlier leader wrote may still hold.
             self.reported[key] = stored_position(self.cluster, key)
         return self.reported.get(key)
@@ -65,6 +73,9 @@ class QueuePositionSampler:
     def run(self, now: float) -> list[JobKey]:
         """Have a round if one is due, and return the groups whose place has changed. No statement may be open."""
         if now < self.due:
+            return []
+        if self._tried_since == math.inf and not self._has_news(now):
+            self._due = now + ROUND_SECONDS
             return []
         if self._is_long() and self._in_background(now):
             self._due = now + POLL_SECONDS
@@ -77,7 +88,19 @@ class QueuePositionSampler:
             self._rest_until = now + self._took / TIME_SHARE
         changed = {key: place for key, place in places.items() if key in self.reported}
         self.reported |= changed
+        if len(places) >= MOST_REPORTED:
+            self._seen = None
         return list(changed)
+
+    def _has_news(self, now: float) -> bool:
+        """Whether the cluster has changed since the last round began, or an expected start has been missed."""
+        cluster, before = self.cluster, self._seen
+        self._seen = cluster.changes.end, cluster.shares.revisions, dict(cluster.reservations.terms)
+        starts = (seconds_of(one.expected_start) for one in self.reported.values() if one and one.expected_start)
+        return self._seen != before or any(start < now for start in starts)
+
+    def _job_changed(self, _: object) -> None:
+        self._seen = None
 
     def _round(self, now: float) -> _Round:
         began = self.cpu_seconds()

@@ -1,8 +1,9 @@
 """What people read on a pending pod: its `PodScheduled` condition, `nominatedNodeName`, and an Event now and then.
 
 The newest message of a pod is written when its pause is over, so that a pod whose message changes all the time costs a
-write now and then. What the pod says already is not written again, and what is likely to pass in a moment, such as the
-wait for a claim that is made from a template, is not written at once, and reported by an Event only once it is written.
+write now and then. What the pod says already is not written again, and neither is a refusal in which only counts have
+changed. What is likely to pass in a moment, such as the wait for a claim that is made from a template, is not written
+at once, and reported by an Event only once it is written.
 A condition with other kinds of reasons than the last Event brings a new one, since `kubectl describe` shows only that.
 """
 
@@ -28,7 +29,7 @@ from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.short_texts import shortened
 from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES, queue_reason
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
-from dra_scheduling.cycle.status.wait_messages import LONGEST_MESSAGE
+from dra_scheduling.cycle.status.wait_messages import LONGEST_MESSAGE, without_counts
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, PodCondition
 from dra_scheduling.model.shards import NO_LEADER
@@ -45,6 +46,8 @@ FAILED_SCHEDULING = "FailedScheduling"
 PASSING_SECONDS = 3.0
 CONDITION_PAUSES = Backoff(1.0, 60.0)
 EVENT_PAUSES = Backoff(10.0, 300.0)
+EVENT_LIFE_SECONDS = 1_800.0
+"""An Event is repeated by the next attempt after so long, since the server deletes it after an hour."""
 WRITES_PER_SECOND = 20.0
 WRITES_AT_ONCE = 50.0
 LONG_LINE, EVENTS_PER_SECOND = 200, 10.0
@@ -76,6 +79,8 @@ class _PodReport(msgspec.Struct, eq=False):
     has_event_to_come: bool = False
     kinds: tuple[str, ...] = ()
     kinds_of_event: tuple[str, ...] = ()
+    event_at: float = -math.inf
+    is_refusal: bool = False
     may_ask: bool = False
     """Whether its reason depends on its turn to ask autoscalers."""
 
@@ -140,9 +145,10 @@ class PodStatusWriter(Writer):
             shown = queue_reason(outcome) or shown
             if (may_ask := shown == UNSCHEDULABLE) and outcome.pod.metadata.uid in unmarked:
                 shown = NOT_MARKED
-            report = self._report(outcome.pod, shown, outcome.message, summary=reason)
+            report = self._report(outcome.pod, shown, outcome.message, summary=reason, is_refusal=True)
             report.may_ask, report.kinds = may_ask, tuple(sorted({reason, *(one.reason for one in outcome.reasons)}))
-            self._event(report)
+            if report.kinds != report.kinds_of_event or self._clock() >= report.event_at + EVENT_LIFE_SECONDS:
+                self._event(report)
             report.has_event_to_come = report.events > 0 and report.kinds != report.kinds_of_event
 
     def take_turns(self, asks: Mapping[str, bool]) -> None:
@@ -235,8 +241,16 @@ class PodStatusWriter(Writer):
                 first = min(first, due.peek()[0])
         return None, first - now if self._due else None
 
-    def _report(
-        self, pod: Pod, reason: str, message: str, *, summary: str, patience: float = 0.0, node: str = ""
+    def _report(  # noqa: PLR0913  each kind of report sets another few
+        self,
+        pod: Pod,
+        reason: str,
+        message: str,
+        *,
+        summary: str,
+        patience: float = 0.0,
+        node: str = "",
+        is_refusal: bool = False,
     ) -> _PodReport:
         uid = pod.metadata.uid
         report = self._reports.get(uid)
@@ -249,7 +263,7 @@ class PodStatusWriter(Writer):
         changes_hands = {report.reason, reason} == {UNSCHEDULABLE, WAITING_FOR_NODE}
         changes_hands |= report.reason == UNSCHEDULABLE and reason in _OVER_LIMITS
         report.pod, report.reason, report.summary, report.kinds = pod, reason, summary, (summary,)
-        report.message = shortened(message, LONGEST_MESSAGE)
+        report.message, report.is_refusal = shortened(message, LONGEST_MESSAGE), is_refusal
         report.has_event_to_come = report.may_ask = False
         if has_moved := node != report.node:
             report.former_node, report.node = report.node, node
@@ -274,7 +288,7 @@ class PodStatusWriter(Writer):
         now = self._clock()
         if now < report.event_after or not self._has_event_left(_tenant_of(report.pod)):
             return
-        report.events, report.kinds_of_event = report.events + 1, report.kinds
+        report.events, report.kinds_of_event, report.event_at = report.events + 1, report.kinds, now
         report.event_after = now + EVENT_PAUSES.pause(report.events)
         self._recorder.report(warning(report.pod, FAILED_SCHEDULING, whole or report.message))
 
@@ -298,7 +312,9 @@ class PodStatusWriter(Writer):
         present = _scheduled_condition(pod)
         if present is None or (present.status, present.reason) != ("False", report.reason):
             return False
-        return present.message == self._message(report, pod) and pod.status.nominated_node_name == report.node
+        old, new = present.message, self._message(report, pod)
+        is_same = old == new or (report.is_refusal and without_counts(old) == without_counts(new))
+        return is_same and pod.status.nominated_node_name == report.node
 
     def _message(self, report: _PodReport, pod: Pod) -> str:
         if self._causes is not None:
