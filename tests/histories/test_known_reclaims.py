@@ -113,7 +113,7 @@ def test_gpus_that_nobody_can_reclaim_are_in_no_other_fair_share(played):
     assert [one for time, one in history if time >= 1500 and isinstance(one, ev.Evicted)] == []
 
 
-@pytest.mark.parametrize(("slow_seed", "winner"), [(9_002_035, "filler-4"), (9_002_037, "mpi1-worker-0")])
+@pytest.mark.parametrize(("slow_seed", "winner"), [(9_002_034, "filler-4"), (9_002_035, "mpi1-worker-0")])
 def test_the_place_of_a_moved_pod_is_no_reason_to_reclaim_a_running_one(slow_seed, winner):
     """Both queues are within their quota once the node is lost, so the searches' speed decides who gets the room."""
     nodes = tuple(ev.NodeSet(f"n{index}", 4, has_dra=index % 2 == 1, rack=index // 3) for index in range(4))

@@ -41,7 +41,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import RESERVATION
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import KubernetesObject, key_of
 
 # All that a call of `decide` can decide, in order. After a step that has decided, only those follow that `adds` marks.
@@ -75,7 +75,7 @@ STEPS = (
     steps.review_holds,  # those that the decisions have made needless
 )
 _WHILE_PLANNING = STEPS[STEPS.index(steps.provision) :]
-_WITH_OWN_STATUS = Queue, PodGroup
+_WITH_BUSY_STATUS = Node, Queue, PodGroup
 UNLIMITED = 10**15
 """Search steps, for a caller that has nothing else to do meanwhile."""
 AT_ONCE = 0.0
@@ -265,6 +265,7 @@ class Scheduler(OldScheduler):
         for before_change in self._hooks.for_change(kind, is_foreign, False).before:  # noqa: FBT003  a key
             if freed := before_change(change):
                 loop.wake(freed, now)
+        changes = cluster.changes.end
         wake = cluster.remove(kind, key_of(value)) if is_removed else cluster.apply(value)
         is_foreign = is_foreign and pod is not None and cluster.jobs.membership(pod) is None
         for after_change in self._hooks.for_change(kind, is_foreign, bool(wake)).after:
@@ -272,16 +273,19 @@ class Scheduler(OldScheduler):
                 loop.wake(freed, now)
         if wake:
             loop.pods.queue.wake(wake, now, None if is_removed else claim, value)
-        elif _may_matter(change):
+        elif cluster.changes.end != changes or _may_matter(change):
             loop.pods.queue.start_nets(now)
+        else:
+            return
+        cluster.idle_waits.note_change(now)
 
 
 def _may_matter(change: ObservedChange) -> bool:
-    """Whether a change that wakes nobody is more than the echo of a status which the scheduler writes itself."""
+    """Whether a change that wakes nobody is more than a heartbeat, or the echo of a status that we wrote."""
     value = change.value
     if type(value) is Pod:
         return change.is_removed or change.before is None or bool(value.spec.node_name)
-    return change.is_removed or not isinstance(value, _WITH_OWN_STATUS)
+    return change.is_removed or not isinstance(value, _WITH_BUSY_STATUS)
 
 
 class SchedulingLoop(Protocol):

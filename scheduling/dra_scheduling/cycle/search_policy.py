@@ -1,6 +1,6 @@
 """May this job search now, and for how long? One thread decides about all pods, so no job or tenant may keep it busy.
 
-Five limits apply, each to its own kind of work:
+Six limits apply, each to its own kind of work:
 
 - Each attempt has a budget of steps and seconds. One that exceeds the foreground time limit goes on in the background.
 - A search for victims that finds none backs off. The more jobs do, the shorter their searches and the longer their
@@ -8,6 +8,7 @@ Five limits apply, each to its own kind of work:
 - A tenant with very many pods that are costly to decide is rate limited. It gets attempts in small batches, with a
   pause after each while other tenants have pods.
 - In a long backlog, jobs above their quota are asked for victims in turns, each at least once a minute.
+- While very many victims are leaving, the jobs that await them look for other room only now and then.
 - Reviews of reservations take about a tenth of the time, after a short burst.
 
 A call of `decide` has limits of time, steps and pods, and always begins with the most important ready job.
@@ -59,6 +60,7 @@ DELAYED_PAUSE_SECONDS = 120.0
 
 FEW_SETS, SET_SECONDS, LONGEST_TURN = 12, 1.0, 60
 """Each further set of equal jobs lets the refusal of a job above its quota stand so much longer, up to a minute."""
+FEW_VICTIMS, VICTIM_SECONDS, LONGEST_PROMISE_PAUSE = 64, 0.05, 30.0
 
 # Tenants
 CROWD, SMALL_CROWD = 500, 50
@@ -265,6 +267,14 @@ def flood_pause(took: float) -> float:
 def turn_seconds(sets: int) -> int:
     """Return for how long a change may go unnoticed by a job above its quota, while so many sets wait."""
     return min(max(int((sets - FEW_SETS) * SET_SECONDS), 0), LONGEST_TURN)
+
+
+def promise_pause(victims: int) -> float:
+    """Return for how long a job that awaits its victims overlooks other room, while so many victims are leaving.
+
+    Most of that room is promised to other jobs. An attempt for each job after each victim would cost their square.
+    """
+    return min(max(victims - FEW_VICTIMS, 0) * VICTIM_SECONDS, LONGEST_PROMISE_PAUSE)
 
 
 def next_review(earliest: float, now: float, steps: int) -> float:

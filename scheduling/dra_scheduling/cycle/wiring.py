@@ -101,7 +101,7 @@ class Wiring:
         cluster.ledger.restore_charges(known.charges)
         cluster.charges.restore(known.last_charges)
         cluster.blocked.restore(known.blocked_since)
-        cluster.idle_waits.state.update(known.idle_waits)
+        cluster.idle_waits.restore(known.idle_waits)
         cluster.run_limits.update(known.overruns.checked_at)
         cluster.idle_jobs.renewed_at = known.overruns.renewed_at
         cluster.idle_jobs.update(known.overruns.checked_at)

@@ -175,10 +175,16 @@ def records_of(cluster: Cluster, pods: Iterable[Pod]) -> set[ObjectKey]:
 
 def is_set_back(cluster: Cluster, pod: Pod, now: float) -> bool:
     """Whether the pod has come after a move that cost its job much work lately."""
+    return now < set_back_until(cluster, pod)
+
+
+def set_back_until(cluster: Cluster, pod: Pod) -> float:
+    """Return until when `is_set_back` holds."""
     record = cluster.eviction_records.get(record_key(cluster, pod)) if cluster.eviction_records else None
     if record is None or (setback := record.spec.setback) is None:
-        return False
-    return now < seconds_of(setback.until) and seconds_of(setback.since) <= seconds_of(pod.metadata.creation_timestamp)
+        return 0.0
+    is_later = seconds_of(setback.since) <= seconds_of(pod.metadata.creation_timestamp)
+    return seconds_of(setback.until) if is_later else 0.0
 
 
 def with_setback(spec: EvictionRecordSpec, now: float) -> EvictionRecordSpec:

@@ -17,7 +17,7 @@ from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.idle_waits import UNSEEN_SECONDS
-from dra_scheduling.victims.eviction_backoff import is_set_back
+from dra_scheduling.victims.eviction_backoff import is_set_back, set_back_until
 from dra_scheduling.victims.eviction_units import Cost
 from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK
 from dra_scheduling.victims.occupants import Occupant, Occupants
@@ -66,7 +66,9 @@ class MoveGain:
             return False
         waited = min(self._waited, max(self._now - max([one.started for one in pods]), 0.0))
         if lost < self._weight * min(GAINED_SECONDS + waited, self._longest, left):
-            return not any(is_set_back(self._cluster, one.pod, self._now) for one in pods)
+            if spared := [one.pod for one in pods if is_set_back(self._cluster, one.pod, self._now)]:
+                self.retry_at = min(self.retry_at, max(set_back_until(self._cluster, pod) for pod in spared))
+            return not spared
         self._note(lost, sum([one.weight for one in pods if one.works_since < inf]) / ONE, waited, left)
         return False
 

@@ -23,6 +23,7 @@ from dra_scheduling.cycle.old_methods import OldPromisedJobs
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter
+from dra_scheduling.cycle.search_policy import promise_pause
 from dra_scheduling.gangs.job_placement import may_ignore_room
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import IDLE, BindRequest
@@ -85,7 +86,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         """The pods that keep their place: they await another job's victims, were moved, or wait long within quota."""
         self._are_moves_checked = False
         self._room = PromisedRoom(cluster)
-        pods.queue.lacking_room = self._room.lacking_room
+        pods.queue.lacking_room, pods.queue.promise_pause = self._room.lacking_room, self._pause
         cluster.jobs.services.watchers.append(self._service_changed)
         cluster.jobs.time_watchers.append(self._retry_refused)
         cluster.idle_jobs.watchers.append(self._victim_woke)
@@ -155,6 +156,11 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             return
         for one in due:
             self._pods.queue.retry_at(one.assignment.pod.metadata.uid, now)
+
+    def _pause(self, uid: str) -> float:
+        pause = promise_pause(len(self._placements.plans.victims))
+        promise = self._placements.promise_of(uid) if pause else None
+        return pause if promise and self._placements.awaits_victims(promise) else 0.0
 
     def _retry_refused(self, pods: Sequence[Pod]) -> None:
         for one in self.held_by(pods):

@@ -523,7 +523,7 @@ class Reservations(LoopPart):
         if lack is None and not awaits_opening:
             if not choice.is_free:
                 self._called.pop(first.uid, None)
-            elif not self._called.get(first.uid):
+            elif not self._called.get(first.uid) and not (first.backoffs and self._queue.is_refusal_fresh(first.uid)):
                 # Its attempt costs less than a trial, and usually ends the matter.
                 self._called[first.uid] = False
                 self._queue.retry(preemptor.pods[:1], current.now)

@@ -91,6 +91,8 @@ class SchedulingQueue(OldSchedulingQueue):
         self.wake_watchers: list[Callable[[ClusterEvent], None]] = []
         self.lacking_room: Callable[[], Container[str]] = tuple
         """Returns the UIDs of the pods that are known to have too little room even with what has come free."""
+        self.promise_pause: Callable[[str], float] = lambda _: 0.0
+        """Returns for how long after its attempt a pod that awaits victims overlooks other room, by its UID."""
         self.rate_limiter = TenantRateLimiter(state.pacing)
         self._without_net = dict.fromkeys(state.without_net)
         """The UIDs of the waiting pods that have seen no change since their attempt."""
@@ -264,7 +266,11 @@ class SchedulingQueue(OldSchedulingQueue):
         for mask in masks:
             spared = lacking if (mask & change) | PASSING == PASSING else ()
             for uid in list(filterfalse(spared.__contains__, self._by_wake[mask])):
-                self._activate_or_delay(self._entries[uid], now)
+                entry = self._entries[uid]
+                if (pause := self.promise_pause(uid)) and now < entry.settled + pause:
+                    self._set_timer(entry.settled + pause, entry)
+                else:
+                    self._activate_or_delay(entry, now)
 
     def start_nets(self, now: float) -> None:
         """Let each waiting pod have an attempt some time after this change, even if it should be of no use."""
@@ -274,6 +280,11 @@ class SchedulingQueue(OldSchedulingQueue):
             self._without_net.clear()
         if self.sets.without_net:
             self.sets.start_nets(now, self.net_seconds)
+
+    def is_refusal_fresh(self, uid: str) -> bool:
+        """Whether the pod waits, and nothing has changed since its last attempt or that of an equal job."""
+        equal = self.sets.of(self._entries[uid]) if uid in self._entries else None
+        return uid in self._without_net if equal is None else equal in self.sets.without_net
 
     @property
     def net_seconds(self) -> float:

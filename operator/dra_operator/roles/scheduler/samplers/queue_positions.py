@@ -60,7 +60,8 @@ class QueuePositionSampler:
     def note(self, key: JobKey, now: float, *, is_waiting: bool) -> QueuePosition | None:
         """Follow whether a group waits, and return its place."""
         if not is_waiting:
-            self.reported.pop(key, None)
+            if self.reported.pop(key, None):
+                self._seen = None
         elif key not in self.reported:
             if not self.reported:
                 self._ended, self._tried_since = None, math.inf
@@ -95,7 +96,8 @@ class QueuePositionSampler:
     def _has_news(self, now: float) -> bool:
         """Whether the cluster has changed since the last round began, or an expected start has been missed."""
         cluster, before = self.cluster, self._seen
-        self._seen = cluster.changes.end, cluster.shares.revisions, dict(cluster.reservations.terms)
+        waiting = len(cluster.placements.unbound)
+        self._seen = cluster.changes.end, cluster.shares.revisions, dict(cluster.reservations.terms), waiting
         starts = (seconds_of(one.expected_start) for one in self.reported.values() if one and one.expected_start)
         return self._seen != before or any(start < now for start in starts)
 

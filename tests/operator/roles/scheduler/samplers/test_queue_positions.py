@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import NOW
 from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.gpu_clusters import cluster_of
+from dra_operator.roles.scheduler.samplers import queue_positions
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_operator.roles.scheduler.samplers.queue_positions import (
     FEW_PODS,
@@ -105,6 +106,20 @@ def test_a_new_leader_writes_no_place_again_also_where_only_the_condition_is_sto
     for place in (*told, QueuePosition(7, "", ("a", "b"))):
         line.cluster.apply(replace(line.group("g000"), status=PodGroupStatus((position_condition(place),))))
         assert stored_position(line.cluster, JobKey("default", "g000")) == place
+
+
+def test_no_round_runs_until_something_changes(monkeypatch) -> None:
+    line, rounds, find = StoredLine(3), [], queue_positions.find_positions
+    monkeypatch.setattr(queue_positions, "find_positions", lambda *given: rounds.append(given) or find(*given))
+    line.run(0)
+    for _ in range(10):
+        line.run(line.next)
+    assert len(rounds) == 1
+
+    line.cluster.remove(Pod, ObjectKey("default", "run"))
+    line.run(line.next)
+
+    assert len(rounds) == 2
 
 
 def test_rounds_that_take_long_are_rare() -> None:

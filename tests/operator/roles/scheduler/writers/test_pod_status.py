@@ -9,7 +9,7 @@ from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
 from dra_operating.objects import raw
 from dra_operator.api.events import Recorder
-from dra_operator.roles.scheduler.writers.pod_status import PASSING_SECONDS, PodStatusWriter
+from dra_operator.roles.scheduler.writers.pod_status import EVENT_LIFE_SECONDS, PASSING_SECONDS, PodStatusWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason
 from dra_scheduling.model.pods import Pod, PodCondition
@@ -135,13 +135,29 @@ async def test_the_last_message_is_written_in_the_end(world: World) -> None:
     assert [one["message"] for one in world.conditions()] == ["first", "third"]
 
 
-async def test_there_is_one_event_a_step_of_the_backoff(world: World) -> None:
-    for _ in range(300):
+async def test_an_event_is_repeated_only_before_the_server_would_delete_it(world: World) -> None:
+    for _ in range(50):
         await world.decide(refused())
-        world.clock.advance(1)
+        world.clock.advance(EVENT_LIFE_SECONDS / 20)
 
-    # At once, and after 10, 20, 40, 80 and 160 seconds more, of which the last is still to come.
-    assert world.event_counts() == [5]
+    assert world.event_counts() == [3]
+
+
+@pytest.mark.parametrize(
+    ("message", "writes"),
+    [
+        ("0/12 nodes fit: not enough cpu on 2 (at most 500m free); too few devices on 10 (at most 3 free)", 0),
+        ("0/10 nodes fit: too few devices on 10 (at most 1 free)", 1),
+        ("0/10 nodes fit: too few devices on 9 (at most 1 free); not enough memory on 1 (at most 2 free)", 1),
+    ],
+)
+async def test_a_refusal_is_written_for_another_cause_but_not_for_other_counts(world: World, message, writes) -> None:
+    said = "0/10 nodes fit: too few devices on 9 (at most 1 free); not enough cpu on 1 (at most 2 free)"
+    world.show(with_condition(pod("p"), status="False", reason="Unschedulable", message=said))
+
+    await world.decide(refused(message))
+
+    assert len(world.conditions()) == writes
 
 
 @pytest.mark.parametrize(("reason", "events"), [("ClaimMissing", [1]), ("ClaimNotCreated", [])])
