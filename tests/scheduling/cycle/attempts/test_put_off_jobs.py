@@ -115,7 +115,7 @@ def test_after_a_turn_an_attempt_for_every_job_would_start_no_more(seed: int, mo
         heir = world.heir(world.scheduler.state)
         heir.run()
         world.run()
-        assert (heir.requests, heir.says) == (world.requests, world.says)
+        assert (heir.requests, heir.victims) == (world.requests, world.victims)
         world.settle(3 * LONGEST_TURN)
         awake = world.wide_awake()
         awake.run()
