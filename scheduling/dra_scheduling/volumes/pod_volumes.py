@@ -109,6 +109,12 @@ def pod_volumes(book: VolumeBook, pod: Pod) -> PodVolumes | Refusal:
     return PodVolumes(tuple(bound), tuple(sorted(delayed, key=lambda one: one.size)))
 
 
+def bound_access(book: VolumeBook, pod: Pod) -> tuple[Access, ...] | None:
+    """Return from where each of the pod's volumes can be reached; None unless all its claims are bound and usable."""
+    claims = pod_volumes(book, pod)
+    return None if isinstance(claims, Refusal) or claims.delayed else tuple(one.access for one in claims.bound)
+
+
 def claims_refusal(book: VolumeBook, pod: Pod) -> Refusal | None:
     """Return only the refusal of `pod_volumes`, which costs less."""
     return _refusal_of(book, pod, volume_claims(pod))

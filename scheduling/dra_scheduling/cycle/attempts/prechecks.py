@@ -32,6 +32,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.victims.occupants import VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor, with_present_quota
+from dra_scheduling.volumes.pod_volumes import bound_access
 
 NO_MORE = QueueSums()
 
@@ -188,7 +189,9 @@ class Prechecks:
         sizes = sizes_of(self._cluster, preemptor.demands)
         # Rules across nodes, such as an affinity, may keep one job out and not the next.
         own = None if preemptor.is_monotone else equal.likeness.pods
-        hardware = reservation_class(self._cluster, pods[-1]), tuple(one[:2] for one in sizes), repr(root), own
+        zones = bound_access(self._cluster.volumes, pods[-1]) if pods[-1].has_storage else ()
+        selected = reservation_class(self._cluster, pods[-1]), repr(root), repr(zones)
+        hardware = selected, tuple(one[:2] for one in sizes), own
         found = self._asks[equal.likeness] = _Ask(entries, preemptor, kinds, is_plain, least, sizes, hardware)
         return found
 

@@ -18,11 +18,13 @@ from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.membership import member_rank
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
 from dra_scheduling.victims.borrowers import is_protected
 from dra_scheduling.victims.eviction_backoff import has_yielded
+from dra_scheduling.volumes.pod_volumes import bound_access
 
 
 def owners_of(job: Job, pods: Sequence[Pod]) -> tuple[tuple[str, str, str], ...]:
@@ -77,7 +79,9 @@ def refusal_of_equal(
 def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
     """Return what the rules read of a pod, apart from what follows from its job's terms."""
     owner = pod.metadata.controller
-    if pod.has_storage or is_stand_in(pod) or is_system_pod(pod) or (owner is not None and owner.kind == DAEMON_SET):
+    if is_stand_in(pod) or is_system_pod(pod) or (owner is not None and owner.kind == DAEMON_SET):
+        return None
+    if pod.has_storage and bound_access(cluster.volumes, pod) is None:
         return None
     resolved = usable_claims(cluster, pod)
     if isinstance(resolved, Refusal):
@@ -98,7 +102,9 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
     key = cluster.pod_classes.lasting_key(pod, resolved)
     avoided = cluster.rejections.avoided_by(pod)
     rejected = (*avoided, cluster.rejections.is_suspect(pod)) if avoided else ()
-    return digest_of((key, across, cluster.jobs.leaf_of(job, pod), *needed, *protected, *rejected))
+    # Messages name them.
+    volumes = volume_claims(pod) if pod.has_storage else ()
+    return digest_of((key, across, cluster.jobs.leaf_of(job, pod), *needed, *protected, *rejected, *volumes))
 
 
 def kind_of(cluster: Cluster, pod: Pod) -> str:

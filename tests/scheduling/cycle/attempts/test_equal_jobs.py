@@ -16,7 +16,9 @@ from dra_scheduling.model.pods import PodResourceClaim
 pytestmark = pytest.mark.slow
 
 NO_RESERVATIONS = SchedulerSettings(reservation_seconds=-1)
+DATA = {"pvs": {"data": {"claim": "data", "modes": ["ReadWriteMany"]}}, "pvcs": {"data": {"pv": "data"}}}
 KINDS = {
+    "a shared volume": (DATA, {"volumes": ["data"]}),
     "lone pods": ({}, {}),
     "groups": ({}, {"group": {}}),
     "a queue": ({"quotas": {"a": 0}}, {"queue": "a"}),
@@ -121,6 +123,33 @@ def test_a_job_behind_one_that_anti_affinity_keeps_out_by_now_still_starts() -> 
     world.settle()
 
     assert world.started == ["shy", "w0"]
+
+
+def test_a_job_behind_one_whose_volume_is_elsewhere_still_starts() -> None:
+    zones = {"far": {"claim": "far", "at": {"kubernetes.io/hostname": "other"}}, "near": {"claim": "near"}}
+    world = full({"pvs": zones, "pvcs": {name: {"pv": name} for name in zones}}, {})
+    for name in zones:
+        world.submit(name, gpus=1, volumes=[name])
+    waiting(world, 1, 1, 1)
+
+    world.end("r0")
+    world.settle()
+
+    assert world.started == ["near"]
+
+
+def test_equal_jobs_start_once_their_node_can_attach_the_volume() -> None:
+    world = full(DATA | {"csiNodes": {"n": {"limits": {"csi": 0}}}}, {})
+    waiting(world, 1, 1, 1, 1, volumes=["data"])
+    world.end("r0")
+    world.end("r1")
+    world.settle()
+    assert world.started == []
+
+    world.put(*objects({"csiNodes": {"n": {"limits": {"csi": 1}}}}))
+    world.settle()
+
+    assert world.started == ["w0", "w1"]
 
 
 def test_only_the_first_job_of_a_queue_that_gets_a_quota_searches_in_vain() -> None:
