@@ -713,7 +713,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.27.0
+          image: dra-scheduler:0.28.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -813,7 +813,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.27.0
+          image: dra-scheduler:0.28.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -913,7 +913,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.27.0
+          image: dra-scheduler:0.28.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -1013,7 +1013,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.27.0
+          image: dra-scheduler:0.28.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES

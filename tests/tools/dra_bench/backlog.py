@@ -32,6 +32,8 @@ SETTLE_SECONDS, QUIET_MINUTES = 600, 30
 LONGEST_MINUTES = 240
 PARTS = 6
 ALONE = {"DRA_LEADER_ELECT": "false"}
+COLUMNS: tuple[str, ...] = ("nodes / waiting jobs", "jobs that ended", "CPU s a minute (worst seed)", "longest turn, s")
+COLUMNS += ("within quota, p99 s", "refill, p99 s", "writes a minute", "restart: quota, all, s", "MiB", "use, %")
 
 
 class Backlog(msgspec.Struct, frozen=True):
@@ -191,9 +193,7 @@ def measure(
 
 def table(results: Sequence[Carried]) -> Table:
     """Return one row for all seeds together."""
-    columns = ("nodes / waiting jobs", "ends", "CPU s a minute (worst seed)", "longest turn, s", "within quota, p99 s")
-    columns += ("refill, p99 s", "writes a minute", "restart: quota, all, s", "MiB", "use, %")
-    return Table(columns, tuple(_row(row, list(some)) for row, some in groupby(results, lambda one: one.row)))
+    return Table(COLUMNS, tuple(_row(row, list(some)) for row, some in groupby(results, lambda one: one.row)))
 
 
 def _cpu(plays: Sequence[Carried]) -> float:

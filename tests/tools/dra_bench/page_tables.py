@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from dra_bench import fleet_costs, idle_weeks, least_loss, node_faults, reclaim_weeks, role_costs
+from dra_bench import backlog, fleet_costs, idle_weeks, least_loss, node_faults, reclaim_weeks, role_costs
 from dra_bench.quality import WEEKS
 from dra_bench.report import Table
 from dra_bench.weeks import SIZES, WITH_QUEUES
@@ -122,6 +122,7 @@ WAITS = (
     *(Column(size, _first_and_last) for size in SIZES),
 )
 TABLES: Mapping[str, Sequence[Column]] = {
+    "backlog": tuple(map(Column, backlog.COLUMNS)),
     "binds": BINDS,
     "gang-binds": BINDS,
     "binds-plain": BINDS,
