@@ -3,11 +3,12 @@
 import base64
 import re
 import urllib.request
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Mapping
 
 import orjson
 
 from dra_controlplane.client import Json
+from dra_scheduling.basics.times import seconds_of
 
 DIGITS = 4
 PUTS = 128
@@ -39,18 +40,32 @@ def multiply(etcd_url: str, mark: str, numbers: Iterable[int], shared: Container
     The number replaces the last digits of the mark, and those of every UID that is not `shared`. No length changes, so
     this also works on objects that are stored as protocol buffers.
     """
-    everything = _ask(etcd_url, "range", {"key": _encoded(b"/registry/"), "range_end": _encoded(b"/registry0")})
-    stored = [(base64.b64decode(one["key"]), base64.b64decode(one["value"])) for one in everything["kvs"]]
     patterns = [
         (pieces(key, mark, shared), pieces(value, mark, shared))
-        for key, value in stored
+        for key, value in _everything(etcd_url)
         if mark.encode() in key and not key.startswith(b"/registry/events/")
     ]
     for number in numbers:
         digits = b"%0*d" % (DIGITS, number)
-        puts = [{"key": _encoded(digits.join(key)), "value": _encoded(digits.join(value))} for key, value in patterns]
-        for start in range(0, len(puts), PUTS):
-            _ask(etcd_url, "txn", {"success": [{"request_put": put} for put in puts[start : start + PUTS]]})
+        _put(etcd_url, ((digits.join(key), digits.join(value)) for key, value in patterns))
+
+
+def backdate(etcd_url: str, times: Mapping[str, tuple[str, str]]) -> None:
+    """Changes the creation of objects, by UID, from one time to another. Nobody else may write them meanwhile.
+
+    An object's own UID and its creation come before all others in a protocol buffer, and in JSON without owners.
+
+    Raises:
+        LookupError: not all of them were found.
+    """
+    changed = []
+    for key, value in _everything(etcd_url):
+        if (uid := UID.search(value)) and (both := times.get(uid[0].decode())):
+            before, after = map(str.encode if value.startswith(b"{") else _varint_of, both)
+            changed += [(key, value.replace(before, after, 1))] if before in value else []
+    if len(changed) != len(times):
+        raise LookupError(f"found the creation of {len(changed)} objects, not of {len(times)}")
+    _put(etcd_url, changed)
 
 
 def pieces(text: bytes, mark: str, shared: Container[str]) -> list[bytes]:
@@ -58,6 +73,23 @@ def pieces(text: bytes, mark: str, shared: Container[str]) -> list[bytes]:
     numbered = re.compile(re.escape(mark.encode()) + b"|" + UID.pattern)
     ends = [found.end() for found in numbered.finditer(text) if found[0].decode() not in shared]
     return [text[start : end - DIGITS] for start, end in zip([0, *ends], [*ends, len(text) + DIGITS], strict=True)]
+
+
+def _varint_of(time: str) -> bytes:
+    """The seconds of a time as a protocol buffer has them: five bytes, from 1979 on."""
+    seconds = int(seconds_of(time))
+    return bytes([*(seconds >> shift & 0x7F | 0x80 for shift in (0, 7, 14, 21)), seconds >> 28])
+
+
+def _everything(etcd_url: str) -> list[tuple[bytes, bytes]]:
+    found = _ask(etcd_url, "range", {"key": _encoded(b"/registry/"), "range_end": _encoded(b"/registry0")})
+    return [(base64.b64decode(one["key"]), base64.b64decode(one["value"])) for one in found["kvs"]]
+
+
+def _put(etcd_url: str, pairs: Iterable[tuple[bytes, bytes]]) -> None:
+    puts = [{"key": _encoded(key), "value": _encoded(value)} for key, value in pairs]
+    for start in range(0, len(puts), PUTS):
+        _ask(etcd_url, "txn", {"success": [{"request_put": put} for put in puts[start : start + PUTS]]})
 
 
 def _ask(etcd_url: str, method: str, body: Json) -> Json:

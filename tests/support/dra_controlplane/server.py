@@ -7,7 +7,8 @@ started them: start from one that lives as long as the control plane has to.
 
 import atexit
 import enum
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import partial
 from http.client import HTTPException
 from pathlib import Path
@@ -194,6 +195,13 @@ class ControlPlane:
     def restart_controller_manager(self) -> None:
         """Lets the garbage collector learn of new CRDs at once, instead of within 30 seconds."""
         self.end("kube-controller-manager")
+        self._run_controller_manager()
+
+    @contextmanager
+    def without_controllers(self) -> Iterator[None]:
+        """A context in which no controller sees objects that are only half made."""
+        self.end("kube-controller-manager")
+        yield
         self._run_controller_manager()
 
     def server_certificate(self, stem: str) -> tuple[Path, Path]:

@@ -16,6 +16,7 @@ from rich.table import Table as Drawn
 from dra_bench import (
     against,
     backlog,
+    backlog_real,
     binds,
     candidates,
     churn,
@@ -74,6 +75,7 @@ BINDS_WITHOUT_DEVICES = {
 }
 SECTIONS: Mapping[str, Section] = {
     "backlog": Section(backlog.measure, backlog.table, ("rows", "traces", "minutes", "seeds")),
+    "backlog-real": Section(backlog_real.measure, backlog_real.table, ("size", "traces", "minutes")),
     "decisions": Section(decisions.measure, decisions.table),
     "decision-rates": Section(decision_rates.measure, decision_rates.table, ("size", "traces")),
     "close-devices": Section(closeness.measure, closeness.table, ("size",)),
@@ -118,7 +120,7 @@ PAGE = "page"
 WORK = "work"
 """Counts instructions, and is judged."""
 GROUPS: Mapping[str, tuple[str, ...]] = {
-    "all": (*(name for name in SECTIONS if name not in {"backlog", "churn"}), QUALITY),
+    "all": (*(name for name in SECTIONS if name not in {"backlog", "backlog-real", "churn"}), QUALITY),
     QUALITY: (QUALITY,),
     PAGE: (PAGE,),
     WORK: (WORK,),

@@ -1,5 +1,6 @@
-"""The controllers and kubelets of a `BacklogWorkload` on the API server in memory, and what they see of decisions."""
+"""The controllers and kubelets of a `BacklogWorkload`, and what they see of decisions."""
 
+from abc import ABC, abstractmethod
 from collections import Counter
 from dataclasses import dataclass, field
 from functools import partial
@@ -7,6 +8,7 @@ from itertools import count
 
 from dra_apiserver.server import MemoryServer
 from dra_bench import backlog_manifests as objects
+from dra_bench.backlog_server import RealLoop, RealStored
 from dra_bench.backlog_workload import GPUS, BacklogJob, BacklogWorkload
 from dra_bench.world import Json, node_name
 from dra_builders.manifests import from_claim
@@ -34,16 +36,15 @@ class _Run:
     ends_at: float | None = None
 
 
-class BacklogSite:
-    """No job arrives or ends before `begin`.
+class BacklogControllers(ABC):
+    """They play the jobs on some server and clock. No job arrives or ends before `begin`.
 
     `owed` has the arrival of each job within quota that has no BindRequest yet, and `quota_waits` how long the others
     took. `refills` are the seconds from a release to the next pod for its node, unless another release came first.
     """
 
-    def __init__(self, workload: BacklogWorkload) -> None:
-        self.workload, self.loop = workload, VirtualLoop()
-        self.stored = Stored(MemoryServer(self.loop.wall_time), self.loop.wall_time)
+    def __init__(self, workload: BacklogWorkload, loop: VirtualLoop | RealLoop, stored: Stored | RealStored) -> None:
+        self.workload, self.loop, self.stored = workload, loop, stored
         self.owed: dict[str, float] = {}
         self.quota_waits: list[float] = []
         self.refills: list[float] = []
@@ -55,10 +56,6 @@ class BacklogSite:
             self.stored.put(one)
         for job in (*workload.running, *workload.waiting):
             self._restore(job)
-        self.network = Network(self.stored.server, self.loop)
-        ClaimController(self.stored, partial(self.loop.call_later, CLAIM_SECONDS))
-        self.stored.listen("Pod", self._pod_changed)
-        self.stored.listen("BindRequest", self._request_changed)
 
     @property
     def use(self) -> float:
@@ -81,6 +78,14 @@ class BacklogSite:
         self.owed |= {job.name: self.loop.now} if is_owed else {}
         self._replace(run)
 
+    def _listen(self) -> None:
+        self.stored.listen("Pod", self._pod_changed)
+        self.stored.listen("BindRequest", self._request_changed)
+
+    @abstractmethod
+    def _put_old(self, raw: Json, since: str) -> Json:
+        """Store an object, with its status, as if it had been created at that time."""
+
     def _arrive(self) -> None:
         job, is_owed = self.workload.arrival(self._asked)
         self.submit(job, is_owed=is_owed)
@@ -89,10 +94,7 @@ class BacklogSite:
     def _restore(self, job: BacklogJob) -> None:
         """Store a job as it is after its `age`."""
         since = time_of(self.loop.wall_time() - job.age // 1)
-
-        def put(raw: Json) -> Json:
-            return self.stored.server.put(raw | {"metadata": raw["metadata"] | {"creationTimestamp": since}})
-
+        put = partial(self._put_old, since=since)
         for one in objects.groups(job):
             put(one)
         run = self._runs[job.name] = _Run(job, put(objects.owner(job)), job.seconds - job.age * bool(job.places))
@@ -179,3 +181,17 @@ class BacklogSite:
         if "promise" not in spec and spec["selectedNode"] in nodes and run.pods.get(spec["podName"], now) < time:
             nodes.remove(spec["selectedNode"])
             self.refills.append(now - time)
+
+
+class BacklogSite(BacklogControllers):
+    """On the API server in memory, and the virtual clock."""
+
+    def __init__(self, workload: BacklogWorkload) -> None:
+        loop = VirtualLoop()
+        super().__init__(workload, loop, Stored(MemoryServer(loop.wall_time), loop.wall_time))
+        self.network = Network(self.stored.server, self.loop)
+        ClaimController(self.stored, partial(self.loop.call_later, CLAIM_SECONDS))
+        self._listen()
+
+    def _put_old(self, raw: Json, since: str) -> Json:
+        return self.stored.server.put(raw | {"metadata": raw["metadata"] | {"creationTimestamp": since}})

@@ -44,6 +44,16 @@ def family_cpu(pid: int) -> float:
     return sum(map(int, fields[USER_TICKS - 2 : USER_TICKS + 2])) / TICKS
 
 
+def family_mib(pid: int) -> float:
+    """Return the memory that a process and its forks have now. A page that they share counts once."""
+    kibibytes = 0
+    for one in (pid, *children_of(pid)):
+        with suppress(OSError):
+            lines = Path(f"/proc/{one}/smaps_rollup").read_text().splitlines()
+            kibibytes += sum(int(line.split()[1]) for line in lines if line.startswith("Pss:"))
+    return kibibytes / 1024
+
+
 def anonymous_mib(pid: int) -> float:
     """Return the memory that a process has now, without the pages of files, which the system takes when it likes."""
     resident, of_files = map(int, Path(f"/proc/{pid}/statm").read_text().split()[1:3])
