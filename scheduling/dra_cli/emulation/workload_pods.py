@@ -8,7 +8,7 @@ for one with devices to complete.
 
 import json
 import sys
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 
 import msgspec
@@ -25,6 +25,7 @@ from dra_cli.manifests.api_validation.metadata_fields import LABELS_AND_ANNOTATI
 from dra_cli.manifests.api_validation.pod_fields import pod_spec
 from dra_cli.manifests.names_and_uids import SUFFIX_LENGTH, mapping_of, metadata_of, uid_of, with_uid
 from dra_cli.manifests.pod_templates import WorkloadPodTemplate, count_in, pod_templates
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.jobs.families.kubeflow import JOB_ROLE, REPLICA_TYPE
 from dra_scheduling.jobs.families.ray import RAY_GROUP, RAY_HEAD
@@ -131,10 +132,15 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
         earlier = (one for one in self.templates if one.role in names and not self.has_finished(one))
         return any(_asks_for_devices(_pattern(self, one, [])[0]) for one in earlier)
 
+    @property
+    def selected_labels(self) -> Mapping[str, object]:
+        """The labels that the workload looks for."""
+        selector = mapping_of(mapping_of(self.raw.get("spec")).get("selector"))
+        return mapping_of(selector.get("matchLabels")) or selector
+
     def selects(self, pod: Pod) -> bool:
         """Whether the labels of the pod are those that the workload looks for."""
-        selector = mapping_of(mapping_of(self.raw.get("spec")).get("selector"))
-        labels = mapping_of(selector.get("matchLabels")) or selector
+        labels = self.selected_labels
         return bool(labels) and all(pod.metadata.labels.get(key) == value for key, value in labels.items())
 
 
@@ -178,14 +184,16 @@ class PodMaker:
         self.replica_sets: list[ReplicaSet] = []
         self.volume_templates: dict[ObjectKey, VolumeTemplates] = {}
         self._nodes = tuple(nodes)
-        self._names: set[ObjectKey] = set()
-        self._pods: defaultdict[str, list[Pod]] = defaultdict(list)
         self._own: dict[tuple[str, str, str], list[Pod]] = {}
         self._parents = {_owner(workload.metadata) for workload in workloads} | set(map(_owner, owners))
         namespaces = {workload.metadata.namespace for workload in workloads}
-        for pod in (one for one in pods if one.metadata.namespace in namespaces):
-            self._names.add(pod.key)
-            self._pods[pod.metadata.namespace].append(pod)
+        self._pods = [one for one in pods if one.metadata.namespace in namespaces]
+        self._names = {pod.key for pod in self._pods}
+        staying = [(index, pod.metadata) for index, pod in enumerate(self._pods) if _stays(pod)]
+        self._by_owner = grouped((_owner(meta), index) for index, meta in staying)
+        self._by_label = grouped(
+            ((meta.namespace, *label), index) for index, meta in staying for label in meta.labels.items()
+        )
 
     def count_of(self, workload: Workload) -> int:
         """Return how many pods are missing, without making any. Raises `InvalidObjectError`."""
@@ -215,7 +223,10 @@ class PodMaker:
         if me in self._parents or workload.is_finished:
             return None
         if me not in self._own:
-            self._own[me] = [pod for pod in self._pods[me[0]] if _stays(pod) and _is_of(pod, workload, me)]
+            labels = ((me[0], key, value) for key, value in workload.selected_labels.items() if isinstance(value, str))
+            with_rarest_label = min((self._by_label.get(one, []) for one in labels), key=len, default=[])
+            possible = (self._pods[index] for index in sorted({*self._by_owner.get(me, ()), *with_rarest_label}))
+            self._own[me] = [pod for pod in possible if _is_of(pod, workload, me)]
         return self._own[me]
 
     @staticmethod

@@ -1,9 +1,13 @@
 """Workloads to pods."""
 
+from textwrap import dedent
+
 import pytest
 
+from dra_cases.call_counts import calls_to
 from dra_cli.emulation.complete import complete
 from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.documents import documents
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.model.pods import Pod
@@ -213,3 +217,27 @@ def test_a_schema_that_mentions_replicas_is_no_workload() -> None:
 def test_pods_of_an_indexed_job_have_their_index(mode: str, indexes: list[str | None]) -> None:
     pods = world(workload("batch/v1.Job", f"completionMode: {mode}, completions: 2, parallelism: 2, TEMPLATE")).of(Pod)
     assert [pod.metadata.labels.get("batch.kubernetes.io/job-completion-index") for pod in pods] == indexes
+
+
+def test_a_workload_is_compared_only_with_pods_that_have_its_rarest_label() -> None:
+    pair = (
+        """
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: APP, uid: uid-APP}
+    spec:
+      selector: {matchLabels: {team: a, app: APP}}
+      template: {metadata: {labels: {team: a, app: APP}}, spec: {containers: [{name: main, image: i}]}}
+    """,
+        """
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: APP-old, labels: {team: a, app: APP}}
+    spec: {containers: [{name: main, image: i}]}
+    """,
+    )
+    apps = [f"app-{number}" for number in range(10)]
+    text = "---".join(dedent(one).replace("APP", app) for app in apps for one in pair)
+
+    assert names(text) == [f"{app}-old" for app in apps]
+    assert calls_to(lambda: world(text), Workload.selects) == [len(apps)]
