@@ -7,9 +7,12 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack
+from math import inf
 from pathlib import Path
+from statistics import fmean
 
 import msgspec
+import yaml
 from msgspec.structs import replace
 from prometheus_client.parser import text_string_to_metric_families
 
@@ -21,12 +24,13 @@ from dra_bench.binds import operator
 from dra_bench.full_size import WITHOUT_CACHE_CHECKS
 from dra_bench.processes import cost, family_cpu, family_mib
 from dra_bench.report import Say, Table
+from dra_bench.web_pages import pasted_job, what_if
 from dra_bench.world import Json
 from dra_browser.served_view import ServedView
 from dra_cli.ui.routes import ROUTES
 from dra_cluster.etcd import backdate
 from dra_cluster.mirror import PODS
-from dra_cluster.operators import RunningOperator
+from dra_cluster.operators import RunningOperator, run_all
 from dra_controlplane.commands import WITHOUT_KUBELETS, Profile
 from dra_controlplane.installation import BASE, install
 from dra_controlplane.server import ControlPlane
@@ -34,7 +38,8 @@ from dra_histories.manifests import DRIVER
 from dra_soak.kubelet import claim_names
 
 NODES, WAITING_PER_NODE, MINUTES = 500, 2, 10
-ROLES = ("binder", "podgroups", "scheduler")
+ROLES = ("scheduler", "binder", "podgroups")
+CHART_VALUES = Path(__file__).parents[3] / "manifests/chart/values.yaml"
 SETTLE_SECONDS, LOOK_SECONDS, WITHIN_SECONDS = 60.0, 0.5, 600.0
 PROFILE = Profile(
     controllers="resourceclaim-controller,garbage-collector-controller,serviceaccount-controller",
@@ -61,6 +66,9 @@ class RealBacklog(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     unplaced: int
     """The jobs within quota that had no BindRequest in the end."""
     refills: list[float]
+    restart_quota: float
+    """From the start of the process, until the jobs within quota that came before it have their BindRequests."""
+    restart: float
     load: float
     """The mean of the machine's load average."""
     commands: dict[str, float] = {}
@@ -97,19 +105,25 @@ class _Play:
         self._mib = dict.fromkeys(roles, 0.0)
         self._loads: list[float] = []
 
-    def start(self) -> None:
-        """Start the roles, and wait until each pod has had a decision and the first evictions have ended."""
-        self._site.loop.call_soon(self._site.submit_owed)
-        for one in self._roles.values():
-            one.run()
-        scheduler, end = self._roles["scheduler"], time.monotonic() + WITHIN_SECONDS
+    def _start(self) -> tuple[float, float]:
+        """Start the roles; return the seconds until the jobs within quota, and until all, have had a decision."""
+        site, scheduler = self._site, self._roles["scheduler"]
+        run_all(*(one for one in self._roles.values() if one is not scheduler))
+        site.loop.call_soon(site.submit_owed)
+        began = time.monotonic()
+        scheduler.run()
+        end = began + WITHIN_SECONDS
         self._until(lambda: (scheduler.metric(WAITING) and not scheduler.metric(READY)) or time.monotonic() > end)
-        if time.monotonic() > end:
+        if (restart := time.monotonic() - began) > WITHIN_SECONDS:
             raise TimeoutError(f"some pods had no decision {WITHIN_SECONDS:.0f} s after the scheduler's start")
         self._pass(SETTLE_SECONDS)
+        return inf if site.owed else max(site.quota_waits, default=0.0), restart
 
-    def measured(self, minutes: int) -> RealBacklog:
+    def measured(self, minutes: int, say: Say) -> RealBacklog:
+        """Start the operator, let the first evictions end, and play so many minutes."""
         site, roles = self._site, self._roles
+        restart_quota, restart = self._start()
+        say(f"each pod had a decision after {restart:.0f} s; playing {60 * minutes} s")
         waits, refills, evictions, loads = len(site.quota_waits), len(site.refills), site.evictions, len(self._loads)
         before = {role: (family_cpu(one.pid), _writes(one)) for role, one in roles.items()}
         site.loop.call_soon(site.begin)
@@ -127,7 +141,9 @@ class _Play:
             quota_waits=site.quota_waits[waits:],
             unplaced=sum(since < site.loop.time() - 5.0 for since in list(site.owed.values())),
             refills=site.refills[refills:],
-            load=sum(self._loads[loads:]) / len(self._loads[loads:]),
+            restart_quota=restart_quota,
+            restart=restart,
+            load=fmean(self._loads[loads:]),
         )
 
     def check(self) -> None:
@@ -158,9 +174,7 @@ def measure(say: Say, size: int = NODES, traces: Path | None = None, minutes: in
     workload = BacklogWorkload(size, WAITING_PER_NODE * size, shapes_of(traces), seed=0)
     with ControlPlane(profile=PROFILE) as plane, ExitStack() as stack:
         install(plane.client(), BASE)
-        say(
-            f"storing {size:,} nodes, {len(workload.running):,} running jobs and {len(workload.waiting):,} waiting ones"
-        )
+        say(f"storing {size:,} nodes and {len(workload.running) + len(workload.waiting):,} jobs")
         site = RealSite(workload, plane)
         stack.enter_context(site.stored.mirror)
         looping = stack.enter_context(ThreadPoolExecutor(1)).submit(site.loop.run)
@@ -171,13 +185,10 @@ def measure(say: Say, size: int = NODES, traces: Path | None = None, minutes: in
         }
         play = _Play(site, looping, roles)
         say(f"starting the operator; KUBECONFIG={plane.kubeconfig}")
-        play.start()
-        say(f"playing {minutes} minutes")
-        found = play.measured(minutes)
+        found = play.measured(minutes, say)
         say(f"the scheduler took {found.cpu['scheduler'] / minutes:.1f} CPU seconds a minute")
-        pod, member = _waiting_pods(site.stored.mirror.items(PODS))
-        commands = dict(_commands(plane.kubeconfig, pod, member))
-        pages = dict(_pages(plane.kubeconfig, pod, member))
+        asked = _pods_to_ask_about(site.stored.mirror.items(PODS))
+        commands, pages = dict(_commands(plane.kubeconfig, *asked)), dict(_pages(plane.kubeconfig, *asked))
         for name, seconds in (commands | pages).items():
             say(f"{name}: {seconds:.1f} s")
         play.check()
@@ -191,22 +202,23 @@ def _writes(role: RunningOperator) -> float:
     return sum(one.value for one in samples if one.labels["verb"] not in {"get", "list"})
 
 
-def _waiting_pods(pods: Sequence[Json]) -> tuple[Json, Json]:
-    """Return a waiting pod without a gang, and one with a gang: the newest of the highest priority."""
-    waiting = [one for one in pods if "nodeName" not in one["spec"] and all(claim_names(one))]
-    waiting.sort(key=lambda one: (one["spec"]["priority"], one["metadata"]["creationTimestamp"]))
+def _pods_to_ask_about(pods: Sequence[Json]) -> tuple[Json, Json, Json]:
+    """Return a waiting pod without a gang, one with a gang, and a running one: the last in line, or best protected."""
+    pods = sorted(pods, key=lambda one: (-one["spec"]["priority"], one["metadata"]["creationTimestamp"]))
+    waiting = (one for one in pods if "nodeName" not in one["spec"] and all(claim_names(one)))
     by_kind = {"pod-group-name" in one["metadata"].get("annotations", {}): one for one in waiting}
     if True not in by_kind or False not in by_kind:
         raise RuntimeError("no gang waits, or only gangs do: play more nodes")
-    return by_kind[False], by_kind[True]
+    return by_kind[False], by_kind[True], next(one for one in pods if one["status"]["phase"] == "Running")
 
 
-def _commands(kubeconfig: Path, pod: Json, member: Json) -> Iterator[tuple[str, float]]:
+def _commands(kubeconfig: Path, pod: Json, member: Json, running: Json) -> Iterator[tuple[str, float]]:
     commands = {
         "dra jobs": ("jobs",),
         "dra queues": ("queues",),
-        "dra explain, a pod": ("explain", "pod", _key(pod)),
-        "dra explain, a gang": ("explain", "job", _job_key(member)),
+        "dra explain, a waiting pod": ("explain", "pod", _key(pod)),
+        "dra explain, a waiting gang": ("explain", "job", _job_key(member)),
+        "dra explain, a running pod": ("explain", "pod", _key(running)),
     }
     for name, words in commands.items():
         command = (sys.executable, "-m", "dra_cli", *words, "--kubeconfig", str(kubeconfig), "-o", "table")
@@ -217,14 +229,15 @@ def _commands(kubeconfig: Path, pod: Json, member: Json) -> Iterator[tuple[str, 
         yield name, time.perf_counter() - began
 
 
-def _pages(kubeconfig: Path, pod: Json, member: Json) -> Iterator[tuple[str, float]]:
+def _pages(kubeconfig: Path, pod: Json, member: Json, running: Json) -> Iterator[tuple[str, float]]:
     """Yield the seconds of the view's start, and of the first request of each page. The workload has no NodeClaim."""
     node, team = world.node_name(0), pod["metadata"]["namespace"]
     paths = (
         *(one.path for one in ROUTES.values() if "{" not in one.path),
         *(f"devices/{DRIVER}/{node}", f"devices/{DRIVER}/{node}/gpu-0", f"devices?queue={team}", f"nodes/{node}"),
         *(f"claims/{team}/{claim_names(pod)[0]}", f"queues/{team}", "queues/department-0", "jobs?sort=-devices"),
-        *(f"jobs/{_job_key(member)}/PodGroup", f"pods/{_key(pod)}", f"pods/{_key(member)}", "search?q=job-1"),
+        *(f"jobs/{_job_key(member)}/PodGroup", *(f"pods/{_key(one)}" for one in (pod, member, running))),
+        "search?q=job-1",
     )
     began = time.perf_counter()
     with ServedView("--kubeconfig", kubeconfig, seconds=WITHIN_SECONDS) as view:
@@ -235,6 +248,8 @@ def _pages(kubeconfig: Path, pod: Json, member: Json) -> Iterator[tuple[str, flo
             if not (answer := view.ask(path)).ok:
                 raise RuntimeError(f"/{path} answered {answer.status_code}:\n{view.output[-2000:]}")
             yield f"/{path}", time.perf_counter() - began
+        asked = what_if(view, "the answer of a what-if", pasted_job(2, "gpus-8", team))
+        yield asked.name, asked.longest_seconds
 
 
 def _key(pod: Json) -> str:
@@ -258,11 +273,14 @@ def _rows(one: RealBacklog) -> Iterator[tuple[str, str]]:
     yield "nodes / waiting jobs", f"{one.nodes:,} / {one.waiting:,}"
     yield "minutes; jobs that ended; pods evicted", f"{one.minutes}; {one.ends}; {one.evictions}"
     yield "GPUs in use at the end, %", f"{100 * one.use:.1f}"
-    for role, name in (("scheduler", "scheduler with its forks"), ("binder", "binder"), ("podgroups", "podgroups")):
-        yield f"{name}: CPU s a minute; peak MiB", f"{one.cpu[role] / one.minutes:.2f}; {one.mib[role]:,.0f}"
+    chart = yaml.safe_load(CHART_VALUES.read_text())["roles"]
+    for role, cpu in one.cpu.items():
+        memory = f"{one.mib[role]:,.0f} (limit {chart[role]['resources']['limits']['memory']})"
+        yield f"{role}: CPU s a minute, with forks; peak MiB", f"{cpu / one.minutes:.2f}; {memory}"
     yield "longest wait within quota for a BindRequest, s", longest(one.quota_waits, one.unplaced)
     yield "longest refill of freed GPUs, s", longest(one.refills)
     yield "writes a minute, of all roles", f"{sum(one.writes.values()) / one.minutes:,.0f}"
+    yield "restart: quota, all, s", f"{one.restart_quota:.1f}, {one.restart:.0f}"
     yield from ((f"{name}, s", f"{seconds:.1f}") for name, seconds in one.commands.items())
     (_, start), *pages = one.pages.items()
     path, seconds = max(pages, key=lambda page: page[1])

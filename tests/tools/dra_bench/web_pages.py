@@ -164,17 +164,17 @@ def _what_ifs(visitor: _Visitor, nodes: int) -> Iterator[PageCost]:
     """The first question may have to wait for the worker's cluster. Each of the others follows a change."""
     terms = {"quota": 2 * nodes * DEVICES // busy.TEAMS, "parent": "department-7", "resources": busy.UNLIMITED}
     questions = {
-        "first what-if, of a pod with 1 GPU": _pasted_job(1, "gpus-1"),
-        "what-if of a pod with 1 GPU": _pasted_job(1, "gpus-1"),
-        "what-if of 16 pods with 8 GPUs": _pasted_job(16, "gpus-8"),
-        "what-if of a pod that would wait": _pasted_job(1, "b200"),
+        "first what-if, of a pod with 1 GPU": pasted_job(1, "gpus-1"),
+        "what-if of a pod with 1 GPU": pasted_job(1, "gpus-1"),
+        "what-if of 16 pods with 8 GPUs": pasted_job(16, "gpus-8"),
+        "what-if of a pod that would wait": pasted_job(1, "b200"),
         "what-if of a queue with twice the quota": queue("team-39", terms),
     }
     tries = []
     with ThreadPoolExecutor(1) as pool:
         for name, pasted in questions.items():
             visitor.after_change("what-if")
-            asked = pool.submit(_what_if, visitor.view, name, pasted)
+            asked = pool.submit(what_if, visitor.view, name, pasted)
             for path in cycle(("", "devices", "queues", "jobs")):
                 tries.append(visitor.page(path))
                 if wait([asked], timeout=1).done:
@@ -183,13 +183,16 @@ def _what_ifs(visitor: _Visitor, nodes: int) -> Iterator[PageCost]:
     yield _summed("overview, devices, queues and jobs meanwhile", tries)
 
 
-def _pasted_job(pods: int, template: str) -> busy.Json:
+def pasted_job(pods: int, template: str, team: str = "team-39") -> busy.Json:
+    """Return a Job in the namespace and queue of a team."""
     job = manifests.workload("Job", "pasted", pods, resourceClaims=[manifests.from_template("gpu", template)])
-    job["metadata"] |= {"namespace": "team-39", "labels": {"kai.scheduler/queue": "team-39"}}
+    job["metadata"] |= {"namespace": team, "labels": {"kai.scheduler/queue": team}}
     return job
 
 
-def _what_if(view: ServedView, name: str, pasted: busy.Json) -> PageCost:
+def what_if(view: ServedView, name: str, pasted: busy.Json) -> PageCost:
+    """Return the cost of one question. Its name says so if there was no answer."""
+
     def cpu() -> float:
         return sum(map(family_cpu, children_of(view.process.pid)))
 
