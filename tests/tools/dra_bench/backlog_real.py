@@ -47,6 +47,7 @@ PROFILE = Profile(
 )
 """The site plays the controllers of Jobs and ReplicaSets, as it does in memory."""
 READY, WAITING = (f'dra_scheduler_queue_pods{{state="{state}"}}' for state in ("ready", "waiting"))
+WHAT_IF = "the answer of a what-if"
 ERROR_LEVELS = ('"level": "error"', '"level": "critical"')
 
 
@@ -55,7 +56,7 @@ class RealBacklog(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
 
     nodes: int
     waiting: int
-    minutes: int
+    minutes: float
     ends: int
     evictions: int
     use: float
@@ -119,11 +120,11 @@ class _Play:
         self._pass(SETTLE_SECONDS)
         return inf if site.owed else max(site.quota_waits, default=0.0), restart
 
-    def measured(self, minutes: int, say: Say) -> RealBacklog:
+    def measured(self, minutes: float, say: Say) -> RealBacklog:
         """Start the operator, let the first evictions end, and play so many minutes."""
         site, roles = self._site, self._roles
         restart_quota, restart = self._start()
-        say(f"each pod had a decision after {restart:.0f} s; playing {60 * minutes} s")
+        say(f"each pod had a decision after {restart:.0f} s; playing {60 * minutes:.0f} s")
         waits, refills, evictions, loads = len(site.quota_waits), len(site.refills), site.evictions, len(self._loads)
         before = {role: (family_cpu(one.pid), _writes(one)) for role, one in roles.items()}
         site.loop.call_soon(site.begin)
@@ -169,7 +170,7 @@ class _Play:
         self.check()
 
 
-def measure(say: Say, size: int = NODES, traces: Path | None = None, minutes: int = MINUTES) -> list[RealBacklog]:
+def measure(say: Say, size: int = NODES, traces: Path | None = None, minutes: float = MINUTES) -> list[RealBacklog]:
     """Play `size` nodes with twice as many waiting jobs. `dra` is timed afterwards, while jobs still come and go."""
     workload = BacklogWorkload(size, WAITING_PER_NODE * size, shapes_of(traces), seed=0)
     with ControlPlane(profile=PROFILE) as plane, ExitStack() as stack:
@@ -248,8 +249,10 @@ def _pages(kubeconfig: Path, pod: Json, member: Json, running: Json) -> Iterator
             if not (answer := view.ask(path)).ok:
                 raise RuntimeError(f"/{path} answered {answer.status_code}:\n{view.output[-2000:]}")
             yield f"/{path}", time.perf_counter() - began
-        asked = what_if(view, "the answer of a what-if", pasted_job(2, "gpus-8", team))
-        yield asked.name, asked.longest_seconds
+        asked = what_if(view, WHAT_IF, pasted_job(2, "gpus-8", team))
+        if asked.name != WHAT_IF:
+            raise RuntimeError(f"a what-if had no answer:\n{view.output[-2000:]}")
+        yield WHAT_IF, asked.longest_seconds
 
 
 def _key(pod: Json) -> str:
