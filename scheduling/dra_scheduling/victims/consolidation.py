@@ -135,8 +135,11 @@ class Consolidate(Rights):
 
     @property
     def retry_at(self) -> float:
-        """When a move that was too dear will be worth it."""
-        return self._gains[0].retry_at if self._gains else inf
+        """When a move that was too dear will be worth it. A job above its quota may learn of that late."""
+        if not self._gains:
+            return inf
+        exact, patient = self._gains[0].retry_at, self._gains[0].patient_retry_at
+        return patient if patient > exact and not self._preemptor.is_within_quota(self._cluster) else exact
 
     def protection(self, unit: Unit) -> str:
         """Return why the unit would not come back elsewhere, or is not worth moving."""

@@ -24,6 +24,7 @@ from dra_scheduling.victims.occupants import Occupant, Occupants
 
 GAINED_SECONDS = 3_600.0
 """How much earlier a job that has not waited is taken to start by a move."""
+FEW_MOVES = 8
 
 
 def limiting_run_time(cluster: Cluster, pods: Sequence[Pod]) -> float:
@@ -47,7 +48,16 @@ class MoveGain:
         self._waited = self._cluster.idle_waits.shortest(uids, self._now) if self._grows else 0.0
         self._least = weight * min(GAINED_SECONDS, self._longest)
         self._most = weight * min(GAINED_SECONDS + self._waited, self._longest)
-        self.retry_at = inf
+        self.retry_at, self._coming = inf, 0
+
+    @property
+    def patient_retry_at(self) -> float:
+        """Like `retry_at`, but where many moves will be worth it, not before the gain has grown by half.
+
+        In a large cluster the next of them is always seconds away, and rarely enough. The job would search without end.
+        """
+        earliest = self._now + (GAINED_SECONDS + self._waited) / 2
+        return max(self.retry_at, earliest) if self._coming > FEW_MOVES else self.retry_at
 
     def may_cover(self, least: Cost) -> bool:
         """Whether victims that cost at least so much may be worth moving."""
@@ -77,4 +87,4 @@ class MoveGain:
         if self._grows and devices < self._weight:
             seconds = floor((lost - self._weight * (GAINED_SECONDS + waited)) / (self._weight - devices)) + 1
             if seconds > 0 and lost + devices * seconds < self._weight * min(self._longest, left - seconds):
-                self.retry_at = min(self.retry_at, self._now + seconds)
+                self.retry_at, self._coming = min(self.retry_at, self._now + seconds), self._coming + 1

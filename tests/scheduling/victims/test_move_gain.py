@@ -16,6 +16,7 @@ from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.idle_waits import UNSEEN_SECONDS, IdleWait
 from dra_scheduling.victims.actions import find_victims
+from dra_scheduling.victims.move_gain import FEW_MOVES
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
@@ -261,3 +262,15 @@ def test_a_replica_of_any_age_is_worth_moving_at_once() -> None:
     said = {"nodes": {name: {"gpus": 8} for name in "ab"}, "quotas": {"p": 8, "q": 8}, "pods": pods}
 
     assert len(search(RestartedWorld(said, DEFAULT_SETTINGS, "never"), 0).victims.moves) == 1
+
+
+@pytest.mark.parametrize(("quota", "least", "most"), [(8, 201, 201), (0, HOUR / 2, HOUR)])
+def test_among_many_moves_only_a_job_within_quota_awaits_the_very_next(quota: int, least: int, most: int) -> None:
+    nodes = {f"n{number}": {"gpus": 8} for number in range(2 * FEW_MOVES)}
+    pods = {f"l{at}": SMALL | {"runs": node, "started": 3.5 * HOUR + 60 * at} for at, node in enumerate(nodes)}
+    said = {"nodes": nodes, "quotas": {"p": quota, "q": 64}, "pods": pods | {"h": created(NOW)}}
+
+    result = search(RestartedWorld(said, DEFAULT_SETTINGS, "never"), 0)
+
+    assert result.victims is None
+    assert least <= result.retry_at - NOW <= most
