@@ -44,7 +44,7 @@ from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove, reclaim_of
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.allowances import AllowanceSearch
 from dra_scheduling.victims.search.bounds import NOT_HELPFUL
-from dra_scheduling.victims.search.candidates import Candidates, Domain
+from dra_scheduling.victims.search.candidates import FEW_NODES, Candidates, Domain
 from dra_scheduling.victims.search.domain_search import FEW_UNITS, DomainSearch, Solution
 from dra_scheduling.victims.search.move_room import MoveRoom
 from dra_scheduling.victims.search.shortlist import Shortlist
@@ -173,7 +173,7 @@ class VictimSearch:
                 self._is_limited = True
                 return self._failure(skip + len(read), is_cut=bool(skip or read))
             read.append(nodes)
-            result = self._among_cheapest(nodes) or self._in_domain(nodes, least)
+            result = self._among_cheapest(nodes) or self._in_domain(self._worth_reading(nodes), least)
             if isinstance(result, Victims):
                 found = self._sparing_gangs([*found, result])
                 different.update(() if result.violating else (frozenset(result.pods),))
@@ -302,10 +302,7 @@ class VictimSearch:
 
     def _on_cheapest_nodes(self, search: DomainSearch, nodes: Domain) -> Victims | None:
         """Return victims where one member's room costs least. A shortlist cannot price partitions and shares."""
-        demand = msgspec.structs.replace(self._preemptor.demands[0], count=1)
-        member = msgspec.structs.replace(self._preemptor, demands=(demand,), domains=None)
-        ranked = Candidates(self._occupants, member, self._rights, self._trials.check).domains()
-        cheapest = dict(islice(((node, one) for one, (node,) in ranked if node in nodes), 2 * self._preemptor.count))
+        cheapest = self._cheapest_nodes(nodes, 2 * self._preemptor.count)
         units = self._allowed(self._candidates.units(cheapest))
         if not units or any(unit.is_substitute for unit in units):
             return None
@@ -313,6 +310,22 @@ class VictimSearch:
         found = self._irreducible(search, units, nodes)
         # Above that tier, other nodes may have better victims.
         return found if isinstance(found, Victims) and found.cost.tier <= max(cheapest.values()).tier else None
+
+    def _cheapest_nodes(self, nodes: Domain, count: int) -> dict[str, Cost]:
+        demand = msgspec.structs.replace(self._preemptor.demands[0], count=1)
+        member = msgspec.structs.replace(self._preemptor, demands=(demand,), domains=None)
+        ranked = Candidates(self._occupants, member, self._rights, self._trials.check).domains()
+        return dict(islice(((node, one) for one, (node,) in ranked if node in nodes), count))
+
+    def _worth_reading(self, nodes: Domain) -> Domain:
+        """Return the domain, or its cheapest nodes if the job has victims and only seeks fairer ones among partitions.
+
+        A node has dozens of such pods. Reading those of a whole cluster would take seconds, mostly in vain.
+        """
+        if not (self._rights.limits.keeps_shares and self._candidates.is_large(nodes)):
+            return nodes
+        has_gaps = any(bound.gaps for bound in self._candidates.bounds(nodes))
+        return self._cheapest_nodes(nodes, FEW_NODES + 2 * self._preemptor.count) if has_gaps else nodes
 
     def _from_shortlist(self, search: DomainSearch, shortlist: Shortlist, nodes: Domain) -> Victims | None:
         if not (guess := shortlist.first_guess(search, with_substitutes=False)):
