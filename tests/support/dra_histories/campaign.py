@@ -19,6 +19,7 @@ from dra_histories.idle_plans import FIRST_IDLE
 from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, plan_of
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.node_fault_plans import FIRST_NODE_FAULTS
+from dra_histories.put_off_plans import FIRST_PUT_OFF
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.service_plans import FIRST_PLATFORMS, FIRST_SERVICES
 from dra_histories.slow_plans import FIRST_SLOW
@@ -47,11 +48,11 @@ def summary(seed: int) -> tuple[list[ev.Violation], Counter, Counter]:
 
 
 def with_mixed(seeds: range) -> Iterator[int]:
-    """Yield the seeds, for four plain ones one mixed, with services and of day two, and for eight the other sorts."""
+    """Yield the seeds, for four plain ones one mixed, put off, with services and of day two, for eight the others."""
     for seed in seeds:
         yield seed
         if seed < FIRST_MIXED and seed % 4 == 1:
-            yield FIRST_MIXED + seed // 4
+            yield from (FIRST_MIXED + seed // 4, FIRST_PUT_OFF + seed // 4)
         if seed < FIRST_MIXED and seed % 4 == 2:
             yield FIRST_SERVICES + seed // 4
         if seed < FIRST_MIXED and seed % 4 == 3:

@@ -16,6 +16,7 @@ from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
 from dra_histories.namespace_plans import with_namespace_queue
 from dra_histories.node_fault_plans import FIRST_NODE_FAULTS, with_node_faults
 from dra_histories.plans import Plan, Step, Wish, leaves_of, random_plan, random_queues, random_steps, random_wish
+from dra_histories.put_off_plans import FIRST_PUT_OFF, with_further_sets
 from dra_histories.rival_plans import FIRST_SHARED, crowded_plan, with_rival
 from dra_histories.service_plans import (
     FIRST_PLATFORMS,
@@ -39,6 +40,9 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 
 def plan_of(seed: int) -> Plan:
+    if seed >= FIRST_PUT_OFF:
+        firsts = 0, FIRST_MIXED, FIRST_MODELS, FIRST_SERVICES, FIRST_SLOW, FIRST_AGED, FIRST_DAY_TWO
+        return with_further_sets(plan_of(firsts[seed % 7] + seed - FIRST_PUT_OFF), seed)
     if seed >= FIRST_NODE_FAULTS:
         first = (0, FIRST_MIXED, FIRST_SERVICES, FIRST_IDLE, 0, FIRST_DAY_TWO, FIRST_TWO_WAYS)[seed % 7]
         return with_node_faults(plan_of(first + seed - FIRST_NODE_FAULTS), seed)

@@ -154,6 +154,8 @@ class Plan(NamedTuple):
     rest_seconds: float = 0.0
     """Unless it is 0, the history ends after so long without an event."""
     reclaim_delay: float = 0.0
+    further_sets: int = 0
+    """The scheduler puts jobs off as if so many more sets of equal jobs waited."""
 
     @property
     def is_real_size(self) -> bool:

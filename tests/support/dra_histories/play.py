@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from functools import partial
+from math import inf
 
 from dra_histories.as_manifests import AsManifests
 from dra_histories.autoscaler import Autoscaler
@@ -9,6 +10,7 @@ from dra_histories.blocked_plans import BLOCK, blocked_objects
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import card
 from dra_histories.checker.cards import WAYS, in_way
+from dra_histories.checker.rest import changed_at, rest_begins
 from dra_histories.controllers.deployments import Deployment
 from dra_histories.controllers.jobs import BatchJob
 from dra_histories.controllers.jobset import JobSet
@@ -26,6 +28,7 @@ from dra_histories.maintenance_plans import ANNOUNCE, REOPEN, maintained
 from dra_histories.manifests import mig_classes, queue_object
 from dra_histories.node_fault_plans import CLEAR, REPORT, reported
 from dra_histories.plans import Plan, Step
+from dra_histories.put_off_plans import as_in_backlog
 from dra_histories.stage import settings_of
 from dra_histories.two_way_plans import SWITCH
 from dra_histories.world import World
@@ -63,11 +66,18 @@ MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 """A loop of evictions, or a scheduler that never sleeps, ends the history early."""
 EVENTS_A_NODE = 60
 SLEEP_SECONDS = 300.0
-"""A pod that waits is looked at so often, for all the weeks that a history may last."""
+"""A turn of the scheduler after so long a pause is not idle: a history may last for weeks."""
+WATCHED_SECONDS = 3700.0
+"""A cluster at rest is watched for longer than the longest pause of anything that repeats."""
 
 
 def play(plan: Plan, watch: Callable[[World], None] = lambda _: None) -> ev.History:
     """Return what happened. `watch` is shown the world before each thing that happens."""
+    with as_in_backlog(plan.further_sets):
+        return _play(plan, watch)
+
+
+def _play(plan: Plan, watch: Callable[[World], None]) -> ev.History:
     world = World(settings_of(plan), plan.optional_classes)
     for raw in mig_classes() if any(one.has_mig for one in plan.nodes) else ():
         world.save(raw)
@@ -95,9 +105,21 @@ def play(plan: Plan, watch: Callable[[World], None] = lambda _: None) -> ev.Hist
         if not (idle or world.down_until or plan.is_real_size):
             world.stage.check_blocked()
         if not world.advance(end):
-            return [*history, (end, ev.Stopped(reserved=world.stage.reserved()))]
+            judged, stopped = list(history), ev.Stopped(reserved=world.stage.reserved())
+            return [*judged, (end, stopped._replace(work=() if plan.rest_seconds else _work_at_rest(world, last)))]
         idle = max(idle + (world.now - before < SLEEP_SECONDS), 1) if known == len(history) else 0
     return [*history, (world.now, ev.Stopped(is_at_rest=False))]
+
+
+def _work_at_rest(world: World, last_step: float) -> tuple[tuple[float, str], ...]:
+    """Play on through the first span of rest, and return its work. A timer may bring further changes before it."""
+    since = begin = -inf
+    for _ in range(MOST_IDLE_TURNS):
+        if since < (last := max(last_step, world.expired_at, changed_at(world.history))):
+            since, begin = last, rest_begins(world.history, last, WATCHED_SECONDS)
+        if not world.advance(begin + WATCHED_SECONDS):
+            return tuple(one for one in world.work if one[0] >= begin)
+    return ((world.now, "the scheduler never sleeps"),)
 
 
 class Outside:

@@ -1,6 +1,7 @@
 """One life of the operator: the simulator's loop, API and binder, the role `podgroups`, and the status of groups."""
 
 from collections.abc import Iterable
+from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from importlib.util import find_spec
 from math import inf
@@ -14,6 +15,7 @@ from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_cli.simulation.node_life_cycle import SimulatedNodes
 from dra_histories.checker.events import IN_QUEUES, ROOMLESS, Place
+from dra_histories.checker.rest import SEARCHES
 from dra_histories.grouping import SimulatedGrouping
 from dra_histories.manifests import DRIVER, FAULT, FAULT_CONDITION, GPU, MIG
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
@@ -45,6 +47,7 @@ if HAS_WORDING:
 # Nor do they check victims in portions.
 HAS_PORTIONS = _has_module("dra_scheduling.cycle.background.early_checks")
 if HAS_PORTIONS:
+    from dra_cli.simulation.cluster import _scheduler_of_files
     from dra_histories.long_searches import SlowScheduler
 
 # The brake would hide loops of evictions. Older commits have none.
@@ -60,7 +63,7 @@ def settings_of(plan) -> dict:
     """Return the scheduler's settings that a plan changes."""
     settings = {"staleness_seconds": plan.staleness_seconds, "reservation_seconds": plan.reservation_seconds}
     if plan.slow_seed and HAS_PORTIONS:
-        settings["ports"] = {"scheduler_of": partial(SlowScheduler, Random(f"slow {plan.slow_seed}"))}
+        settings["scheduler_of"] = partial(SlowScheduler, Random(f"slow {plan.slow_seed}"))
     if plan.rival:
         settings["yield_seconds"] = 30.0
     if plan.cloud:
@@ -93,11 +96,13 @@ class WatchedApi(SimulatedApi):
 
     def put(self, value) -> None:
         value = self._stage.watcher.admit(value)
+        self._stage.work_done.append(f"a write of {type(value).__name__} {value.metadata.name}")
         super().put(value)
         self._stage.grouping.changed(value)
 
     def remove(self, value) -> None:
         self._stage.watcher.removed(value)
+        self._stage.work_done.append(f"a removal of {type(value).__name__} {value.metadata.name}")
         super().remove(value)
         self._stage.grouping.removed(value)
 
@@ -116,7 +121,10 @@ class Stage(SimulatedCluster):
     def __init__(self, objects: Iterable, workloads: Iterable[dict], now: float, watcher, settings: dict) -> None:
         # Older commits lack some settings.
         known = {name: value for name, value in settings.items() if hasattr(SETTINGS, name)}
-        super().__init__((), replace(SETTINGS, **known), (), time_of(now), **settings.get("ports", {}))
+        self.work_done: list[str] = []
+        """The attempts, searches and writes of the last call of `work`."""
+        ports = {"scheduler_of": partial(self._watched, settings.get("scheduler_of"))} if HAS_PORTIONS else {}
+        super().__init__((), replace(SETTINGS, **known), (), time_of(now), **ports)
         self._scheduler.observe(LeadershipChanged(is_leading=False), now)
         self.watcher = watcher
         self.api = WatchedApi(self._scheduler, now, self)
@@ -134,6 +142,15 @@ class Stage(SimulatedCluster):
         self._scheduler.observe(LeadershipChanged(is_leading=True), now)
         # The binder evicts the remaining victims.
         self.evictions.carry_out()
+
+    def _watched(self, scheduler_of, settings: SchedulerSettings, reporter):
+        reporter.allocating = lambda pod: self.work_done.append(f"an attempt of {pod.metadata.name}")
+        reporter.timed_step = self._step
+        return (scheduler_of or _scheduler_of_files)(settings, reporter)
+
+    def _step(self, name: str) -> AbstractContextManager[None]:
+        self.work_done += [SEARCHES[name]] if name in SEARCHES else []
+        return nullcontext()
 
     def reserved(self) -> tuple[tuple[str, tuple[str, ...]], ...]:
         """Return each reserved node with the pods of its job."""
@@ -168,7 +185,7 @@ class Stage(SimulatedCluster):
 
     def work(self) -> None:
         """Let each role do one piece of what is due."""
-        now = self.api.time
+        now, self.work_done = self.api.time, []
         self.grouping.work()
         self._machines.advance()
         if (when := self._scheduler.next_time()) is not None and when <= now:

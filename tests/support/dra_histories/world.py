@@ -60,6 +60,10 @@ class World:
         """The UIDs of the pods that a NodeClaim has named."""
         self._held = ev.Held()
         self.history: ev.History = []
+        self.work: list[tuple[float, str]] = []
+        """The operator's attempts, searches and writes."""
+        self.expired_at = 0.0
+        """When the last EvictionRecord was removed. That is a change, but no event."""
         self.pods: dict[str, LivePod] = {}
         """Those that have not finished."""
         self.racks: dict[str, str] = {}
@@ -95,6 +99,7 @@ class World:
             heapq.heappop(self._timers)[2]()
         else:
             self.stage.work()
+            self.work += ((self.now, one) for one in self.stage.work_done)
             self._note_evictions()
             self._note_holds()
         return True
@@ -281,6 +286,8 @@ class World:
         self._announce(value)
         if isinstance(value, BindRequest):
             self._nominate(value.pod_key.name, "")
+        elif isinstance(value, EvictionRecord):
+            self.expired_at = self.now
         elif isinstance(value, NodeClaim):
             self._note_order(value, is_there=False)
 

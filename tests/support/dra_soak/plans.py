@@ -28,6 +28,7 @@ from dra_histories.plans import (
     random_steps,
     random_wish,
 )
+from dra_histories.put_off_plans import FIRST_PUT_OFF, with_further_sets
 from dra_histories.rival_plans import FIRST_SHARED, with_rival
 from dra_histories.service_plans import FIRST_SERVICES, serving_plan, with_placeholders, with_services
 from dra_histories.two_way_plans import FIRST_TWO_WAYS, with_two_ways
@@ -62,6 +63,10 @@ FIRST_WITH_GUESTS = 7_000_000
 FIRST_MEASURED = 30_000_000
 """From this one on, the operator reads Prometheus. The rest is that of an earlier seed, of each sort in turn."""
 SORTS = (0, FIRST_DAY_TWO, FIRST_FULL, FIRST_SHARDED, FIRST_AUTOSCALED, FIRST_WITH_GUESTS, FIRST_TWO_WAYS)
+SORTS_PUT_OFF = (FIRST_MIXED, FIRST_FULL, FIRST_MODELS, FIRST_SERVICES, FIRST_DAY_TWO)
+"""These have the invariants about waiting."""
+WATCHED = 0.25
+"""This share of the seeds stays at rest until the safety net has passed, which takes as long as all else."""
 REFUSING = "DRA_KUEUE_FRACTIONS", "refuse"
 GROUPS = {KUBERNETES, VOLCANO, COSCHEDULING}
 
@@ -132,6 +137,9 @@ class SoakPlan(NamedTuple):
     use: UsePlan | None = None
     like: int | None = None
     """The earlier seed to whose plan it adds."""
+    further_sets: int = 0
+    """The scheduler puts jobs off as if so many more sets of equal jobs waited."""
+    is_watched_at_rest: bool = False
 
     @property
     def is_sharded(self) -> bool:
@@ -150,6 +158,13 @@ class SoakPlan(NamedTuple):
 
 
 def soak_plan(seed: int) -> SoakPlan:
+    return _of_range(seed)._replace(is_watched_at_rest=Random(f"rest {seed}").random() < WATCHED)
+
+
+def _of_range(seed: int) -> SoakPlan:
+    if seed >= FIRST_PUT_OFF:
+        like = SORTS_PUT_OFF[seed % len(SORTS_PUT_OFF)] + (seed - FIRST_PUT_OFF) // len(SORTS_PUT_OFF) % 500_000
+        return with_further_sets(soak_plan(like), seed)._replace(seed=seed, like=like)
     if seed >= FIRST_NODE_FAULTS:
         return with_node_faults(soak_plan(seed - FIRST_NODE_FAULTS + FIRST_MEASURED), seed)._replace(seed=seed)
     if seed >= FIRST_MEASURED:

@@ -3,6 +3,7 @@
 import inspect
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
+from itertools import count
 from math import inf
 from typing import NamedTuple
 from unittest.mock import patch
@@ -20,6 +21,7 @@ from dra_operator.roles.scheduler.writers.holds import HoldWriter
 from dra_operator.roles.scheduler.writers.idle_conditions import IdleConditionWriter
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.jobs.members.remainder_terms import RemainderTerms
 from dra_scheduling.jobs.sources.kueue_workloads import _why_stopped
 from dra_scheduling.volumes.node_volumes import NodeVolumes
@@ -28,6 +30,8 @@ from dra_soak.plans import FIRST_AUTOSCALED, FIRST_FULL, FIRST_MEASURED, FIRST_M
 _WRITE_HOLDS = HoldWriter._replace
 _COUNT_VOLUMES = NodeVolumes._count  # noqa: SLF001  it is replaced
 _TAKE_TURNS = PodStatusWriter.take_turns
+_END_CALL, _SERIALS = SchedulingQueue.end_call, count(1)
+_QUEUE = "dra_scheduling.cycle.pending.scheduling_queue.SchedulingQueue"
 _MARKS = "dra_operator.roles.scheduler.writers.node_marks"
 _IDLE_WRITER = "dra_operator.roles.scheduler.writers.idle_conditions.IdleConditionWriter"
 _TAKE_READING = IdleConditionWriter._take  # noqa: SLF001  it is replaced
@@ -60,6 +64,15 @@ def _no_guest_for(module: str) -> dict[str, object]:
         return not inspect.currentframe().f_back.f_globals["__name__"].endswith(module) and _IS_GUEST(terms, pod)
 
     return {f"{_REMAINDER}.RemainderTerms.is_guest": is_guest}
+
+
+def _end_call_and_start_nets(queue, tried, now) -> None:
+    _END_CALL(queue, tried, now)
+    queue.start_nets(now)
+
+
+def _with_new_end(terms, *_):
+    return replace(terms, lent_until=-float(next(_SERIALS)))
 
 
 def _nothing(*_, **__) -> None:
@@ -311,6 +324,11 @@ PLANTED = {
     ),
     "unseen-use": Plant("no use counts", {"dra_access.gpu_use.idle_spells.BUSY_PERCENT": inf}, FIRST_MEASURED),
     "never-idle": Plant("no pod is marked idle", {f"{_IDLE_WRITER}._enqueue": _nothing}, FIRST_MEASURED),
+    "restless-net": Plant("a refusal starts the safety net", {f"{_QUEUE}.end_call": _end_call_and_start_nets}),
+    "restless-holds": Plant(
+        "each review changes a reservation",
+        {"dra_scheduling.cycle.holds.reservation_holds.lent_until_end_of": _with_new_end},
+    ),
     "no-surge": Plant("a rollout borrows nothing", {f"{_PROTECTION}.is_surge": lambda *_: False}, FIRST_SERVICES),
     "unsafe-service": Plant("no quota protects a replica", {f"{_PROTECTION}._fits": lambda *_: False}, FIRST_SERVICES),
 }

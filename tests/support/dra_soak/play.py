@@ -15,8 +15,10 @@ from dra_histories.checker import events as ev
 from dra_histories.failures import told
 from dra_histories.manifests import GROUPS
 from dra_histories.plans import COSCHEDULING, KUBERNETES, KUEUE, VOLCANO, Step
+from dra_histories.put_off_plans import as_in_backlog
 from dra_soak.autoscaler import SoakAutoscaler
 from dra_soak.checker.loose_ends import idle_jobs, leftovers
+from dra_soak.checker.quiet import QuietJudge
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.division import TwoShards
 from dra_soak.idleness.gpu_users import GpuUsers
@@ -36,6 +38,8 @@ QUIET_SECONDS = 120.0
 """A cluster is at rest after so long without an event, if no loose end is left."""
 BOUND_SECONDS = 1800.0
 """So long after the last fault or step it must be: a Job backs off for 10 minutes, an InstanceType for 5, then 10."""
+LONGEST_WATCH = 8 * 3600.0
+"""Timers, and the changes that they bring, may put off the rest for so long."""
 OUTAGES = {"driver": 0.0, "dud": 600.0} | dict.fromkeys(PROVISIONER_VERBS, 0.0)
 """The steps that keep GPUs away, with the seconds that they may do so after their own: an InstanceType's back-off."""
 KINDS_OF_SOURCES = {
@@ -63,7 +67,8 @@ class Outcome(NamedTuple):
 
 def play(plan: SoakPlan, on_change: Callable | None = None) -> Outcome:
     """Return what came of the plan. `on_change` is called with the time and each change that the server stores."""
-    return _Game(plan, on_change).play()
+    with as_in_backlog(plan.further_sets):
+        return _Game(plan, on_change).play()
 
 
 def story(history: ev.History) -> list[str]:
@@ -76,6 +81,7 @@ class _Game:
     def __init__(self, plan: SoakPlan, on_change: Callable | None) -> None:
         self._plan, self._on_change = plan, on_change
         self._counts, self._seconds_to_rest = Counter(), 0.0
+        self._quiet: QuietJudge | None = None
         self._loop, ids = VirtualLoop(), Random(f"uids {plan.seed}")
         server = MemoryServer(self._loop.wall_time, lambda: f"{ids.getrandbits(48):012x}")
         if plan.seed % 2:
@@ -94,7 +100,7 @@ class _Game:
         if plan.rival:
             LateScheduler(self._world, stored, plan.rival)
         self._network = Network(server, self._loop)
-        self._network.tap = self._checker.safety.answered
+        self._network.tap = self._answered
         self._network.on_arrival = self._checker.safety.shared.arrives
         self._division = TwoShards(self._world, plan) if plan.is_sharded else None
         self._outside = SoakOutside(self._world, plan)
@@ -103,6 +109,11 @@ class _Game:
         self._storms = Storms(self._world, self._network, plan, self._checker, self._outside)
         if plan.use:
             self._measure()
+
+    def _answered(self, method: str, path: str, body: bytes | None, status: int) -> None:
+        self._checker.safety.answered(method, path, body, status)
+        if self._quiet is not None:
+            self._quiet.answered(method, path, body)
 
     def _measure(self) -> None:
         prometheus = VirtualPrometheus(self._loop)
@@ -136,6 +147,8 @@ class _Game:
             self._division.join()
             world.note(ev.Acted("join", "the shards"))
         self._seconds_to_rest = await self._until_none(self._unsettled)
+        if plan.is_watched_at_rest and not checker.violation:
+            await self._watch_rest(max(last, checker.trouble.ends_at))
         if not checker.violation:
             self._outside.clear()
         await self._look()
@@ -143,6 +156,17 @@ class _Game:
         if not checker.violation:
             self._outside.fill()
             await self._until_none(lambda: idle_jobs(world.stored, world.books, ()))
+
+    async def _watch_rest(self, since: float) -> None:
+        judge, began = QuietJudge(self._world, since), self._world.now
+        self._quiet = judge
+        while not judge.is_over and not self._checker.violation:
+            await self._look()
+            for fault in judge.faults():
+                self._checker.broken(*fault)
+            if self._world.now > began + LONGEST_WATCH:
+                self._checker.broken("rest", "the cluster is still changing")
+        self._counts["rests watched"] += 1
 
     def _act(self, step: Step) -> None:
         if self._checker.waiting and step.verb in OUTAGES:

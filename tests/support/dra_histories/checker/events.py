@@ -320,11 +320,13 @@ ROOMLESS = {"queue-spec", "paused-size"}
 class Stopped(NamedTuple):
     """The end of the history. `reserved` has each reserved node with the pods of the job that it is reserved for.
 
-    For room in a job's queues, the node is `IN_QUEUES` and the name of a pod.
+    For room in a job's queues, the node is `IN_QUEUES` and the name of a pod. `work` is what the scheduler still did
+    once the safety net and the timers had passed.
     """
 
     is_at_rest: bool = True
     reserved: tuple[tuple[str, tuple[str, ...]], ...] = ()
+    work: tuple[tuple[float, str], ...] = ()
 
 
 class Place(NamedTuple):

@@ -14,6 +14,7 @@ from dra_histories.checker.node_faults import node_fault_violations
 from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.places import Places
 from dra_histories.checker.promise.reader import PROMISE
+from dra_histories.checker.rest import QUIET, work_faults
 from dra_histories.checker.rights import Evictions, awaits_victims_until
 from dra_histories.checker.room import bind_faults, idle_faults
 from dra_histories.checker.run_limits import overlong_starts
@@ -26,6 +27,7 @@ INVARIANTS = {
     "right": "every eviction has a right",
     "part": "no gang starts, is left or stays in part",
     "rest": "a cluster without arrivals comes to rest",
+    QUIET: "at rest nothing is tried, searched or written",
     "quota": "a workload within its quota goes only for its own queue, a system pod, or a service that lacks nodes",
     "fair": "a job above its quota reclaims nothing from a queue within its fair share",
     "even": "a job above its quota reclaims only if waiting jobs gain more of their fair shares than its victims lose",
@@ -133,10 +135,14 @@ class _Reader:
             self._acted_at = self._disturbed_at = time
             self._returns.clear()
         elif kind is ev.Stopped:
-            yield from idle_faults(books, events[0].reserved) if events[0].is_at_rest else [UNREST]
+            yield from self._stopped(events[0])
         gangs = dict.fromkeys(one.gang for one in books.pods.values() if one.node)
         self._in_part = {gang: self._in_part.get(gang, time) for gang in gangs if gang.is_in_part}
         self._awaits = {gang: awaits_victims_until(books, gang) for gang in self._in_part}
+
+    def _stopped(self, end: ev.Stopped) -> Iterator[tuple[str, str]]:
+        yield from idle_faults(self._books, end.reserved) if end.is_at_rest else [UNREST]
+        yield from work_faults(end.work)
 
     def _is_doomed(self, pod: Member) -> bool:
         """Whether this scheduler has seen the node's device plugin fail the pod's workload again and again."""

@@ -10,6 +10,7 @@ from dra_histories.checker.books import Gang
 from dra_histories.checker.cards import Cards
 from dra_histories.checker.launches import Launches
 from dra_histories.checker.maintenance import Maintenance
+from dra_histories.checker.rest import QUIET
 from dra_histories.checker.waits import PATIENCE
 from dra_soak.checker.admissions import AdmissionJudge
 from dra_soak.checker.autoscaling import excess_demand, wrong_marks
@@ -43,6 +44,7 @@ INVARIANTS = {
     "hours": "the GPU hours of the days add up to the running total",
     "start": "once the faults stop, every job that fits runs",
     "rest": "once the faults stop, the cluster comes to rest",
+    QUIET: invariants.INVARIANTS[QUIET],
     **{
         name: invariants.INVARIANTS[name]
         for name in (*PATIENCE, "failure", "launch", "outage", "pause", "maintenance", "turn", "promise")

@@ -1,0 +1,51 @@
+"""What the operator tries, searches and writes while the cluster is at rest."""
+
+from collections import Counter
+from collections.abc import Iterator
+
+from dra_histories.checker.rest import SEARCHES, changed_at, rest_begins, work_faults
+from dra_operator.metrics import OUTCOMES, STEP_SECONDS
+
+WATCHED_SECONDS = 1000.0
+"""Longer than the pause between two reviews of a reservation."""
+PERIODIC = "/leases", "/deviceusages", "/dailyusages"
+PROOF = b'"GPUIdle"'
+"""This condition of a pod lapses unless it is renewed."""
+
+
+class QuietJudge:
+    """Watches from now on for the first span of rest. A timer may bring further changes before it."""
+
+    def __init__(self, world, since: float) -> None:
+        self._world, self._since, self._counted = world, since, _counted()
+        self._work: list[tuple[float, str]] = []
+        self._begin = self._rest_begins()
+
+    @property
+    def is_over(self) -> bool:
+        return self._world.now > self._begin + WATCHED_SECONDS
+
+    def answered(self, method: str, path: str, body: bytes | None) -> None:
+        """Take note of a replica's request. A write counts even if it changes nothing."""
+        if method == "DELETE" and "/evictionrecords/" in path:
+            self._since = self._world.now
+        elif method != "GET" and not any(one in path for one in PERIODIC) and PROOF not in (body or b""):
+            self._work.append((self._world.now, f"{method} {path}"))
+
+    def faults(self) -> Iterator[tuple[str, str]]:
+        """Look at the metrics, and at the end of the span yield a fault if there was work in it."""
+        before, self._counted, self._begin = self._counted, _counted(), self._rest_begins()
+        self._work += ((self._world.now, what) for what in self._counted - before)
+        if self.is_over:
+            yield from work_faults([one for one in self._work if one[0] >= self._begin])
+
+    def _rest_begins(self) -> float:
+        history = self._world.history
+        return rest_begins(history, max(self._since, changed_at(history)), WATCHED_SECONDS)
+
+
+def _counted() -> Counter[str]:
+    outcomes, steps = (one.collect()[0].samples for one in (OUTCOMES, STEP_SECONDS))
+    counts = {one.labels["step"]: one.value for one in steps if one.name.endswith("_count")}
+    found = {what: counts.get(step, 0) for step, what in SEARCHES.items()}
+    return Counter(found | {"an attempt": sum(one.value for one in outcomes if one.name.endswith("_total"))})
