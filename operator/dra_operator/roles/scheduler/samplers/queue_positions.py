@@ -95,11 +95,13 @@ class QueuePositionSampler:
 
     def _has_news(self, now: float) -> bool:
         """Whether the cluster has changed since the last round began, or an expected start has been missed."""
-        cluster, before = self.cluster, self._seen
-        waiting = len(cluster.placements.unbound)
-        self._seen = cluster.changes.end, cluster.shares.revisions, dict(cluster.reservations.terms), waiting
+        before, self._seen = self._seen, self._revisions()
         starts = (seconds_of(one.expected_start) for one in self.reported.values() if one and one.expected_start)
         return self._seen != before or any(start < now for start in starts)
+
+    def _revisions(self) -> object:
+        cluster, waiting = self.cluster, len(self.cluster.placements.unbound)
+        return cluster.changes.end, cluster.shares.revisions, dict(cluster.reservations.terms), waiting
 
     def _job_changed(self, _: object) -> None:
         self._seen = None
@@ -110,6 +112,8 @@ class QueuePositionSampler:
             places = find_positions(self.cluster, now, self.reserve_after).places
         finally:
             self._took = self.cpu_seconds() - began
+        # The forecast's trial has left the cluster as it was, but not its revisions.
+        self._seen = self._revisions()
         outdated = (
             key for key, shown in self.reported.items() if key in places and is_outdated(shown, places[key], now)
         )
