@@ -96,6 +96,15 @@ ALERTS = (
         summary="One scheduling cycle in a hundred takes longer than three seconds.",
     ),
     Alert(
+        name="DraSchedulerFallsBehind",
+        # A standby decides nothing, so all its pending pods are ready.
+        condition='max by (role) (%leading{role=~"scheduler.*"} == 1'
+        ' and on (instance) quantile_over_time(0.2, %queue_pods{state="ready"}[10m]) > 0)',
+        minutes=10,
+        severity="warning",
+        summary="{{ $labels.role }} falls behind: pods await an attempt most of the time. See the page on scaling.",
+    ),
+    Alert(
         name="DraSchedulerApiErrors",
         condition='sum(rate(%api_requests_total{code=~"429|5..|none"}[10m])) > 1',
         minutes=10,

@@ -72,6 +72,13 @@ groups:
       severity: warning
     annotations:
       summary: One scheduling cycle in a hundred takes longer than three seconds.
+  - alert: DraSchedulerFallsBehind
+    expr: max by (role) (dra_scheduler_leading{role=~"scheduler.*"} == 1 and on (instance) quantile_over_time(0.2, dra_scheduler_queue_pods{state="ready"}[10m]) > 0)
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: '{{ $labels.role }} falls behind: pods await an attempt most of the time. See the page on scaling.'
   - alert: DraSchedulerApiErrors
     expr: sum(rate(dra_scheduler_api_requests_total{code=~"429|5..|none"}[10m])) > 1
     for: 10m
