@@ -12,13 +12,14 @@ from functools import partial
 
 import msgspec
 
-from dra_bench import decision_rates, generated_traces, growth, job_decisions, pod_rules, weeks
+from dra_bench import backlog_rows, decision_rates, generated_traces, growth, job_decisions, pod_rules, weeks
 from dra_bench.instructions import counting
 from dra_bench.pod_workloads import WORKLOADS
+from dra_operator.roles.scheduler.scheduling_thread import SchedulingThread
 from dra_scheduling.cycle.scheduler import Scheduler
 
 Play = Callable[[], object]
-COUNTED = ((Scheduler, "observe"), (Scheduler, "decide"), (growth, "find_positions"))
+COUNTED = ((Scheduler, "observe"), (Scheduler, "decide"), (SchedulingThread, "turn"), (growth, "find_positions"))
 NODES, POD_RULE_NODES, JOBS = 10, 50, 30
 SMALLER = {
     "reclaim-all": 4,
@@ -50,6 +51,10 @@ ROWS: Mapping[str, Callable[[], Play]] = {
     **{one.name: partial(_second_round, one) for one in growth.ROWS},
     **{one.name: partial(partial, pod_rules.run, one.scaled(POD_RULE_NODES)) for one in WORKLOADS},
     "week": _week,
+    "backlog": partial(backlog_rows.after, backlog_rows.arrivals, 900),
+    "backlog-quiet": partial(backlog_rows.after, backlog_rows.nothing, 1_000),
+    "backlog-idle-pods": partial(backlog_rows.after, backlog_rows.idle_pods, 700),
+    "backlog-maintenance": partial(backlog_rows.after, backlog_rows.maintenance, 600),
 }
 """Each builds its cluster, and returns what is to be counted."""
 
@@ -59,6 +64,8 @@ def counted(row: str) -> Counter[str]:
     play = ROWS[row]()
     with counting(*COUNTED) as found:
         play()
+    # It goes through more buckets for a longer time.
+    del found["metrics.py: Histogram.observe"]
     return found
 
 
