@@ -46,10 +46,10 @@ SAMPLES = {
 """What samplers read at their own pace, and not in each turn."""
 NODES, MORE_NODES = 100, 1_000
 PLANTS = {
-    "sorted": lambda pods: sorted(pods),
+    "sorted": sorted,
     "sorted values": lambda pods: sorted(pods.values(), key=id),
     "copy": lambda pods: pods.copy(),
-    "maximum": lambda pods: max(pods),
+    "maximum": max,
 }
 needs_monitoring = pytest.mark.skipif(sys.version_info < (3, 12), reason="Python 3.11 has no sys.monitoring")
 
@@ -177,6 +177,6 @@ def test_the_turns_of_a_full_cluster_at_rest_read_all_pods_only_if_that_is_plant
     try:
         assert reads() == set()
         plant(monkeypatch, PLANTS["sorted"], "next_time")
-        assert reads() == {"test_whole_reads.py: <lambda>: sorted"}
+        assert reads() == {"test_whole_reads.py: plant.<locals>.planted: sorted"}
     finally:
         loop.close()
