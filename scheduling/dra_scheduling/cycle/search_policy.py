@@ -7,7 +7,7 @@ Six limits apply, each to its own kind of work:
   back-offs, so that all of them together take about a fifth of the time.
 - A tenant with very many pods that are costly to decide is rate limited. It gets attempts in small batches, with a
   pause after each while other tenants have pods.
-- In a long backlog, jobs above their quota are asked for victims in turns, each at least once a minute.
+- In a long backlog, jobs above their quota are asked for victims in turns, each line at least once a minute.
 - While very many victims are leaving, the jobs that await them look for other room only now and then.
 - Reviews of reservations take about a tenth of the time, after a short burst.
 

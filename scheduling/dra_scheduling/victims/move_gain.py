@@ -72,6 +72,8 @@ class MoveGain:
         """Whether the job gains more than these pods lose. They end in `left` seconds anyway."""
         if lost < self._least and lost < self._weight * left:
             return True
+        # A pod that outlives its estimate may run for any time.
+        self.retry_at = min(self.retry_at, self._now + left + 1)
         if not self._grows:
             return False
         waited = min(self._waited, max(self._now - max([one.started for one in pods]), 0.0))

@@ -12,6 +12,7 @@ from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.idle_waits import UNSEEN_SECONDS, IdleWait
@@ -274,3 +275,9 @@ def test_among_many_moves_only_a_job_within_quota_awaits_the_very_next(quota: in
 
     assert result.victims is None
     assert least <= result.retry_at - NOW <= most
+
+
+def test_a_pod_that_was_spared_for_its_near_end_moves_once_it_has_outlived_its_estimate() -> None:
+    owner = {"apiVersion": "v1", "kind": "ReplicationController", "name": "l", "uid": "owner-l", "controller": True}
+    meta = {"annotations": {RUN_TIME_ANNOTATION: "220m"}, "ownerReferences": [owner]}
+    assert_moves_after(fragmented(small={"started": 3 * HOUR, "metadata": meta}), 41)

@@ -75,7 +75,7 @@ class EqualJobs:
         self._turn_seconds = turn_seconds(len(self._sets))
         if new_terms or not self._turn_seconds:
             self._idle.forget()
-        elif not self._sets.with_unasked:
+        elif not (self._sets.with_unasked or self._queue.ready):
             self._idle.forget_fresh()
         for equal in self._sets.take_due(now):
             self._owe_turn(equal, now)
@@ -241,14 +241,13 @@ class EqualJobs:
 
     def _ask_all(self, now: float) -> None:
         """Ask the sets that a change reaches at once, and give the lines of the others a turn."""
-        sets, has_room = self._sets, self._turn_seconds and self._idle.has_news
+        sets = self._sets
         for name, line in sets.lines.items():
             sets.ask(urgent := self._urgent(line), may_search=True)
             if len(urgent) < len(line.sets):
                 if name not in sets.turns:
                     sets.turns.push(name, (next_turn(line, now, self._turn_seconds), name))
-                if has_room:
-                    sets.ask([one for one in line.sets if self._may_fit(one, only_news=True)], may_search=False)
+                sets.ask([one for one in line.sets if self._may_fit(one, only_news=True)], may_search=False)
 
     def _go_on(self, now: float) -> None:
         """Ask the unasked sets of each line, until one is ready for free room. Those behind it might get no more."""

@@ -45,11 +45,6 @@ class IdleRoom:
         self._cursor = -1
         self._answers: dict[tuple[PodSizes, bool], bool] = {}
 
-    @property
-    def has_news(self) -> bool:
-        """Whether any room is fresh, or is not reserved."""
-        return bool(self._state.fresh) or any(one.is_open for one in self._state.nodes.values())
-
     def look(self) -> None:
         """Read the nodes that have changed. Not during a trial."""
         cluster, known = self._cluster, self._state.nodes
@@ -69,7 +64,7 @@ class IdleRoom:
                 self._state.fresh.add(name)
 
     def forget_fresh(self) -> None:
-        """Let no node be fresh, once all jobs have been asked."""
+        """Let no node be fresh, once all jobs have been asked and tried."""
         if self._state.fresh:
             self._state.fresh.clear()
             self._answers.clear()

@@ -4,7 +4,7 @@ It counts the pods that each node would take, without the rules across nodes, an
 to evict anybody. `PrecheckResult.NONE` is a proof, unless the job is put off. For everything else it has an attempt.
 """
 
-from collections.abc import Collection, Hashable, Iterable
+from collections.abc import Collection, Hashable, Iterable, Mapping
 from enum import IntEnum
 from math import inf
 from typing import NamedTuple
@@ -12,6 +12,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.digests import digest_of
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
@@ -21,14 +22,14 @@ from dra_scheduling.cycle.attempts.idle_room import IdleRoom, PodSizes, has_room
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
 from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState, QueueEntry
-from dra_scheduling.cycle.pending.waiting_sets import WaitingSet, WaitingSets
+from dra_scheduling.cycle.pending.waiting_sets import WaitingLine, WaitingSet, WaitingSets
 from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.node_ranking import Refused as RefusedNode
 from dra_scheduling.gangs.node_room import NodeRoom
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.victims.occupants import VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor, with_present_quota
@@ -68,6 +69,8 @@ class Prechecks:
         self._freeable: dict[frozenset[VictimAttributes], list[IdleNode]] = {}
         self._searchers: dict[Hashable, WaitingSet] = {}
         """The set that searches for all of its line that ask for as many of the same devices."""
+        self._smallest: dict[str, dict[Hashable, WaitingSet]] = {}
+        self._lines: Mapping[str, WaitingLine] = {}
         self._asks: dict[Hashable, _Ask] = {}
         self._sizes: dict[str, tuple[PodSizes, ...]] = {}
         self._room: dict[Hashable, PrecheckResult] = {}
@@ -77,6 +80,7 @@ class Prechecks:
     def begin(self, sets: Collection[WaitingSet] | WaitingSets, new_terms: ClusterEvent = ClusterEvent.NOTHING) -> None:
         """Start a call of `decide`, with the steps of one pod for all answers. Only these sets ask for the same."""
         self._budget = SearchBudget(steps=POD_STEPS)
+        self._lines = sets.lines if isinstance(sets, WaitingSets) else {}
         self.outdate()
         if new_terms:
             self._asks = {}
@@ -91,6 +95,7 @@ class Prechecks:
         self._rights.clear()
         self._freeable.clear()
         self._searchers.clear()
+        self._smallest.clear()
 
     def sizes(self, equal: WaitingSet) -> tuple[PodSizes, ...]:
         """Return what the set's jobs take at least of nodes with idle devices; nothing if that is not known."""
@@ -133,10 +138,12 @@ class Prechecks:
 
         A line has hundreds of sets that differ only in cpu, memory and run time, and mostly lack the same right to the
         same GPUs. So only the oldest one searches for which the possible victims are enough by counting. If they are
-        not, but moves might add the rest, the oldest of all does.
+        not, but moves might add the rest, the oldest of all does. So does the smallest, since counting overlooks that
+        a budget or the like may protect the only victims that would do for an older one.
         """
         group = equal.likeness.terms, ask.hardware
-        if (group, False) in self._searchers:
+        is_smallest = self._smallest_of(equal.likeness.terms).get(ask.hardware) is equal
+        if (group, False) in self._searchers and not is_smallest:
             return equal in {self._searchers[group, False], self._searchers.get((group, True))}
         rights = list(self._preemption.usable_rights(self._present(ask, is_within=is_within), ask.least))
         if not rights:
@@ -147,7 +154,16 @@ class Prechecks:
         needs_moves = not all(has_room(one, self._freeable[kinds]) for one in ask.sizes)
         if needs_moves and not self._may_move(ask, self._freeable[kinds]):
             return False
-        return self._searchers.setdefault((group, needs_moves), equal) is equal
+        return self._searchers.setdefault((group, needs_moves), equal) is equal or (is_smallest and not needs_moves)
+
+    def _smallest_of(self, terms: str) -> Mapping[Hashable, WaitingSet]:
+        """Return the sets of a line that ask for the least cpu and memory, by their `hardware`."""
+        if terms not in self._smallest:
+            line = self._lines.get(terms)
+            asks = [(ask, one) for one in (line.sets if line else ()) if (ask := self._ask(one))]
+            asks.sort(key=lambda pair: (pair[0].sizes, pair[1].order.peek()), reverse=True)
+            self._smallest[terms] = {ask.hardware: one for ask, one in asks}
+        return self._smallest[terms]
 
     def _may_move(self, ask: _Ask, nodes: Iterable[IdleNode]) -> bool:
         """Whether these nodes have the job's devices in all. A move frees none."""
@@ -190,7 +206,9 @@ class Prechecks:
         # Rules across nodes, such as an affinity, may keep one job out and not the next.
         own = None if preemptor.is_monotone else equal.likeness.pods
         zones = bound_access(self._cluster.volumes, pods[-1]) if pods[-1].has_storage else ()
-        selected = reservation_class(self._cluster, pods[-1]), repr(root), repr(zones)
+        claims = filter(None, map(self._cluster.claims.get, claim_keys(pods[-1]).values()))
+        shares = digest_of([one.spec.devices for one in claims])
+        selected = reservation_class(self._cluster, pods[-1]), shares, repr(root), repr(zones)
         hardware = selected, tuple(one[:2] for one in sizes), own
         found = self._asks[equal.likeness] = _Ask(entries, preemptor, kinds, is_plain, least, sizes, hardware)
         return found

@@ -42,6 +42,60 @@ def test_free_room_goes_at_once_to_the_oldest_borrower_that_fits_and_costs_one_a
     assert world.turns == list(world.placed) == ["w20"]
 
 
+def put_off(world: Backlog, gpus: int) -> None:
+    for number in range(UNLIKE):
+        world.submit(f"w{number}", gpus=gpus, cpu=f"{4_000 - 10 * number}m", queue="b")
+    world.settle(2 * LONGEST_TURN)
+
+
+def test_free_cpus_go_at_once_to_a_borrower_without_devices() -> None:
+    cpu = {"a": {"quota": 16_000, "limit": -1}, "b": {"quota": 0, "limit": -1, "overQuotaWeight": 1}}
+    quotas = {name: {"quota": 8 * (name == "a"), "resources": {"cpu": one}} for name, one in cpu.items()}
+    world = Backlog({"nodes": {"n": {"gpus": 8, "cpu": 16}}, "quotas": quotas})
+    world.submit("long", gpus=8, cpu=8, queue="a")
+    world.submit("short", cpu=8, queue="a")
+    world.settle()
+    world.submit("old", cpu=8, queue="b")
+    put_off(world, 2)
+
+    world.end("short")
+    world.run()
+
+    assert list(world.placed) == ["old"]
+
+
+def test_reserved_room_that_comes_free_is_filled_at_once_although_each_call_has_one_attempt(monkeypatch) -> None:
+    world = Backlog({"nodes": {"n": {"gpus": 8, "cpu": 64}}, "quotas": {"a": 8, "b": 0}})
+    for name, gpus in (("long", 6), ("ending", 2), ("large", 8)):
+        world.submit(name, gpus=gpus, cpu=1, queue="b", spec={"activeDeadlineSeconds": 86_400})
+    world.settle(1_000)
+    for name in ("s1", "s2"):
+        world.submit(name, gpus=1, cpu=1, queue="b", spec={"activeDeadlineSeconds": 300})
+    put_off(world, 4)
+    assert world.cluster.reservations.terms
+    decide = world.scheduler.decide
+    monkeypatch.setattr(world.scheduler, "decide", lambda now, _=0: decide(now, 1))
+
+    world.end("ending")
+    world.run()
+
+    assert list(world.placed) == ["s1", "s2"]
+
+
+def test_a_small_borrower_does_not_wait_for_an_older_one_whose_only_victim_a_budget_guards() -> None:
+    pods = {f"on-{node}": {"runs": node, "gpus": 2, "cpu": 1, "queue": "b", "budget": node} for node in "xy"}
+    nodes = {"x": {"gpus": 2, "cpu": 64}, "y": {"gpus": 2, "cpu": 8}}
+    world = Backlog({"nodes": nodes, "quotas": {"b": 0}, "budgets": {"x": 0, "y": 0}, "pods": pods})
+    for name, cpu in (("large", 32), ("small", 4)):
+        world.submit(name, gpus=2, cpu=cpu, queue="b", priority=10)
+    put_off(world, 1)
+
+    world.put(*objects({"budgets": {"y": 1}}))
+    world.settle(LONGEST_TURN)
+
+    assert world.victims == ["on-y"]
+
+
 def test_too_little_room_costs_no_attempt_however_long_it_lasts() -> None:
     world = crowded()
 
