@@ -5,11 +5,12 @@ from collections.abc import Iterator
 
 from dra_histories.checker.rest import SEARCHES, changed_at, rest_begins, work_faults
 from dra_operator.metrics import OUTCOMES, STEP_SECONDS
+from dra_scheduling.model.pods import GPU_IDLE
 
 WATCHED_SECONDS = 1000.0
 """Longer than the pause between two reviews of a reservation."""
 PERIODIC = "/leases", "/deviceusages", "/dailyusages"
-PROOF = b'"GPUIdle"'
+PROOF = GPU_IDLE.encode()
 """This condition of a pod lapses unless it is renewed."""
 
 
@@ -27,7 +28,8 @@ class QuietJudge:
 
     def answered(self, method: str, path: str, body: bytes | None) -> None:
         """Take note of a replica's request. A write counts even if it changes nothing."""
-        if method == "DELETE" and "/evictionrecords/" in path:
+        if method != "GET" and "/evictionrecords/" in path:
+            # Records and their marks expire. If that never ends, the cluster comes to no rest.
             self._since = self._world.now
         elif method != "GET" and not any(one in path for one in PERIODIC) and PROOF not in (body or b""):
             self._work.append((self._world.now, f"{method} {path}"))
