@@ -174,7 +174,7 @@ class BindAttempt:
                 return claim
             written.append(claim)
         self.progress.claims = tuple(written)
-        stopped = None if special is None else await steps.show_in_pod(ports, self.request, plan, special)
+        stopped = await steps.show_in_pod(ports, self.request, plan, special)
         return stopped or await steps.show_taken_of_node(ports, self.request, plan, special)
 
     async def _uncontested_claims(self, plan: Plan) -> dict[ObjectKey, ResourceClaim] | Bound | Stop:

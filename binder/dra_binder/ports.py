@@ -84,7 +84,7 @@ class PodBindings(PodBinder, Protocol):
 class Pods(PodBinder, Protocol):
     """Pods, with the parts of their status that are about devices."""
 
-    async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus) -> None:
+    async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus | None) -> None:
         """Set `status.extendedResourceClaimStatus` and nothing else. It is an error if the server drops it."""
 
     async def patch_taken_of_node(self, pod: Pod, taken: tuple[NodeAllocatableResourceClaimStatus, ...]) -> None:

@@ -78,12 +78,14 @@ async def reserve_regular(
         return GiveUp(f"claim {regular.key} does not exist any more")
 
 
-async def show_in_pod(ports: Ports, request: BindRequest, plan: Plan, claim: ResourceClaim) -> Bound | Stop | None:
-    """Name the special claim in the pod's status, if it is not named there already.
+async def show_in_pod(
+    ports: Ports, request: BindRequest, plan: Plan, claim: ResourceClaim | None
+) -> Bound | Stop | None:
+    """Name the special claim in the pod's status, if it is not named there already; without one, name none.
 
     This has to come before the Binding: kubelet may read only claims that the pod names.
     """
-    wanted = plan.pod_status(claim)
+    wanted = None if claim is None else plan.pod_status(claim)
     if plan.pod.status.extended_resource_claim_status == wanted:
         return None
     return await _write_pod(ports, request, ports.pods.patch_status(plan.pod, wanted))

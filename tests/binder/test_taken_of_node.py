@@ -18,6 +18,7 @@ from dra_scheduling.model.pods import (
     NodeAllocatableOverheadResources,
     NodeAllocatableResourceClaimStatus,
     Pod,
+    PodExtendedResourceClaimStatus,
 )
 from kube_cel.quantity import Quantity
 
@@ -60,6 +61,16 @@ async def test_what_a_former_decision_told_is_taken_back() -> None:
     await world.run(world.server.put(bind_request(owner, extended=special("gpu-1"))))
 
     assert world.pod("a").status.node_allocatable_resource_claim_statuses == ()
+
+
+async def test_a_pod_for_a_device_plugin_names_the_special_claim_of_a_former_decision_no_more() -> None:
+    world, plain = World(), pod("a")
+    stale = PodExtendedResourceClaimStatus(resource_claim_name="former")
+    status = msgspec.structs.replace(plain.status, extended_resource_claim_status=stale)
+    owner = world.server.put(msgspec.structs.replace(plain, status=status))
+
+    assert await world.run(world.server.put(bind_request(owner))) == Bound(NODE)
+    assert world.pod("a").status.extended_resource_claim_status is None
 
 
 @pytest.mark.parametrize("knows_it", [True, False])

@@ -123,9 +123,10 @@ class KubePods(_Port):
         """Return the pod as the server holds it now."""
         return await _get(self._api, Pod, key)
 
-    async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus, query: str = "") -> None:
+    async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus | None, query: str = "") -> None:
         """Set `status.extendedResourceClaimStatus` and nothing else."""
-        await self._set_status(pod, {"extendedResourceClaimStatus": write_value(status)}, "DRAExtendedResource", query)
+        written = None if status is None else write_value(status)
+        await self._set_status(pod, {"extendedResourceClaimStatus": written}, "DRAExtendedResource", query)
 
     async def patch_taken_of_node(self, pod: Pod, taken: tuple[NodeAllocatableResourceClaimStatus, ...]) -> None:
         """Set the fields of Kubernetes 1.37 and 1.38. Each server keeps its own, also during an upgrade."""
