@@ -43,6 +43,11 @@ def test_rest_begins_after_the_safety_net_of_the_last_change_and_of_each_timer_t
     assert rest_begins(history, 2000, watched) == begin
 
 
+@pytest.mark.parametrize(("moves", "begin"), [(1, 4801), (8, 11_801), (100, 11_801)])
+def test_a_scheduler_that_chases_a_move_does_not_put_the_rest_off_for_ever(moves, begin):
+    assert rest_begins([], 0, 3700, [3000 + 1000 * number for number in range(moves)]) == begin
+
+
 def test_the_invariants_hold_where_jobs_are_put_off():
     seeds = range(FIRST_PUT_OFF, FIRST_PUT_OFF + sample_size(14))
     found = {}

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable
 from functools import partial
-from math import inf
 
 from dra_histories.as_manifests import AsManifests
 from dra_histories.autoscaler import Autoscaler
@@ -25,7 +24,8 @@ from dra_histories.controllers.workload import Workload
 from dra_histories.idle_plans import VERBS as IDLE_VERBS
 from dra_histories.idle_plans import IdleKeeper
 from dra_histories.maintenance_plans import ANNOUNCE, REOPEN, maintained
-from dra_histories.manifests import mig_classes, queue_object
+from dra_histories.manifests import START, mig_classes, queue_object
+from dra_histories.move_timers import move_timers
 from dra_histories.node_fault_plans import CLEAR, REPORT, reported
 from dra_histories.plans import Plan, Step
 from dra_histories.put_off_plans import as_in_backlog
@@ -73,11 +73,11 @@ WATCHED_SECONDS = 3700.0
 
 def play(plan: Plan, watch: Callable[[World], None] = lambda _: None) -> ev.History:
     """Return what happened. `watch` is shown the world before each thing that happens."""
-    with as_in_backlog(plan.further_sets):
-        return _play(plan, watch)
+    with as_in_backlog(plan.further_sets), move_timers(START) as moves:
+        return _play(plan, watch, moves)
 
 
-def _play(plan: Plan, watch: Callable[[World], None]) -> ev.History:
+def _play(plan: Plan, watch: Callable[[World], None], moves: set[float]) -> ev.History:
     world = World(settings_of(plan), plan.optional_classes)
     for raw in mig_classes() if any(one.has_mig for one in plan.nodes) else ():
         world.save(raw)
@@ -106,17 +106,21 @@ def _play(plan: Plan, watch: Callable[[World], None]) -> ev.History:
             world.stage.check_blocked()
         if not world.advance(end):
             judged, stopped = list(history), ev.Stopped(reserved=world.stage.reserved())
-            return [*judged, (end, stopped._replace(work=() if plan.rest_seconds else _work_at_rest(world, last)))]
+            return [
+                *judged,
+                (end, stopped._replace(work=() if plan.rest_seconds else _work_at_rest(world, last, moves))),
+            ]
         idle = max(idle + (world.now - before < SLEEP_SECONDS), 1) if known == len(history) else 0
     return [*history, (world.now, ev.Stopped(is_at_rest=False))]
 
 
-def _work_at_rest(world: World, last_step: float) -> tuple[tuple[float, str], ...]:
+def _work_at_rest(world: World, last_step: float, moves: set[float]) -> tuple[tuple[float, str], ...]:
     """Play on through the first span of rest, and return its work. A timer may bring further changes before it."""
-    since = begin = -inf
+    known, begin = None, 0.0
     for _ in range(MOST_IDLE_TURNS):
-        if since < (last := max(last_step, world.expired_at, changed_at(world.history))):
-            since, begin = last, rest_begins(world.history, last, WATCHED_SECONDS)
+        since = max(last_step, world.expired_at, changed_at(world.history))
+        if known != (since, len(moves)):
+            known, begin = (since, len(moves)), rest_begins(world.history, since, WATCHED_SECONDS, moves)
         if not world.advance(begin + WATCHED_SECONDS):
             return tuple(one for one in world.work if one[0] >= begin)
     return ((world.now, "the scheduler never sleeps"),)

@@ -14,6 +14,7 @@ from dra_builders.foreign_jobs import COSCHEDULING_API, KUEUE_API, VOLCANO_API
 from dra_histories.checker import events as ev
 from dra_histories.failures import told
 from dra_histories.manifests import GROUPS
+from dra_histories.move_timers import move_timers
 from dra_histories.plans import COSCHEDULING, KUBERNETES, KUEUE, VOLCANO, Step
 from dra_histories.put_off_plans import as_in_backlog
 from dra_soak.autoscaler import SoakAutoscaler
@@ -30,7 +31,7 @@ from dra_soak.plans import SoakPlan
 from dra_soak.storage.storage_plans import PROVISIONER_VERBS
 from dra_soak.stored import Stored
 from dra_soak.storms import Storms
-from dra_soak.virtual_loop import VirtualLoop
+from dra_soak.virtual_loop import EPOCH, VirtualLoop
 from dra_soak.world import SoakWorld
 
 LOOK_SECONDS = 10.0
@@ -67,8 +68,7 @@ class Outcome(NamedTuple):
 
 def play(plan: SoakPlan, on_change: Callable | None = None) -> Outcome:
     """Return what came of the plan. `on_change` is called with the time and each change that the server stores."""
-    with as_in_backlog(plan.further_sets):
-        return _Game(plan, on_change).play()
+    return _Game(plan, on_change).play()
 
 
 def story(history: ev.History) -> list[str]:
@@ -125,7 +125,8 @@ class _Game:
 
     def play(self) -> Outcome:
         try:
-            self._loop.run(self._all_phases())
+            with as_in_backlog(self._plan.further_sets), move_timers(EPOCH) as self._moves:
+                self._loop.run(self._all_phases())
         except Exception:  # noqa: BLE001  the story up to here tells why
             self._checker.broken("crash", traceback.format_exc(limit=-6).strip())
         return self._outcome()
@@ -158,7 +159,7 @@ class _Game:
             await self._until_none(lambda: idle_jobs(world.stored, world.books, ()))
 
     async def _watch_rest(self, since: float) -> None:
-        judge, began = QuietJudge(self._world, since), self._world.now
+        judge, began = QuietJudge(self._world, since, self._moves), self._world.now
         self._quiet = judge
         while not judge.is_over and not self._checker.violation:
             await self._look()

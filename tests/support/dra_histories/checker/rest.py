@@ -1,6 +1,6 @@
 """When a cluster is at rest, so that the scheduler must try, search and write nothing."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from dra_histories.checker import events as ev
 
@@ -15,6 +15,8 @@ REVIEW_SECONDS = 901.0
 """A reservation is reviewed so often. That is no work at rest, unless an attempt or a write comes of it."""
 STALL_SECONDS = 12 * 3600.0
 """After so long a reservation gives up the pods that it awaits, and a driver holds no others back."""
+MOST_MOVES = 8
+"""After so many timers for moves, the scheduler is chasing one."""
 
 
 def changed_at(history: ev.History) -> float:
@@ -22,10 +24,13 @@ def changed_at(history: ev.History) -> float:
     return next((time for time, one in reversed(history) if not isinstance(one, ev.Held)), 0.0)
 
 
-def rest_begins(history: ev.History, since: float, seconds: float) -> float:
-    """Return the start of the first span of so many seconds that no change up to `since`, and no timer, reaches."""
+def rest_begins(history: ev.History, since: float, seconds: float, moves: Iterable[float] = ()) -> float:
+    """Return the start of the first span of so many seconds that no change up to `since`, and no timer, reaches.
+
+    `moves` are the times at which the scheduler expects a move to be worth it.
+    """
     begin = since + NET_SECONDS + 1
-    for time in sorted(_timers(history)):
+    for time in sorted([*_timers(history), *sorted(one for one in moves if one >= begin)[:MOST_MOVES]]):
         if time <= begin + seconds:
             begin = max(begin, time + NET_SECONDS + 1)
     return begin
@@ -54,6 +59,8 @@ def _timers(history: ev.History) -> Iterator[float]:
                 run_times.update(filter(None, [one.declared]))
             case ev.QueueSet():
                 run_times.update(filter(None, (one.default_run_time, one.max_run_time)))
+            case ev.Down():
+                yield one.until + AGES[0]
             case ev.Braked() | ev.Idles():
                 yield one.until
     waiting = [time for pod, time in created.items() if pod not in started]

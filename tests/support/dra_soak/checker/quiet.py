@@ -17,8 +17,9 @@ PROOF = GPU_IDLE.encode()
 class QuietJudge:
     """Watches from now on for the first span of rest. A timer may bring further changes before it."""
 
-    def __init__(self, world, since: float) -> None:
+    def __init__(self, world, since: float, moves: set[float]) -> None:
         self._world, self._since, self._counted = world, since, _counted()
+        self._moves = moves
         self._work: list[tuple[float, str]] = []
         self._begin = self._rest_begins()
 
@@ -43,7 +44,7 @@ class QuietJudge:
 
     def _rest_begins(self) -> float:
         history = self._world.history
-        return rest_begins(history, max(self._since, changed_at(history)), WATCHED_SECONDS)
+        return rest_begins(history, max(self._since, changed_at(history)), WATCHED_SECONDS, self._moves)
 
 
 def _counted() -> Counter[str]:
