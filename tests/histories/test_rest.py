@@ -36,14 +36,14 @@ def test_planted_work_at_rest_is_found(plant, work):
     assert work in found.text
 
 
-@pytest.mark.parametrize(("watched", "begin"), [(1000, 3801), (5000, 9001)])
+@pytest.mark.parametrize(("watched", "begin"), [(1000, 4701), (5000, 9901)])
 def test_rest_begins_after_the_safety_net_of_the_last_change_and_of_each_timer_that_is_near(watched, begin):
     history = [(0.0, ev.Created("pod", "workload", "gang", 1))]
 
     assert rest_begins(history, 2000, watched) == begin
 
 
-@pytest.mark.parametrize(("moves", "begin"), [(1, 4801), (8, 11_801), (100, 11_801)])
+@pytest.mark.parametrize(("moves", "begin"), [(1, 5701), (8, 12_701), (100, 12_701)])
 def test_a_scheduler_that_chases_a_move_does_not_put_the_rest_off_for_ever(moves, begin):
     assert rest_begins([], 0, 3700, [3000 + 1000 * number for number in range(moves)]) == begin
 

@@ -13,6 +13,8 @@ AGES = (900.0, 7200.0, 3 * 86_400.0)
 """A waiting pod may reserve, holds later jobs back, and is itself held back no more."""
 REVIEW_SECONDS = 901.0
 """A reservation is reviewed so often. That is no work at rest, unless an attempt or a write comes of it."""
+REACH_SECONDS = REVIEW_SECONDS + NET_SECONDS
+"""A change may move a reservation at its next review, and that starts the safety net again."""
 STALL_SECONDS = 12 * 3600.0
 """After so long a reservation gives up the pods that it awaits, and a driver holds no others back."""
 MOST_MOVES = 8
@@ -29,10 +31,10 @@ def rest_begins(history: ev.History, since: float, seconds: float, moves: Iterab
 
     `moves` are the times at which the scheduler expects a move to be worth it.
     """
-    begin = since + NET_SECONDS + 1
+    begin = since + REACH_SECONDS
     for time in sorted([*_timers(history), *sorted(one for one in moves if one >= begin)[:MOST_MOVES]]):
         if time <= begin + seconds:
-            begin = max(begin, time + NET_SECONDS + 1)
+            begin = max(begin, time + REACH_SECONDS)
     return begin
 
 
@@ -66,5 +68,5 @@ def _timers(history: ev.History) -> Iterator[float]:
     waiting = [time for pod, time in created.items() if pod not in started]
     yield from (time + age for time in waiting for age in AGES)
     for end in {time + seconds for time in started.values() for seconds in run_times}:
-        # A job awaits a pod that overruns for as long again as it has waited, and learns of that at its next review.
-        yield from (end, *(end + max(end - time, REVIEW_SECONDS) + REVIEW_SECONDS for time in waiting))
+        # A job awaits a pod that overruns for as long again as it has waited.
+        yield from (end, *(end + max(end - time, REVIEW_SECONDS) for time in waiting))
