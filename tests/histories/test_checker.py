@@ -443,6 +443,7 @@ CASES = SERVICE_CASES | {
     "a job is evicted three times": ("", restarted(3)),
     "and a fourth time": ("rest", restarted(4)),
     "the history does not end": ("rest", [ev.Stopped(is_at_rest=False)]),
+    "work goes on at rest": ("quiet", [ev.Stopped(work=((3000.0, "an attempt of v0"),))]),
     "a moved pod returns": ("", [A, B, *MOVED, ev.Created("v1", "v", "v", 1), *bound("v", 1), ev.Stopped()]),
     "it stays pending": ("moved", [A, B, *MOVED, *bound("p", 0), ev.Created("v1", "v", "v", 1), ev.Stopped()]),
     "a waiting member takes its new place at once": ("", [*ELASTIC, SPARE, 10, *bound("v", 1), *GIVES_WAY]),
