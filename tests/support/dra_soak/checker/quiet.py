@@ -5,19 +5,21 @@ from collections.abc import Iterator
 
 from dra_histories.checker.rest import SEARCHES, changed_at, rest_begins, work_faults
 from dra_operator.metrics import OUTCOMES, STEP_SECONDS
+from dra_scheduling.model.pods import GPU_IDLE
 
 WATCHED_SECONDS = 1000.0
 """Longer than the pause between two reviews of a reservation."""
 PERIODIC = "/leases", "/deviceusages", "/dailyusages"
-PROOF = b'"GPUIdle"'
+PROOF = GPU_IDLE.encode()
 """This condition of a pod lapses unless it is renewed."""
 
 
 class QuietJudge:
     """Watches from now on for the first span of rest. A timer may bring further changes before it."""
 
-    def __init__(self, world, since: float) -> None:
+    def __init__(self, world, since: float, moves: set[float]) -> None:
         self._world, self._since, self._counted = world, since, _counted()
+        self._moves = moves
         self._work: list[tuple[float, str]] = []
         self._begin = self._rest_begins()
 
@@ -27,7 +29,8 @@ class QuietJudge:
 
     def answered(self, method: str, path: str, body: bytes | None) -> None:
         """Take note of a replica's request. A write counts even if it changes nothing."""
-        if method == "DELETE" and "/evictionrecords/" in path:
+        if method != "GET" and "/evictionrecords/" in path:
+            # Records and their marks expire. If that never ends, the cluster comes to no rest.
             self._since = self._world.now
         elif method != "GET" and not any(one in path for one in PERIODIC) and PROOF not in (body or b""):
             self._work.append((self._world.now, f"{method} {path}"))
@@ -41,7 +44,7 @@ class QuietJudge:
 
     def _rest_begins(self) -> float:
         history = self._world.history
-        return rest_begins(history, max(self._since, changed_at(history)), WATCHED_SECONDS)
+        return rest_begins(history, max(self._since, changed_at(history)), WATCHED_SECONDS, self._moves)
 
 
 def _counted() -> Counter[str]:
