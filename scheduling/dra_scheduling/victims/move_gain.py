@@ -25,6 +25,8 @@ from dra_scheduling.victims.occupants import Occupant, Occupants
 GAINED_SECONDS = 3_600.0
 """How much earlier a job that has not waited is taken to start by a move."""
 FEW_MOVES = 8
+NEAR = 1.05
+"""Victims so near the gain are weighed exactly. By their bound, the gain may be about to suffice for ever."""
 
 
 def limiting_run_time(cluster: Cluster, pods: Sequence[Pod]) -> float:
@@ -61,7 +63,7 @@ class MoveGain:
 
     def may_cover(self, least: Cost) -> bool:
         """Whether victims that cost at least so much may be worth moving."""
-        if (lost := least.loss // ON_TIME) < self._most:
+        if (lost := least.loss // ON_TIME) < NEAR * self._most:
             return True
         # The loss of the pods is their devices times their ages, and a bound knows only the greatest age.
         devices = (lost - least.jobs * STOP_WORK) / (RESTART_SECONDS + max(self._now + least.age, 0.0))

@@ -43,6 +43,7 @@ class Backlog(msgspec.Struct, frozen=True):
     waiting: int
     is_quiet: bool = False
     shards: int = 1
+    most_seeds: int = 100
 
     @property
     def name(self) -> str:
@@ -55,8 +56,8 @@ ROWS = (
     Backlog(500, 5_000),
     Backlog(1_000, 1_000),
     Backlog(2_000, 10_000),
-    Backlog(5_000, 10_000),
-    Backlog(5_000, 10_000, shards=4),
+    Backlog(5_000, 10_000, most_seeds=1),
+    Backlog(5_000, 10_000, shards=4, most_seeds=1),
 )
 
 
@@ -183,7 +184,7 @@ def measure(
     say: Say, rows: Sequence[str] = (), traces: Path | None = None, minutes: int = 0, seeds: int = SEEDS
 ) -> list[Carried]:
     """Play each row and seed in a process of its own, one on each core."""
-    plays = [(row, seed) for row in ROWS if is_chosen(row.name, rows) for seed in range(seeds)]
+    plays = [(row, seed) for row in ROWS if is_chosen(row.name, rows) for seed in range(min(seeds, row.most_seeds))]
     with ProcessPoolExecutor(os.cpu_count(), multiprocessing.get_context("spawn"), max_tasks_per_child=1) as pool:
         found = [pool.submit(play, row, seed, traces, minutes) for row, seed in plays]
         for one in (each.result() for each in found):

@@ -70,6 +70,7 @@ RELEASE_SECONDS = 120.0
 """For so long a review waits for the devices of a pod that has ended."""
 MOST_PASSES = 3
 """After a job has been passed so often, it does not wait for the passing pods alone."""
+MOST_CALLS = 6
 JOB_STEPS = 100
 _NO_EVICTION = EvictionSettings(mode=EvictionMode.OFF)
 _CHANGES_NODES = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES
@@ -523,7 +524,7 @@ class Reservations(LoopPart):
         if lack is None and not awaits_opening:
             if not choice.is_free:
                 self._called.pop(first.uid, None)
-            elif not self._called.get(first.uid) and not (first.backoffs and self._queue.is_refusal_fresh(first.uid)):
+            elif not self._called.get(first.uid) and self._is_worth_a_call(first, record):
                 # Its attempt costs less than a trial, and usually ends the matter.
                 self._called[first.uid] = False
                 self._queue.retry(preemptor.pods[:1], current.now)
@@ -543,6 +544,12 @@ class Reservations(LoopPart):
         claims = found._replace(nodes=found.nodes._replace(draining=draining)) if draining else found
         self._reserve(first, preemptor, claims, current)
         return None
+
+    def _is_worth_a_call(self, first: RefusedPod, record: ReservationRecord | None) -> bool:
+        """A call ends the reservation of the next job for a moment, and that change must not justify calls for ever."""
+        if first.backoffs or record:
+            return (bool(record) or first.backoffs < MOST_CALLS) and not self._queue.is_refusal_fresh(first.uid)
+        return True
 
     def _closed(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> set[str]:
         """Return the nodes of the reservations that the job does not displace."""
