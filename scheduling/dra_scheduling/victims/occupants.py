@@ -41,6 +41,8 @@ KEPT_TABLES, KEPT_ENTRIES = 64, 300_000
 """More tables are kept while they have no more entries together, of about 500 bytes each."""
 TABLE_WEIGHT = 200
 """A table counts as so many more, since each change of a node visits all tables."""
+TABLE_SECONDS = 1_800.0
+"""A table that nobody has asked for in so long is for a job that has gone."""
 ORDINAL_SECONDS, NEVER_STARTED = 2.0**-16, 2.0**34
 """Of pods that started in the same second, or have yet to, a higher ordinal counts as so much younger."""
 Table = TypeVar("Table", bound=Sized)
@@ -351,6 +353,9 @@ class Occupants:
         self.now = -inf
         """The time at which costs are reckoned."""
         self._tables: dict[Hashable, dict[str, Any]] = {}
+        self._asked_tables: set[int] = set()
+        """The identities of those that were asked for since `_swept_at`."""
+        self._swept_at = -inf
         self._cost_tables: dict[Hashable, dict[str, Any]] = {}
         self._bounds: dict[Hashable, NodeBounds[Any]] = {}
         self._overdue_at: dict[str, float] = {}
@@ -420,7 +425,11 @@ class Occupants:
 
     def table(self, key: Hashable) -> dict[str, Any]:
         """Return a cache by node name, from which a node's entry is dropped when the node changes."""
-        return _used(self._tables, key, dict, KEPT_ENTRIES)
+        if len(self._tables) > KEPT_TABLES and self.now >= self._swept_at + TABLE_SECONDS:
+            self._tables = {key: one for key, one in self._tables.items() if id(one) in self._asked_tables}
+            self._asked_tables, self._swept_at = set(), self.now
+        self._asked_tables.add(id(found := _used(self._tables, key, dict, KEPT_ENTRIES)))
+        return found
 
     def cost_table(self, key: Hashable) -> dict[str, Any]:
         """Return a `table` for lower bounds of costs. An entry is also dropped whenever a cost on the node may fall."""
