@@ -88,7 +88,7 @@ class InMemoryPods(ServerPort):
     async def get(self, key: ObjectKey) -> Pod:
         return self._server.current(Pod, key, f"get pods {key}")
 
-    async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus) -> None:
+    async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus | None) -> None:
         await self._patch_status(pod, extended_resource_claim_status=status)
 
     async def patch_taken_of_node(self, pod: Pod, taken: tuple[NodeAllocatableResourceClaimStatus, ...]) -> None:
