@@ -281,7 +281,9 @@ def test_alerts_and_dashboard_ask_for_metrics_and_labels_that_there_are(everythi
     series |= {f"{one.name}_bucket": {"le", *one.labels} for one in METRICS if one.kind == "histogram"}
 
     assert len(queries) > len(group["rules"]) == len(ALERTS)
-    for query, text in queries:
+    # The right side of a join has labels of its own, and gives none to the result.
+    sides = [(side, "" if at else text) for query, text in queries for at, side in enumerate(query.split(" and on "))]
+    for query, text in sides:
         names = re.findall(rf"{PREFIX}\w+", query)
         used = re.findall(r"by \((\w+)\)", query) + re.findall(r'(\w+)(?:=|!=|=~|!~)"', query)
         used += re.findall(r"{{ ?(?:\$labels\.)?(\w+)", text)
