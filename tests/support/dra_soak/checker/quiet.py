@@ -10,6 +10,7 @@ from dra_scheduling.model.pods import GPU_IDLE
 WATCHED_SECONDS = 1000.0
 """Longer than the pause between two reviews of a reservation."""
 PERIODIC = "/leases", "/deviceusages", "/dailyusages"
+TURNS = {"Unschedulable", "NotScheduled"}
 PROOF = GPU_IDLE.encode()
 """This condition of a pod lapses unless it is renewed."""
 
@@ -21,7 +22,8 @@ class QuietJudge:
         self._world, self._since, self._counted = world, since, _counted()
         self._moves = moves
         self._work: list[tuple[float, str]] = []
-        self._begin = self._rest_begins()
+        self._begin, self._is_turn = self._rest_begins(), False
+        world.stored.listen("Pod", self._pod_changed)
 
     @property
     def is_over(self) -> bool:
@@ -29,7 +31,9 @@ class QuietJudge:
 
     def answered(self, method: str, path: str, body: bytes | None) -> None:
         """Take note of a replica's request. A write counts even if it changes nothing."""
-        if method != "GET" and "/evictionrecords/" in path:
+        if self._is_turn:
+            self._is_turn = False
+        elif method != "GET" and "/evictionrecords/" in path:
             # Records and their marks expire. If that never ends, the cluster comes to no rest.
             self._since = self._world.now
         elif method != "GET" and not any(one in path for one in PERIODIC) and PROOF not in (body or b""):
@@ -41,6 +45,11 @@ class QuietJudge:
         self._work += ((self._world.now, what) for what in self._counted - before)
         if self.is_over:
             yield from work_faults([one for one in self._work if one[0] >= self._begin])
+
+    def _pod_changed(self, old: dict | None, new: dict | None) -> None:
+        """Pods that a queue's limit does not hold together take turns at asking autoscalers, by a timer."""
+        conditions = (one for pod in (old, new) if pod for one in pod.get("status", {}).get("conditions", ()))
+        self._is_turn = {one.get("reason") for one in conditions if one["type"] == "PodScheduled"} == TURNS
 
     def _rest_begins(self) -> float:
         history = self._world.history
