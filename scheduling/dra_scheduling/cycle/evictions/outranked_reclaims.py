@@ -10,9 +10,11 @@ since.
 
 from collections.abc import Callable, Iterable, Iterator
 from itertools import islice
+from math import inf
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.quota_position import ShareRank
@@ -24,7 +26,7 @@ from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.victims.actions import find_victims, ineligible
-from dra_scheduling.victims.eviction_backoff import last_eviction, was_victim
+from dra_scheduling.victims.eviction_backoff import beneficiaries, last_eviction, was_victim
 from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.search.trials import Trials
@@ -36,8 +38,6 @@ WAIT_SECONDS = 900.0
 MOST_RIVALS = 3
 """So many jobs of each sort are tried."""
 TRIAL_STEPS = 10_000
-RETRY_SECONDS = 60.0
-"""No event tells a job that the other one has stopped waiting."""
 
 
 class OutrankedReclaims:
@@ -64,6 +64,11 @@ class OutrankedReclaims:
             return ""
         other = self.taker(preemptor, found, now) or self._returning_taker(occupants, job, found)
         return f"reclaim: {other} has a higher priority, and would take the place" if other else ""
+
+    def lapses_at(self, preemptor: Preemptor, now: float) -> float:
+        """Return when an objection may end by itself: the job or one of its queue no longer counts as a victim."""
+        pods = preemptor.pods[0], *self._firsts(now).get(preemptor.job.queue, ())
+        return min((end for pod in pods for end in beneficiaries(self._cluster, pod, now).values()), default=inf)
 
     def taker(self, preemptor: Preemptor, found: Victims, now: float) -> JobKey | None:
         """Return the job of a higher priority that would fit instead of the reclaiming one, but not beside it.
@@ -189,3 +194,6 @@ class OutrankedReclaims:
             for one in found.assignments if is_beside else ():
                 statement.assume(one)
             return bool(trials.place(self._cluster.nodes))
+
+
+keep_old_names(__name__)

@@ -22,7 +22,7 @@ from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.background.result_checks import as_victims
 from dra_scheduling.cycle.background.search_results import FoundVictims
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions, DecidedState
-from dra_scheduling.cycle.evictions.outranked_reclaims import RETRY_SECONDS, OutrankedReclaims
+from dra_scheduling.cycle.evictions.outranked_reclaims import OutrankedReclaims
 from dra_scheduling.cycle.evictions.promised_jobs import NEW_RIGHTS, SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.evictions.vain_moves import without_vain_moves
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
@@ -277,7 +277,7 @@ class Preemption(LoopPart):
         if found is not result.victims and (delay := reclaim_delay(occupants, preemptor, found, self.settings, now)):
             return delayed_result(delay, result.steps)
         if message := self._outranked.objection(occupants, preemptor, found, self.settings, now):
-            return replace(result, victims=None, message=message, retry_at=now + RETRY_SECONDS)
+            return replace(result, victims=None, message=message, retry_at=self._outranked.lapses_at(preemptor, now))
         if self.settings.mode is EvictionMode.ON:
             return replace(result, victims=found)
         report = _report(found)
