@@ -25,8 +25,6 @@ from dra_scheduling.victims.occupants import Occupant, Occupants
 GAINED_SECONDS = 3_600.0
 """How much earlier a job that has not waited is taken to start by a move."""
 FEW_MOVES = 8
-NEAR = 1.05
-"""Victims so near the gain are weighed exactly. By their bound, the gain may be about to suffice for ever."""
 
 
 def limiting_run_time(cluster: Cluster, pods: Sequence[Pod]) -> float:
@@ -47,9 +45,11 @@ class MoveGain:
         self._longest = inf if end is None else end.time - self._now
         uids = [pod.metadata.uid for pod in pods if not is_stand_in(pod)]
         self._grows = bool(has_devices and uids)
+        self._is_counting = self._grows and not self._cluster.blocked.lacks_share(pods[0])
         self._waited = self._cluster.idle_waits.shortest(uids, self._now) if self._grows else 0.0
         self._least = weight * min(GAINED_SECONDS, self._longest)
         self._most = weight * min(GAINED_SECONDS + self._waited, self._longest)
+        self._patience = (GAINED_SECONDS + self._waited) / 2
         self.retry_at, self._coming = inf, 0
 
     @property
@@ -58,24 +58,26 @@ class MoveGain:
 
         In a large cluster the next of them is always seconds away, and rarely enough. The job would search without end.
         """
-        earliest = self._now + (GAINED_SECONDS + self._waited) / 2
-        return max(self.retry_at, earliest) if self._coming > FEW_MOVES else self.retry_at
+        return max(self.retry_at, self._now + self._patience) if self._coming > FEW_MOVES else self.retry_at
 
     def may_cover(self, least: Cost) -> bool:
         """Whether victims that cost at least so much may be worth moving."""
-        if (lost := least.loss // ON_TIME) < NEAR * self._most:
+        if (lost := least.loss // ON_TIME) < self._most:
             return True
         # The loss of the pods is their devices times their ages, and a bound knows only the greatest age.
         devices = (lost - least.jobs * STOP_WORK) / (RESTART_SECONDS + max(self._now + least.age, 0.0))
-        self._note(lost, devices, self._waited, inf)
+        # For several pods that is too few, and the gain would seem about to suffice for ever.
+        self._note(lost, devices, self._waited, inf, self._patience if least.pods > 1 else 0.0)
         return False
 
     def covers(self, lost: int, pods: Sequence[Occupant], left: float = inf) -> bool:
         """Whether the job gains more than these pods lose. They end in `left` seconds anyway."""
         if lost < self._least and lost < self._weight * left:
             return True
-        # A pod that outlives its estimate may run for any time.
-        self.retry_at = min(self.retry_at, self._now + left + 1)
+        end = last_end(self._cluster.jobs, (one.pod for one in pods), self._now) if left < inf else None
+        if end and not end.is_limit:
+            # A pod that outlives its estimate may run for any time.
+            self.retry_at = min(self.retry_at, end.time + 1)
         if not self._grows:
             return False
         waited = min(self._waited, max(self._now - max([one.started for one in pods]), 0.0))
@@ -86,9 +88,9 @@ class MoveGain:
         self._note(lost, sum([one.weight for one in pods if one.works_since < inf]) / ONE, waited, left)
         return False
 
-    def _note(self, lost: int, devices: float, waited: float, left: float) -> None:
+    def _note(self, lost: int, devices: float, waited: float, left: float, pause: float = 0.0) -> None:
         """Note when the gain overtakes a loss that grows with so many devices, if it does before either side ends."""
-        if self._grows and devices < self._weight:
+        if self._is_counting and devices < self._weight:
             seconds = floor((lost - self._weight * (GAINED_SECONDS + waited)) / (self._weight - devices)) + 1
             if seconds > 0 and lost + devices * seconds < self._weight * min(self._longest, left - seconds):
-                self.retry_at, self._coming = min(self.retry_at, self._now + seconds), self._coming + 1
+                self.retry_at, self._coming = min(self.retry_at, self._now + max(seconds, pause)), self._coming + 1
