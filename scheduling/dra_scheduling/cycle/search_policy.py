@@ -153,6 +153,10 @@ class SearchBackoffs:
         """The jobs whose searches have domains left."""
         return {uid for uid, one in self._by_job.items() if one.searched}
 
+    def is_unfinished(self, uid: str) -> bool:
+        """Whether the job is among the `unfinished` ones."""
+        return uid in self._by_job and bool(self._by_job[uid].searched)
+
     def delayed(self, preemptor: Preemptor, end: float, now: float) -> SearchResult | None:
         """Return the result that stands while the job spares its victims, given the `end` of its delay as it is now."""
         own = self._by_job.get(preemptor.uid)

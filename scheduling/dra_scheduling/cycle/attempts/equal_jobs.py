@@ -78,7 +78,7 @@ class EqualJobs:
         elif not (self._sets.with_unasked or self._queue.ready):
             self._idle.forget_fresh()
         for equal in self._sets.take_due(now):
-            self._owe_turn(equal, now)
+            self._at_its_time(equal, now)
         for line in self._sets.take_turns(now):
             self._sets.ask(line.sets, may_search=True)
         if change:
@@ -223,6 +223,23 @@ class EqualJobs:
                 if news & equal.terms.wake or (has_holds and not equal.terms.knows_holds and equal in urgent):
                     self._owe_turn(equal, now)
 
+    def _at_its_time(self, equal: WaitingSet, now: float) -> None:
+        """Owe a set the attempt that is due. One that is put off, and had one lately, awaits its line's turn instead.
+
+        A search of a large cluster goes on in dozens of parts. Each borrower would ask for the next within seconds.
+        """
+        line, later = self._sets.lines[equal.likeness.terms], equal.first[0].settled + self._queue.net_seconds / 2
+        if now >= later or equal in self._urgent(line):
+            self._owe_turn(equal, now)
+        else:
+            self._sets.set_due(equal, later)
+            self._sets.ask((equal,), may_search=False)
+            self._give_turn(line, now)
+
+    def _give_turn(self, line: WaitingLine, now: float) -> None:
+        if line.terms not in self._sets.turns:
+            self._sets.turns.push(line.terms, (next_turn(line, now, self._turn_seconds), line.terms))
+
     def _owe_turn(self, equal: WaitingSet, now: float) -> None:
         equal.terms.is_owed_turn = True
         self._sets.set_due(equal, now + SAFETY_NET)
@@ -242,11 +259,10 @@ class EqualJobs:
     def _ask_all(self, now: float) -> None:
         """Ask the sets that a change reaches at once, and give the lines of the others a turn."""
         sets = self._sets
-        for name, line in sets.lines.items():
+        for line in sets.lines.values():
             sets.ask(urgent := self._urgent(line), may_search=True)
             if len(urgent) < len(line.sets):
-                if name not in sets.turns:
-                    sets.turns.push(name, (next_turn(line, now, self._turn_seconds), name))
+                self._give_turn(line, now)
                 sets.ask([one for one in line.sets if self._may_fit(one, only_news=True)], may_search=False)
 
     def _go_on(self, now: float) -> None:

@@ -142,7 +142,7 @@ class Prechecks:
         a budget or the like may protect the only victims that would do for an older one.
         """
         group = equal.likeness.terms, ask.hardware
-        is_smallest = self._smallest_of(equal.likeness.terms).get(ask.hardware) is equal
+        is_smallest = self._smallest_of(equal.likeness.terms).get(ask.hardware) is equal and not self._goes_on(group)
         if (group, False) in self._searchers and not is_smallest:
             return equal in {self._searchers[group, False], self._searchers.get((group, True))}
         rights = list(self._preemption.usable_rights(self._present(ask, is_within=is_within), ask.least))
@@ -155,6 +155,11 @@ class Prechecks:
         if needs_moves and not self._may_move(ask, self._freeable[kinds]):
             return False
         return self._searchers.setdefault((group, needs_moves), equal) is equal or (is_smallest and not needs_moves)
+
+    def _goes_on(self, group: Hashable) -> bool:
+        """Whether the group's searcher is still part of the way through a long search."""
+        older = self._searchers.get((group, False))
+        return older is not None and any(self._preemption.backoffs.is_unfinished(one.uid) for one in older.first)
 
     def _smallest_of(self, terms: str) -> Mapping[Hashable, WaitingSet]:
         """Return the sets of a line that ask for the least cpu and memory, by their `hardware`."""
