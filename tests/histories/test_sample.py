@@ -196,6 +196,9 @@ ONCE_FAILED = {
     "a share is rounded without the tainted GPU that a pod is leaving": 702360,
     "a Ray head gets its workers in a paused queue": 13175603,
     "a job evicts no more once the other scheduler has taken its place": 6087804,
+    "a job that passes its queue's reservation takes that one above the quota": 12500091,
+    "a queue gets no partitions while another waits for the whole GPUs that it holds": 11000200,
+    "a blocked pod sets no timer for a move": 5500092,
 }
 
 

@@ -32,9 +32,12 @@ def fair_parts(books: Books, ask: Ask, pods: Collection[Member]) -> Parts:
     there = [one for one in pods if one.node in nodes]
     # What its own queue holds elsewhere counts against it.
     own = [one for one in pods if one.node and one.node not in nodes and one.gang.workload.queue == ask.job.queue]
-    matched = _matched(books, own, bound, nodes, account)
-    own = [one for one in own if one not in matched]
     reach = {one: _usable(books, one.gang, one.made.gpus) for one in pods if not one.node}
+    # A share is one figure. If a third queue waits for those other GPUs, they count whatever the rivals hold.
+    rivals = {ask.job.queue, *(one.gang.workload.queue for one in there)}
+    wanted = {node for one, its in reach.items() if one.gang.workload.queue not in rivals for node in its}
+    matched = _matched(books, [one for one in own if one.node not in wanted], bound, nodes, account)
+    own = [one for one in own if one not in matched]
     possible = [one for one, its in reach.items() if its & nodes]
     certain = [
         one for one in possible if one.gang is ask.gang or _usable(books, one.gang, one.made.gpus, bound) == nodes

@@ -75,7 +75,9 @@ def room_behind_earlier_jobs(
     }
     waiting = {gang: [one for one in gang.members if not (one.node or one.is_nominated)] for gang in reserved.values()}
     asks = (ask_of(books, gang) or Ask(gang, [gpus(pods)]) for gang, pods in waiting.items())
-    earlier = {one.gang: sum(one.sizes) for one in asks if is_within_quota(books, quotas, one) or _needs_none(one)}
+    # As the job found them: its own promise may take an earlier one above the quota.
+    within = (one for one in asks if is_within_quota(books, quotas, one, own) or _needs_none(one))
+    earlier = {one.gang: sum(one.sizes) for one in within}
     first = [amount for gang, amount in earlier.items() if gang.workload.queue == ask.job.queue]
     if not is_within_quota(books, quotas, ask._replace(sizes=[*ask.sizes, *first]), own):
         return None
