@@ -23,7 +23,7 @@ from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
 from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState, QueueEntry
 from dra_scheduling.cycle.pending.waiting_sets import WaitingLine, WaitingSet, WaitingSets
-from dra_scheduling.cycle.search_policy import POD_STEPS
+from dra_scheduling.cycle.search_policy import POD_STEPS, UNFINISHED_SECONDS
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
@@ -125,7 +125,8 @@ class Prechecks:
         if may_fit and is_within and (result := self._for_room(equal, ask, shape, is_put_off=is_put_off)):
             return result
         if may_search and is_put_off and ask.sizes:
-            return PrecheckResult.UNSURE if self._is_searcher(equal, ask, is_within=is_within) else PrecheckResult.NONE
+            searches = self._is_searcher(equal, ask, is_within=is_within) and not self._rests(equal)
+            return PrecheckResult.UNSURE if searches else PrecheckResult.NONE
         if may_search and shape not in self._rights:
             self._rights[shape] = self._preemption.has_rights(self._present(ask, is_within=is_within), ask.least)
         return PrecheckResult.UNSURE if may_search and self._rights[shape] else PrecheckResult.NONE
@@ -142,7 +143,8 @@ class Prechecks:
         a budget or the like may protect the only victims that would do for an older one.
         """
         group = equal.likeness.terms, ask.hardware
-        is_smallest = self._smallest_of(equal.likeness.terms).get(ask.hardware) is equal and not self._goes_on(group)
+        is_smallest = self._smallest_of(equal.likeness.terms).get(ask.hardware) is equal
+        is_smallest = is_smallest and not self._is_unfinished(self._searchers.get((group, False)))
         if (group, False) in self._searchers and not is_smallest:
             return equal in {self._searchers[group, False], self._searchers.get((group, True))}
         rights = list(self._preemption.usable_rights(self._present(ask, is_within=is_within), ask.least))
@@ -156,10 +158,12 @@ class Prechecks:
             return False
         return self._searchers.setdefault((group, needs_moves), equal) is equal or (is_smallest and not needs_moves)
 
-    def _goes_on(self, group: Hashable) -> bool:
-        """Whether the group's searcher is still part of the way through a long search."""
-        older = self._searchers.get((group, False))
-        return older is not None and any(self._preemption.backoffs.is_unfinished(one.uid) for one in older.first)
+    def _is_unfinished(self, equal: WaitingSet | None) -> bool:
+        return equal is not None and any(self._preemption.backoffs.is_unfinished(one.uid) for one in equal.first)
+
+    def _rests(self, equal: WaitingSet) -> bool:
+        """Whether the set's last search has run out of steps lately. The most promising nodes came first."""
+        return self._is_unfinished(equal) and self._cluster.clock.now < equal.first[0].settled + UNFINISHED_SECONDS
 
     def _smallest_of(self, terms: str) -> Mapping[Hashable, WaitingSet]:
         """Return the sets of a line that ask for the least cpu and memory, by their `hardware`."""

@@ -5,8 +5,10 @@ import pytest
 from dra_cases.backlogs import Backlog, RandomBacklog
 from dra_cases.gpu_clusters import objects
 from dra_scheduling.cycle import search_policy
+from dra_scheduling.cycle.attempts import job_attempts
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.search_policy import FEW_SETS, FEW_VICTIMS, LONGEST_TURN
+from dra_scheduling.victims.actions import SearchResult
 from dra_scheduling.victims.search import candidates
 
 pytestmark = pytest.mark.slow
@@ -94,6 +96,26 @@ def test_a_small_borrower_does_not_wait_for_an_older_one_whose_only_victim_a_bud
     world.settle(LONGEST_TURN)
 
     assert world.victims == ["on-y"]
+
+
+def test_a_search_that_runs_out_of_steps_goes_on_only_after_minutes(monkeypatch) -> None:
+    world, times = crowded(a=0, c=8), []
+
+    def cut_short(*_: object) -> SearchResult:
+        times.append(world.now)
+        return SearchResult(message="no victims found within the search limit", searched={"reclaim": 1}, steps=100)
+
+    monkeypatch.setattr(job_attempts, "find_victims", cut_short)
+    world.put(*objects({"quotas": {"c": 0, "a": {"quota": 0, "weight": 0}}}))
+    world.settle(LONGEST_TURN)
+    before = len(times)
+    for number in range(4):
+        world.submit(f"passing{number}", cpu="1m", queue="c")
+        world.settle()
+        world.end(f"passing{number}")
+        world.settle(LONGEST_TURN / 2)
+
+    assert 0 < before == len(times)
 
 
 def test_too_little_room_costs_no_attempt_however_long_it_lasts() -> None:
