@@ -99,23 +99,23 @@ def test_a_small_borrower_does_not_wait_for_an_older_one_whose_only_victim_a_bud
 
 
 def test_a_search_that_runs_out_of_steps_goes_on_only_after_minutes(monkeypatch) -> None:
-    world, times = crowded(a=0, c=8), []
+    world, queues = crowded(a=0, c=8), []
 
-    def cut_short(*_: object) -> SearchResult:
-        times.append(world.now)
+    def cut_short(_occupants, preemptor, *_) -> SearchResult:
+        queues.append(preemptor.job.queue)
         return SearchResult(message="no victims found within the search limit", searched={"reclaim": 1}, steps=100)
 
     monkeypatch.setattr(job_attempts, "find_victims", cut_short)
     world.put(*objects({"quotas": {"c": 0, "a": {"quota": 0, "weight": 0}}}))
     world.settle(LONGEST_TURN)
-    before = len(times)
+    before = queues.count("b")
     for number in range(4):
         world.submit(f"passing{number}", cpu="1m", queue="c")
         world.settle()
         world.end(f"passing{number}")
         world.settle(LONGEST_TURN / 2)
 
-    assert 0 < before == len(times)
+    assert 0 < before == queues.count("b")
 
 
 def test_too_little_room_costs_no_attempt_however_long_it_lasts() -> None:
