@@ -148,7 +148,7 @@ def test_one_table_is_written_alone_with_its_commit_and_machine(copy, machine) -
 
 
 def test_a_run_goes_on_where_the_last_broke_off(copy, machine) -> None:
-    assert filled(copy, machine, broken="gang-binds") == ["binds"]
+    assert filled(copy, machine, broken="backlog-real") == ["backlog"]
     assert filled(copy, replace(machine, date="tomorrow", load=0.2)) == list(TABLES)[1:]
     assert copy.read_text().count(machine.setting) == len(TABLES)
 

@@ -8,7 +8,7 @@ Six limits apply, each to its own kind of work:
 - A tenant with very many pods that are costly to decide is rate limited. It gets attempts in small batches, with a
   pause after each while other tenants have pods.
 - In a long backlog, jobs above their quota are asked for victims in turns, each line at least once a minute.
-- While very many victims are leaving, the jobs that await them look for other room only now and then.
+- While very many pods await their victims, they look for other room only now and then.
 - Reviews of reservations take about a tenth of the time, after a short burst.
 
 A call of `decide` has limits of time, steps and pods, and always begins with the most important ready job.
@@ -62,7 +62,7 @@ FEW_SETS, SET_SECONDS, LONGEST_TURN = 12, 1.0, 60
 """Each further set of equal jobs lets the refusal of a job above its quota stand so much longer, up to a minute."""
 UNFINISHED_SECONDS = 300.0
 """If its search ran out of steps, the next part follows after so long."""
-FEW_VICTIMS, VICTIM_SECONDS, LONGEST_PROMISE_PAUSE = 64, 0.05, 30.0
+FEW_PROMISES, PROMISE_SECONDS, LONGEST_PROMISE_PAUSE = 64, 0.05, 30.0
 
 # Tenants
 CROWD, SMALL_CROWD = 500, 50
@@ -275,12 +275,12 @@ def turn_seconds(sets: int) -> int:
     return min(max(int((sets - FEW_SETS) * SET_SECONDS), 0), LONGEST_TURN)
 
 
-def promise_pause(victims: int) -> float:
-    """Return for how long a job that awaits its victims overlooks other room, while so many victims are leaving.
+def promise_pause(promises: int) -> float:
+    """Return for how long a job that awaits its victims overlooks other room, while so many pods have a promise.
 
     Most of that room is promised to other jobs. An attempt for each job after each victim would cost their square.
     """
-    return min(max(victims - FEW_VICTIMS, 0) * VICTIM_SECONDS, LONGEST_PROMISE_PAUSE)
+    return min(max(promises - FEW_PROMISES, 0) * PROMISE_SECONDS, LONGEST_PROMISE_PAUSE)
 
 
 def next_review(earliest: float, now: float, steps: int) -> float:

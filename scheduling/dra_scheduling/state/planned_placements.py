@@ -48,6 +48,7 @@ class Plans:
         self.get = self._plans.get
         self.victims = Counter[str]()
         """The UIDs of the pods that promises evict."""
+        self.promises = 0
 
     def __iter__(self) -> Iterator[PlannedPlacement]:
         return iter(self._plans.values())
@@ -68,10 +69,12 @@ class Plans:
             for awaited in _awaited(before.promise):
                 remove_member(self._awaiting, awaited, uid)
             self.count_victims(before.assignment.promise, -1)
+            self.promises -= 1
         if plan is not None and plan.promise is not None:
             for awaited in _awaited(plan.promise):
                 self._awaiting.setdefault(awaited, {})[uid] = plan.promise
             self.count_victims(plan.assignment.promise, 1)
+            self.promises += 1
 
     def follow(self, pod: Pod, before: BindRequest | None, request: BindRequest | None) -> None:
         """Take note that the pod's own BindRequest has changed from `before`; None stands for none.

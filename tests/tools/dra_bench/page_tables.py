@@ -123,6 +123,7 @@ WAITS = (
 )
 TABLES: Mapping[str, Sequence[Column]] = {
     "backlog": tuple(map(Column, backlog.COLUMNS)),
+    "backlog-real": (Column("what"), Column("measured")),
     "binds": BINDS,
     "gang-binds": BINDS,
     "binds-plain": BINDS,

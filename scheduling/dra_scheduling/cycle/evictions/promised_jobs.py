@@ -158,7 +158,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             self._pods.queue.retry_at(one.assignment.pod.metadata.uid, now)
 
     def _pause(self, uid: str) -> float:
-        pause = promise_pause(len(self._placements.plans.victims))
+        pause = promise_pause(self._placements.plans.promises)
         promise = self._placements.promise_of(uid) if pause else None
         return pause if promise and self._placements.awaits_victims(promise) else 0.0
 

@@ -66,7 +66,7 @@ _WITH_ROOM = dict.fromkeys((OVER_LIMIT, OVER_QUOTA, ANNOUNCED_TWICE), 3)
 _NEARNESS = _OF_ROOM | _WITH_ROOM | {"UntoleratedTaint": -1} | dict.fromkeys(NOT_WANTED, -2)
 """Nodes where only a limit or room is short say more about a wait than any number that are not for the pod."""
 _COUNTS = re.compile(
-    r"(?:(?<=\b0/)|(?<=\bon )|(?<=at most )|(?<=would hold )|(?<=fair share of )|(?<=room for )|(?<=: ))"
+    r"(?:(?<=\bon )|(?<=at most )|(?<=would hold )|(?<=fair share of )|(?<=room for )|(?<=: ))"
     r"\d[\d.]*[a-zA-Z]{0,2}(?![\w-])|(?<=\()\d[\d.]*[a-zA-Z]{0,2}(?= free)"
 )
 _PARTS = re.compile(r"; |(?<=nodes fit): ")

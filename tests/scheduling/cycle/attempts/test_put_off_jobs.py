@@ -7,7 +7,7 @@ from dra_cases.gpu_clusters import objects
 from dra_scheduling.cycle import search_policy
 from dra_scheduling.cycle.attempts import job_attempts
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.search_policy import FEW_SETS, FEW_VICTIMS, LONGEST_TURN
+from dra_scheduling.cycle.search_policy import FEW_PROMISES, FEW_SETS, LONGEST_TURN
 from dra_scheduling.victims.actions import SearchResult
 from dra_scheduling.victims.search import candidates
 
@@ -147,7 +147,7 @@ def test_a_borrower_evicts_within_a_turn_once_it_has_the_right() -> None:
 
 
 def test_jobs_that_await_very_many_victims_are_not_all_tried_after_each_of_them() -> None:
-    jobs = 2 * FEW_VICTIMS
+    jobs = 2 * FEW_PROMISES
     running = {f"r{number}": {"gpus": 1, "runs": f"n{number}", "queue": "a"} for number in range(jobs)}
     waiting = {f"w{number}": {"gpus": 1, "queue": "b"} for number in range(jobs)}
     nodes = {f"n{number}": {"gpus": 1} for number in range(jobs)}

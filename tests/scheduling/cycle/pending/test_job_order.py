@@ -78,10 +78,10 @@ def test_a_pod_that_was_refused_often_does_not_lose_its_attempt_to_new_pods() ->
 
 
 def behind_delayed_jobs(too_large: int, priority: int) -> tuple[list[str], int]:
-    """Free a GPU and add a pod. Return who gets it, and the refusals. Pods with volumes join no set of equal jobs."""
+    """Free a GPU and add a pod. Return who gets it, and the refusals. Pods with unbound claims join no set."""
     loop, patient = OneNode(2), pod("a", spec={"preemptionPolicy": "Never"}) | using("data")
     waiting = {f"large{n}": patient | {"priority": 5, "asks": {GPU: 2}} for n in range(too_large)}
-    loop.add(storageClasses={"std": {}}, pvcs={"data": {"pv": "data"}}, pvs={"data": {"claim": "data"}})
+    loop.add(storageClasses={"std": {}}, pvcs={"data": {"modes": ["ReadWriteMany"]}})
     loop.add(queue("a"), pods={name: pod("a", runs="n", priority=9) for name in ("a1", "a2")})
     loop.add(pods=waiting | {"small": patient | {"priority": 5}})
     for number in range(PROMPT_TRIES):

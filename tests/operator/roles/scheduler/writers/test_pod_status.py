@@ -146,7 +146,8 @@ async def test_an_event_is_repeated_only_before_the_server_would_delete_it(world
 @pytest.mark.parametrize(
     ("message", "writes"),
     [
-        ("0/12 nodes fit: not enough cpu on 2 (at most 500m free); too few devices on 10 (at most 3 free)", 0),
+        ("0/10 nodes fit: not enough cpu on 2 (at most 500m free); too few devices on 8 (at most 3 free)", 0),
+        ("0/11 nodes fit: too few devices on 9 (at most 1 free); not enough cpu on 2 (at most 2 free)", 1),
         ("0/10 nodes fit: too few devices on 10 (at most 1 free)", 1),
         ("0/10 nodes fit: too few devices on 9 (at most 1 free); not enough memory on 1 (at most 2 free)", 1),
     ],
