@@ -1,5 +1,7 @@
 """Replaces the first devices that a search found by better ones of the same kinds: closer, or for a share fuller.
 
+Before closeness comes that as few cards as possible are cut into partitions. A card is a set of shared counters.
+
 A request without capacity means a whole card. Where the driver makes a share of that, an idle card is best.
 
 This runs after the search, with its alternatives. It therefore changes neither whether claims fit nor any score, and
@@ -9,7 +11,8 @@ A device in cool-down is still taken if the pod's devices would otherwise be fur
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence
-from itertools import groupby
+from itertools import accumulate, groupby
+from operator import or_
 
 import msgspec
 
@@ -35,12 +38,16 @@ Picks = tuple[int, ...]
 
 
 class DeviceOccupancy(msgspec.Struct, frozen=True, gc=False):
-    """What a preference reads of a node beyond the search. `anchors` are devices that the pod has already."""
+    """What a preference reads of a node beyond the search. `anchors` are devices that the pod has already.
+
+    `uncut` has the devices of each card of which nothing is in use.
+    """
 
     layout: DeviceLayout
     unused: int
     tiers: tuple[int, ...]
     anchors: int
+    uncut: tuple[int, ...] = ()
 
 
 def occupancy_of(
@@ -49,7 +56,10 @@ def occupancy_of(
     """Return the occupancy. The tiers are shared devices, the fullest first, then those not in cool-down."""
     unused = cooling = held = 0
     shared: dict[float, int] = {}
+    uncut: tuple[int, ...] = ()
     for offset, pool, free in board.pools:
+        if free.left:
+            uncut += tuple(card << offset for card in pool.profile.untouched(pool.pool.totals, free.left))
         unused |= (free.free & ~free.charged & ~pool.tainted) << offset
         for number in members(free.charged) if free.charged else ():
             room = pool.part_left(number, free)
@@ -59,7 +69,7 @@ def occupancy_of(
         if anchors:
             held |= pool.among(set(anchors)) << offset
     tiers = tuple([shared[room] for room in sorted(shared)]) if shared else ()
-    return DeviceOccupancy(layout, unused, (*tiers, ~cooling & ~board.charged) if cooling else tiers, held)
+    return DeviceOccupancy(layout, unused, (*tiers, ~cooling & ~board.charged) if cooling else tiers, held, uncut)
 
 
 def preferred(
@@ -101,10 +111,18 @@ class _Preference:
             crowding = {one: self._crowding(one) for one in map(self._spread, solutions)}
             least = min(crowding.values())
             solutions = dict.fromkeys(one for one, count in crowding.items() if count == least)
+        if self._use.uncut:
+            fewest = min(len(self._cut_by(one)) for one in solutions)
+            solutions = dict.fromkeys(one for one in solutions if len(self._cut_by(one)) == fewest)
         by_devices: dict[int, Picks] = {}
         for one in map(self._exchanged, solutions):
             by_devices.setdefault(self._used(one), one)
         return by_devices[self._chooser.best(by_devices)]
+
+    def _cut_by(self, picks: Picks) -> list[int]:
+        """Return the cards that are in use only because of these picks."""
+        used = self._used(picks)
+        return [card for card in self._use.uncut if card & used]
 
     def _crowding(self, picks: Picks) -> int:
         """Return how many of the whole cards have another user."""
@@ -200,19 +218,30 @@ class _Preference:
             for ask in frame.asks
         ]
         sheet = sheet_of(self._board)
-        for region in dict.fromkeys(self._regions()):
+
+        def within(region: int) -> Picks | None:
             candidates = tuple(
                 mask & region if ask.alternative.wanted else mask for ask, mask in zip(frame.asks, alike, strict=True)
             )
             if any(mask.bit_count() < ask.alternative.wanted for ask, mask in zip(frame.asks, candidates, strict=True)):
-                continue
+                return None
             trial = AttemptState(frame=frame, candidates=candidates, rules=query.rules, board=self._board, sheet=sheet)
             found = attempt(trial, STEPS_IN_GROUP)
-            if isinstance(found, Found):
-                by_place = dict(zip((ask.place for ask in frame.asks), found.picks, strict=True))
-                other = tuple(by_place[place] for place in range(len(picks)))
-                if self._by_kind(other) == self._by_kind(picks):
-                    yield other
+            if not isinstance(found, Found):
+                return None
+            by_place = dict(zip((ask.place for ask in frame.asks), found.picks, strict=True))
+            other = tuple(by_place[place] for place in range(len(picks)))
+            return other if self._by_kind(other) == self._by_kind(picks) else None
+
+        regions = list(self._regions())
+        if sparing := next(filter(within, self._sparing_regions(picks)), 0):
+            regions += (sparing, *(sparing & one for one in regions))
+        yield from filter(None, map(within, dict.fromkeys(regions)))
+
+    def _sparing_regions(self, picks: Picks) -> Iterator[int]:
+        """Yield the devices outside the uncut cards, then with one more each time of the cards that the picks cut."""
+        if self._use.uncut:
+            yield from accumulate(self._cut_by(picks), or_, initial=~union(self._use.uncut))
 
     def _regions(self) -> Iterator[int]:
         """Yield each group with the devices that its level says nothing about; the same for shared and idle ones."""

@@ -38,15 +38,17 @@ class AvailabilitySignature:
     `keys`.
     """
 
-    __slots__ = ("companies", "consumers", "keys", "sharers", "spendings", "users")
+    __slots__ = ("_by_set", "companies", "consumers", "keys", "sharers", "spendings", "users")
 
     def __init__(self, spendings: tuple[Spending, ...], companies: tuple[CounterSetMembers, ...] = ()) -> None:
         self.spendings = spendings
         self.companies = companies
         self.keys = tuple(sorted({key for spending in spendings for key, _ in spending.charge}))
         users: dict[CounterKey, dict[int, int]] = {key: {} for key in self.keys}
+        self._by_set = {key[0]: 0 for key in self.keys}
         for spending in spendings:
             for key, amount in spending.charge:
+                self._by_set[key[0]] |= spending.devices
                 users[key][amount] = users[key].get(amount, 0) | spending.devices
         self.users = tuple(tuple(sorted(amounts.items(), reverse=True)) for amounts in users.values())
         self.consumers = union(spending.devices for spending in spendings)
@@ -55,6 +57,11 @@ class AvailabilitySignature:
     def left(self, totals: Mapping[CounterKey, int], state: CounterState) -> tuple[int, ...]:
         """Return what is left of each counter, in the order of `keys`; it may be negative."""
         return tuple(totals.get(key, 0) - state.drawn.get(key, 0) for key in self.keys)
+
+    def untouched(self, totals: Mapping[CounterKey, int], left: tuple[int, ...]) -> list[int]:
+        """Return the devices of each counter set from which nothing has been drawn."""
+        touched = {key[0] for key, amount in zip(self.keys, left, strict=True) if amount < totals.get(key, 0)}
+        return [devices for name, devices in self._by_set.items() if name not in touched]
 
     def affordable(self, left: tuple[int, ...]) -> int:
         """Return the devices for which there is enough of every counter; those that draw nothing are not asked."""

@@ -53,8 +53,8 @@ class DeviceLayout:
     """The devices of a node by level, the nearest first. Nodes that are built alike have the same object.
 
     Devices of one of the `kinds` can replace each other: no charge, wait or reach of an allocation changes by that.
-    Slices with no listed attribute and nothing to share are in no kind. The levels are nested if each group lies in
-    one group of the next level.
+    Slices with no listed attribute and nothing to share or cut are in no kind. The levels are nested if each group
+    lies in one group of the next level.
     """
 
     __slots__ = ("are_nested", "drivers", "kinds", "levels")
@@ -93,7 +93,7 @@ def layout_of(pools: Iterable[PoolOnNode], attributes: CloseAttributes) -> Devic
             names = set[str]().union(*published)
             keys = [(level, key) for level, key in _keys(attributes, driver) if key in names]
             columns = tuple([(level, tuple([one.get(key) for one in published])) for level, key in keys])
-            if columns or view.indexed_slice.shareable:
+            if columns or view.indexed_slice.shareable or view.indexed_slice.charges:
                 facts.append(_SliceFacts(driver, offset + view.offset, view.visible, columns, _kinds(pool, view)))
         offset += pool.width
     return _joined(*facts) if facts else None
@@ -114,8 +114,12 @@ def _kinds(pool: PoolOnNode, view: SliceOnNode) -> tuple[tuple[bytes, int], ...]
     kinds: list[object] = list(map(_effects, piece.devices))
     if piece.charges:
         # A partition is charged its part of the card, so the card's size counts and its name does not.
+        # A counter that it uses up only marks its place on the card.
         totals = pool.pool.totals
-        draws = (sorted(f"{key[1]} {amount}/{totals.get(key)}" for key, amount in one) for one in piece.charges)
+        draws = (
+            sorted("" if amount == totals.get(key) else f"{key[1]} {amount}/{totals.get(key)}" for key, amount in one)
+            for one in piece.charges
+        )
         kinds = list(zip(kinds, draws, strict=True))
     place = piece.placements
     of_slice = (piece.key.driver, piece.content.spec.skip_node_operations)
