@@ -38,6 +38,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import Nomination, ProvisioningResult, is_in_flight
+from dra_scheduling.provisioning.yielding_daemons import placeholder_daemons
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.wire import KubernetesObject
@@ -276,8 +277,12 @@ class SimulatedCluster:
         return MOST_IDLE_CALLS + len(self.cluster.placements.pods)
 
     def _start(self, daemons: Iterable[Pod]) -> None:
-        """Give pods of DaemonSets their devices before any other pod, whatever their scheduler."""
+        """Give pods of DaemonSets their devices before any other pod, whatever their scheduler. Placeholders wait."""
+        placeholders = dict(placeholder_daemons(self.cluster))
         for pod in daemons:
+            if (owner := pod.metadata.controller) and ObjectKey(pod.key.namespace, owner.name) in placeholders:
+                self.api.put(pod)
+                continue
             ours = replace(pod, spec=replace(pod.spec, scheduler_name=min(self.cluster.scheduler_names)))
             self.cluster.apply(ours)
             outcomes, steps = allocate_job(self.cluster, (ours, *other_members(self.cluster, ours)), by_steps())

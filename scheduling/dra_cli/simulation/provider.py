@@ -27,6 +27,7 @@ from dra_scheduling.nodeclaims import NodeSlices, gate_reason
 from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, READY, REGISTERED
 from dra_scheduling.provisioning.launched_node import launched_node
+from dra_scheduling.provisioning.yielding_daemons import placeholder_daemons
 
 PROVIDER = "simulated://"
 PHASES = (LAUNCHED, REGISTERED, INITIALIZED, READY)
@@ -93,7 +94,7 @@ class Provider:
 
         On a node that was there before they are in the input. Those that ask for devices have yet to be given some.
         """
-        inventory = self._cluster.inventory
+        inventory, placeholders = self._cluster.inventory, dict(placeholder_daemons(self._cluster))
         allocatable = in_base_units(node.status.allocatable.items())
         for daemon in inventory.daemon_sets.values():
             pattern = inventory.expected_pod(daemon.key)
@@ -101,7 +102,7 @@ class Provider:
             pod = replace(pattern, spec=spec)
             if static_refusal(pod, node) is not None:
                 continue
-            if takes_devices(daemon, allocatable):
+            if daemon.key in placeholders or takes_devices(daemon, allocatable):
                 maker = ClaimMaker({}, inventory.claim_templates, {})
                 waiting = maker.serve(with_uid(_daemon_pod(daemon, replace(pod, spec=pinned(spec, node.name)), node)))
                 yield from maker.claims.values()

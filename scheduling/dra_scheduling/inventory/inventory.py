@@ -99,7 +99,7 @@ class Inventory:
         self._known: dict[str, NodeClaim] = {}
         self._pending: dict[str, NodeClaim] = {}
         self._templates: tuple[PoolTemplate, ...] | None = None
-        self._tables: dict[str, MachineTable] = {}
+        self._tables: dict[tuple[str, frozenset[ObjectKey]], MachineTable] = {}
         self._tainted = TaintedDevices()
         self._bindings: AttributeBindings | None = None
         self._offers: frozenset[frozenset[str]] | None = None
@@ -202,15 +202,15 @@ class Inventory:
             return None
         return next((one for one in self.templates() if one.name == name), None) or self._template_of(pool)
 
-    def table(self, template: PoolTemplate) -> MachineTable:
-        """Return the instance types that nodes of the pool may have, what DaemonSets take off their room."""
-        found = self._tables.get(template.name)
+    def table(self, template: PoolTemplate, without: frozenset[ObjectKey] = frozenset()) -> MachineTable:
+        """Return the instance types of the pool, less what DaemonSets take. Those in `without` take nothing."""
+        found = self._tables.get((template.name, without))
         if found is None:
             node_class = template.pool.spec.template.spec.node_class_ref.name
             own = (machine_of(name, one, self._tainted.of(one.candidate)) for name, one in self._of_class(node_class))
-            machines = (self._less_daemons(_with_labels(one, template), template) for one in own)
+            machines = (self._less_daemons(_with_labels(one, template), template, without) for one in own)
             usable = (one for one in machines if template.requirements.conflict(one.requirements) is None)
-            found = self._tables[template.name] = MachineTable(usable)
+            found = self._tables[template.name, without] = MachineTable(usable)
         return found
 
     def bindings(self) -> AttributeBindings:
@@ -234,9 +234,7 @@ class Inventory:
         """The distinct sets of resources that nodes to be made for pods would offer themselves."""
         if self._offers is None:
             machines = (one for template in self.templates() for one in self.table(template).machines)
-            self._offers = frozenset(
-                frozenset(name for name, amount in one.allocatable.items() if amount > 0) for one in machines
-            )
+            self._offers = frozenset(frozenset(filter(one.offers, one.allocatable)) for one in machines)
         return self._offers
 
     @property
@@ -344,9 +342,11 @@ class Inventory:
         opened = replace(template.requirements, open_keys=template.requirements.open_keys | keys)
         return replace(template, requirements=opened)
 
-    def _less_daemons(self, machine: Machine, template: PoolTemplate) -> Machine:
+    def _less_daemons(self, machine: Machine, template: PoolTemplate, without: frozenset[ObjectKey]) -> Machine:
         requirements = template.requirements.narrowed(machine.requirements)
-        daemons = self._daemons.running_on(requirements, template.taints)
+        daemons = tuple(
+            one for one in self._daemons.running_on(requirements, template.taints) if one.key not in without
+        )
         taken = requested_by(daemons)
         left = {name: amount - taken.get(name, 0) for name, amount in machine.allocatable.items()}
         own = machine.allocatable

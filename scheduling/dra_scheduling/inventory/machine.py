@@ -58,6 +58,11 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True, metaclass=OldKeywords):
         """Whether pods could ask for devices of it, from a driver or by the name of a resource."""
         return bool(self.devices.devices.pools) or any(map(is_extended_name, self.allocatable))
 
+    def offers(self, name: str) -> bool:
+        """Whether it has any of a resource, even if DaemonSets take all of it."""
+        left = self.allocatable.get(name)
+        return left is not None and (left > 0 or left + sum(one.requests.get(name, 0) for one in self.daemons) > 0)
+
     def price_within(self, requirements: Requirements) -> float | None:
         """Return the lowest price under these requirements, None where the type cannot be had."""
         if requirements.conflict(self.requirements) is not None:

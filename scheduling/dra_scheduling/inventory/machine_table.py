@@ -210,6 +210,16 @@ class MachineTable(OldMachineTable):
         """Return the wanted ports that DaemonSets will have, and whose they are, each with the machines."""
         return self._load.holding_port(wanted, requirements) if wanted else {}
 
+    def daemons_in_the_way(self, name: str, wanted: int, mask: int, known: Requirements) -> list[ObjectKey]:
+        """Return the DaemonSets that take a resource of those machines of a set that would else have enough of it."""
+        found: set[ObjectKey] = set()
+        for machine in self.members(mask):
+            if name in machine.allocatable and machine.capacity.get(name, 0) >= wanted:
+                taking = [one for one in machine.daemons if one.requests.get(name)]
+                if machine.allocatable[name] + sum(one.requests[name] for one in taking) >= wanted:
+                    found.update(one.key for one in taking if machine.runs(one, known))
+        return sorted(found)
+
     def by_attach_limit(self, driver: str) -> Mapping[int, int]:
         """Return the machines that have an attach limit for a CSI driver, by that limit."""
         if driver not in self._by_attach_limit:
@@ -318,7 +328,7 @@ class MachineTable(OldMachineTable):
         """Return the sets of machines that offer the same of these resources, the largest first."""
         found = self._by_offer.get(names)
         if found is None:
-            offers = (frozenset(name for name in names if one.allocatable.get(name, 0) > 0) for one in self.machines)
+            offers = (frozenset(filter(one.offers, names)) for one in self.machines)
             ordered = sorted(_masks_by(offers).items(), key=lambda item: (-item[1].bit_count(), sorted(item[0])))
             found = self._by_offer[names] = tuple(ordered)
         return found

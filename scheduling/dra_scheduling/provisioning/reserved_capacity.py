@@ -13,7 +13,9 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import MachineTable, PoolTemplate, capacity_reservations
 from dra_scheduling.inventory.capacity_reservations import OfferingKey
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.planned_node import PlannedNode
+from dra_scheduling.provisioning.yielding_daemons import yielding_to
 
 
 class LeftOffers(NamedTuple):
@@ -32,11 +34,11 @@ class ReservedCapacity:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._tables: dict[tuple[str, frozenset[OfferingKey]], MachineTable] = {}
+        self._tables: dict[tuple[MachineTable, frozenset[OfferingKey]], MachineTable] = {}
 
-    def left(self, template: PoolTemplate, hosts: Iterable[PlannedNode]) -> LeftOffers:
-        """Return what a new node of the pool may be, where these NodeClaims are planned or on their way already."""
-        table = self._cluster.inventory.table(template)
+    def left(self, template: PoolTemplate, hosts: Iterable[PlannedNode], pods: Iterable[Pod] = ()) -> LeftOffers:
+        """Return what a new node for the pods may be, where these NodeClaims are planned or on their way already."""
+        table = self._cluster.inventory.table(template, yielding_to(self._cluster, pods))
         limited = list(capacity_reservations.limited_offerings(table))
         if not limited:
             return LeftOffers(table)
@@ -45,9 +47,9 @@ class ReservedCapacity:
         gone = frozenset(used_up)
         if not gone:
             return LeftOffers(table)
-        known = self._tables.get((template.name, gone))
+        known = self._tables.get((table, gone))
         if known is None:
-            known = self._tables[template.name, gone] = capacity_reservations.without_offerings(table, gone)
+            known = self._tables[table, gone] = capacity_reservations.without_offerings(table, gone)
         words = tuple(capacity_reservations.exhausted_message(key, used_up[key] or 0) for key in sorted(used_up))
         return LeftOffers(known, words, tuple(_places_left(known)))
 

@@ -269,3 +269,43 @@
     q: {wants: [r], needs: {zone: [z2]}}
   makes: [{pods: [q]}]
   refuses: {p: its DaemonSets ask for more devices than there are}
+- name: a daemon that takes all of a plugin's devices is named
+  daemons: {agent: {asks: {vendor.io/chip: 8}}, logs: {}}
+  types: {gpu: {has: {vendor.io/chip: 8}}}
+  pods: {p: {asks: {vendor.io/chip: 1}}}
+  refuses: {p: "Insufficient vendor.io/chip, needs 1 besides what DaemonSet kube-system/agent takes (0 free at most)"}
+- name: a daemon is not named where the type is too small without it
+  daemons: {agent: {asks: {vendor.io/chip: 1}}}
+  types: {gpu: {has: {vendor.io/chip: 8}}}
+  pods: {p: {asks: {vendor.io/chip: 9}}}
+  refuses: {p: "Insufficient vendor.io/chip, needs 9 (7 free at most)"}
+- name: a daemon that takes all of a plugin's devices in one zone leaves those of the other
+  daemons: {agent: {asks: {vendor.io/chip: 8}, selector: {zone: z1}}}
+  types: {gpu: {has: {vendor.io/chip: 8}, zones: [z1, z2]}}
+  pods: {p: {asks: {vendor.io/chip: 1}}}
+  makes: [{pods: [p], needs: {zone: ["!z1"]}}]
+- name: a daemon of placeholders leaves its devices and CPUs to the pods that would preempt it, also to later ones
+  daemons: {filler: {priority: -10, cpu: 7, asks: {vendor.io/chip: 8}}}
+  types: {gpu: {has: {vendor.io/chip: 8}}}
+  pods: {p: {cpu: 4, asks: {vendor.io/chip: 4}}}
+  makes: [{pods: [p]}]
+  then:
+  - pods: {q: {cpu: 4, asks: {vendor.io/chip: 4}}}
+    joins: {with p: [p, q]}
+- name: a daemon of placeholders leaves the devices of its claims, and an agent beside it does not
+  daemons: {filler: {priority: -10, wants: [{name: r, count: 2}]}, agent: {wants: [r]}}
+  types: {gpu: {devices: {a: 3}}}
+  pods: {p: {count: 3, wants: [r]}}
+  makes: [{pods: [p-00, p-01]}, {pods: [p-02]}]
+- name: a daemon of placeholders keeps its devices from an equal priority
+  daemons: {filler: {priority: -10, asks: {vendor.io/chip: 8}}}
+  types: {gpu: {has: {vendor.io/chip: 8}}}
+  pods: {p: {priority: -10, asks: {vendor.io/chip: 1}}}
+  refuses: {p: besides what DaemonSet kube-system/filler takes}
+- name: daemons that are never preempted keep their room whatever their priority
+  daemons:
+    foreign: {priority: -10, scheduler: default-scheduler, asks: {vendor.io/chip: 8}}
+    plain: {priority: -10, cpu: 5}
+  types: {gpu: {has: {vendor.io/chip: 8}}}
+  pods: {p: {asks: {vendor.io/chip: 1}}, q: {cpu: 4}}
+  refuses: {p: DaemonSet kube-system/foreign, q: kube-system/plain}

@@ -301,7 +301,7 @@
   types: {small: {cpu: 8, zones: [a, b]}}
   pods: {p: {cpu: 8, selector: {zone: b}}, q: {cpu: 7, ports: [80], needs: {zone: ["!a"]}}, r: {cpu: 7, selector: {zone: a}}, s: {cpu: 1, ports: [80], selector: {zone: a}}}
   makes: [{pods: [p], needs: {zone: [b]}}, {pods: [q], needs: {zone: [b]}}]
-  refuses: {r: "Insufficient cpu, needs 7 (6 free at most)", s: host port 80/TCP is taken by DaemonSet kube-system/agent}
+  refuses: {r: "Insufficient cpu, needs 7 besides what DaemonSet kube-system/agent takes (6 free at most)", s: host port 80/TCP is taken by DaemonSet kube-system/agent}
 - name: a daemon of one zone counts as long as a host may still be there
   pools: {default: {needs: {zone: [a, b]}}}
   daemons: {agent: {cpu: 2, needs: [{zone: [a], capacity: [spot]}, {zone: [c]}]}}

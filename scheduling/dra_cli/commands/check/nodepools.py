@@ -20,6 +20,7 @@ from dra_scheduling.nodeclaims import pool_faults
 from dra_scheduling.nodeclaims.conditions import OWN_GROUP
 from dra_scheduling.provisioning.hosts.refusals import values_text
 from dra_scheduling.provisioning.nodepool_limits import Limits
+from dra_scheduling.provisioning.yielding_daemons import placeholder_daemons
 
 TEMPLATE = "$.spec.template.spec"
 MOST_SHOWN = 3
@@ -38,7 +39,7 @@ class NodeSupply:
 
     @old_arguments(world="manifests")
     def __init__(self, manifests: LoadedManifests, features: Features) -> None:
-        self.cluster = Cluster(features=features)
+        self.cluster = Cluster(manifests.settings.scheduler_names, features)
         for value in manifests.objects:
             if isinstance(value, NodePool | InstanceType | DaemonSet | DeviceClass):
                 self.cluster.apply(value)
@@ -51,9 +52,9 @@ class NodeSupply:
 
     def tables(self) -> Iterator[PoolTypes]:
         """Yield the types that nodes may have, by NodePool; without any NodePool those of the input are one table."""
-        inventory = self.cluster.inventory
+        inventory, yielding = self.cluster.inventory, frozenset(dict(placeholder_daemons(self.cluster)))
         for template in self.templates():
-            yield PoolTypes(template.name, template.requirements, inventory.table(template))
+            yield PoolTypes(template.name, template.requirements, inventory.table(template, yielding))
         if not inventory.pools and self.expanded:
             machines = (machine_of(name, one, one.candidate) for name, one in sorted(self.expanded.items()))
             yield PoolTypes("", Requirements.of_new_node(), MachineTable(machines))

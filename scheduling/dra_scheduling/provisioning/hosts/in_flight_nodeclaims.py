@@ -22,6 +22,7 @@ from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.nodeclaim_builder import is_custom_label
 from dra_scheduling.provisioning.planned_node import PlannedNode
+from dra_scheduling.provisioning.yielding_daemons import yielding_to
 from dra_scheduling.state.node_state import NodeState, has_separate_devices
 from dra_scheduling.template_devices import DeviceHostType
 
@@ -72,7 +73,7 @@ def as_promised(cluster: Cluster, claim: NodeClaim) -> PlannedNode | None:
     template = cluster.inventory.template(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
     if template is None:
         return None
-    table = cluster.inventory.table(template)
+    table = _table_of(cluster, claim, template)
     machine = next(table.members(table.named((claim.metadata.labels.get(INSTANCE_TYPE_LABEL, ""),))), None)
     return None if machine is None else _of_one_type(claim, template, machine, None)
 
@@ -114,6 +115,10 @@ def planned_nodes(cluster: Cluster, flying: Iterable[NodeClaim]) -> Iterator[Pla
             yield host
 
 
+def _table_of(cluster: Cluster, claim: NodeClaim, template: PoolTemplate) -> MachineTable:
+    return cluster.inventory.table(template, yielding_to(cluster, cluster.nominated_pods(claim)))
+
+
 def _has_older(cluster: Cluster, pod: Pod, claim: NodeClaim) -> bool:
     others = (one for one in cluster.inventory.nominated_to(pod) if _age(one) < _age(claim))
     return any(is_in_flight(cluster, one) for one in others)
@@ -125,7 +130,7 @@ def _age(claim: NodeClaim) -> tuple[bool, str, str]:
 
 
 def _host(cluster: Cluster, claim: NodeClaim, template: PoolTemplate, state: NodeState | None) -> PlannedNode | None:
-    table = cluster.inventory.table(template)
+    table = _table_of(cluster, claim, template)
     # A cloud may call the machine otherwise than the InstanceType that promises its devices.
     labels = claim.metadata.labels if state is None else state.node.metadata.labels | claim.metadata.labels
     chosen = labels.get(INSTANCE_TYPE_LABEL)

@@ -20,6 +20,7 @@ from dra_scheduling.fit.host import Host, MachineDevices, PlannedUse, ResourceHo
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.rules import refusals
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.provisioning.hosts.labels import HostLabels
 from dra_scheduling.provisioning.hosts.refusals import (
     ANY_CHANGE_OR_ROOM,
@@ -157,7 +158,11 @@ class InstanceTypesHost(ResourceHost):
 
     def shortage(self, name: str, wanted: int, free: int) -> Refusal:
         """Return the refusal, which other instance types may lift, too."""
-        return insufficient(name, wanted, free, ANY_CHANGE_OR_ROOM)
+        refusal = insufficient(name, wanted, free, ANY_CHANGE_OR_ROOM)
+        if self._node.spec.origin is not Origin.NEW or self._node.pods:
+            return refusal
+        daemons = self._table.daemons_in_the_way(name, wanted, self.types, self.requirements)
+        return _besides(refusal, daemons, "what DaemonSet {} takes")
 
     def require_features(self, names: frozenset[str]) -> frozenset[str]:
         """Keep the types that declare all features; if there are none, return those that the closest one lacks."""
@@ -307,11 +312,13 @@ def has_planned_claim(asked: PendingPod, context: PlanContext) -> bool:
 
 def _beside_daemons(host: PlannedNode, refusal: Refusal, requirements: Requirements) -> Refusal:
     """Return the refusal with the DaemonSets that hold devices, which users cannot see on a future node."""
-    holders = host.daemons_within(requirements)
-    if not holders or ClusterEvent.DEVICES not in refusal.wake:
-        return refusal
-    names = ", ".join(map(str, holders[:MOST_NAMED]))
-    return framed(refusal, after=f" besides those of DaemonSet {names}")
+    holders = host.daemons_within(requirements) if ClusterEvent.DEVICES in refusal.wake else ()
+    return _besides(refusal, holders, "those of DaemonSet {}")
+
+
+def _besides(refusal: Refusal, daemons: Sequence[ObjectKey], words: str) -> Refusal:
+    names = ", ".join(map(str, daemons[:MOST_NAMED]))
+    return framed(refusal, after=f" besides {words.format(names)}") if names else refusal
 
 
 def _preferred(answer: Allotment) -> frozenset[str]:

@@ -1,5 +1,6 @@
 """The NodeClaims that NodePools could add to a plan, within their limits, reservations and back-offs."""
 
+from collections.abc import Iterable
 from itertools import product
 from math import inf
 
@@ -49,9 +50,9 @@ class NewHosts:
         self._reserved = ReservedCapacity(cluster)
         self.reserved_limits = ReservedLimits(cluster, limits)
 
-    def left(self, template: PoolTemplate) -> LeftOffers:
-        """Return what a new node of the pool may be, besides what is planned or on its way."""
-        return self._reserved.left(template, self._hosts.all)
+    def left(self, template: PoolTemplate, pods: Iterable[Pod] = ()) -> LeftOffers:
+        """Return what a new node of the pool may be for the pods, besides what is planned or on its way."""
+        return self._reserved.left(template, self._hosts.all, pods)
 
     def propose(
         self, template: PoolTemplate, asked: PendingPod, variant: Variant
@@ -140,7 +141,7 @@ class NewHosts:
     def _new_host(self, template: PoolTemplate, asked: PendingPod, variant: Variant) -> PlannedNode | Refusal:
         if not may_plan_in(self._cluster, template, asked.pod):
             return FOR_KARPENTER
-        table, used_up, places = self._reserved.left(template, self._hosts.all)
+        table, used_up, places = self.left(template, (asked.pod,))
         spec = HostSpec(
             name=self._free_name(template, asked.pod),
             origin=Origin.NEW,

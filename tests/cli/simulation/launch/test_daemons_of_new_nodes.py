@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from dra_builders.manifests import pod
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases.command import dra
@@ -71,4 +72,37 @@ def test_a_daemon_on_a_new_node_gets_the_defaults_of_a_limit_range() -> None:
     limit_range = {"apiVersion": "v1", "kind": "LimitRange", "metadata": metadata, "spec": {"limits": limits}}
 
     assert simulated(world, daemon)["pending"] == []
-    assert "needs 3 (2 free at most)" in simulated(world, daemon, limit_range)["pending"][0]["message"]
+    assert "agents/agent takes (2 free at most)" in simulated(world, daemon, limit_range)["pending"][0]["message"]
+
+
+@pytest.mark.parametrize(
+    ("labels", "policy", "nodes"),
+    [
+        pytest.param({}, "PreemptLowerPriority", 1, id="placeholders"),
+        pytest.param({}, "Never", 0, id="a pod that never preempts"),
+        pytest.param({"kai.scheduler/preemptibility": "non-preemptible"}, "PreemptLowerPriority", 0, id="protected"),
+    ],
+)
+def test_a_daemon_with_all_gpus_allows_a_node_only_for_a_pod_that_can_evict_it(labels, policy, nodes) -> None:
+    def of_class(name, value, **more):
+        return {
+            "apiVersion": "scheduling.k8s.io/v1",
+            "kind": "PriorityClass",
+            "metadata": {"name": name},
+            "value": value,
+        } | more
+
+    work = pod("work", limits={"vendor.io/chip": 8}, priorityClassName="work")
+    template = {"metadata": {"labels": labels}, "spec": work["spec"] | {"priorityClassName": "filler"}}
+    daemon = {
+        "apiVersion": "apps/v1",
+        "kind": "DaemonSet",
+        "metadata": {"name": "filler"},
+        "spec": {"template": template},
+    }
+    classes = of_class("filler", -10), of_class("work", 0, preemptionPolicy=policy)
+
+    found = simulated({"types": {"gpu": {"has": {"vendor.io/chip": 8}}}}, *classes, daemon, work)
+
+    assert len(found["nodeClaims"]) == nodes
+    assert [one["metadata"]["name"] for one in found["bindRequests"]] == ["work"] * nodes
