@@ -71,6 +71,8 @@ class Eviction(msgspec.Struct, frozen=True, kw_only=True):
 class EvictionHistory:
     """The known evictions, which follow a snapshot: `snapshot.kept(EvictionHistory)`."""
 
+    is_history = True
+
     def __init__(self, snapshot: Snapshot) -> None:
         self._snapshot = snapshot
         self._seen: dict[tuple[ObjectKey, str], Eviction] = {}

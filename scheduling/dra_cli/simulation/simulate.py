@@ -18,7 +18,8 @@ from dra_cli.reports.simulation_result import Left, Simulation
 from dra_cli.simulation.cluster import HORIZON_SECONDS, SimulatedCluster, Watcher
 from dra_cli.simulation.provider import Provider
 from dra_cli.simulation.rolling_updates import rolling_updates
-from dra_cli.sources.scheduler_flags import given_settings, queues_in, with_written_gpu
+from dra_cli.sources.published_settings import with_dumped_settings
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.mappings import grouped_by, largest_of
@@ -182,7 +183,7 @@ def settings_of(
 def manifests_of(
     loaded: RawManifests, arguments: argparse.Namespace, defaults: SchedulingOptions = FOR_FILES
 ) -> LoadedManifests:
-    """Return the objects of the input, with the settings that the flags give, and the GPUs that its Queues count."""
-    settings = simulated_settings(defaults, **given_settings(with_written_gpu(arguments, queues_in(loaded))))
+    """Return the objects of the input, with the settings that the flags give, or else its scheduler has published."""
+    settings = simulated_settings(defaults, **given_settings(with_dumped_settings(arguments, loaded)))
     manifests = complete(loaded, arguments.namespace, arguments.now, settings=settings)
     return strictly(manifests) if is_strict(arguments) else manifests

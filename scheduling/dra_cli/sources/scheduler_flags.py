@@ -2,11 +2,11 @@
 
 import argparse
 import sys
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from enum import Enum
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from dra_cli.emulation.simulated_settings import FOR_FILES, FOR_JOBS
 from dra_scheduling.basics.times import seconds_named
@@ -21,12 +21,13 @@ from dra_scheduling.victims.settings import EvictionMode
 if TYPE_CHECKING:
     from dra_cli.manifests.load import RawManifests
 
+T = TypeVar("T")
 REPLAY_SETTINGS = frozenset({"disruption", "disruption_interval_seconds"})
 """Only a replay of jobs removes nodes."""
 SIMULATED_SETTINGS = frozenset(one.field for one in SCHEDULING_SETTINGS) - REPLAY_SETTINGS
-EVICTION_SETTINGS = frozenset(
-    {"eviction", "prefer", "budgets", "pod_consolidation", "eviction_brake", "fault_taints", "fault_limit_percent"}
-    | {"fault_conditions", "reclaim_delay_seconds", "quota_remainder"}
+FAULT_SETTINGS = frozenset({"fault_taints", "fault_conditions", "fault_limit_percent"})
+EVICTION_SETTINGS = FAULT_SETTINGS.union(
+    {"eviction", "prefer", "budgets", "pod_consolidation", "eviction_brake", "reclaim_delay_seconds", "quota_remainder"}
 )
 TOPOLOGY_SETTINGS = frozenset({"default_spread", "hard_pod_affinity_weight", "ignore_preferred_terms_of_existing_pods"})
 _ATTRIBUTES = {"feature_gates": "features", "scheduler_name": "scheduler_names", "scoring": "profile"}
@@ -41,6 +42,14 @@ _UNBOUNDED = frozenset({"ready_seconds", "replacement_seconds", "reservation_sec
 """Durations that a simulation takes beyond the operator's maximum, and also as `1m30`."""
 
 
+class _StoreTyped(argparse.Action):
+    """Stores a value that has a default, and notes that it was typed: it may equal the default."""
+
+    def __call__(self, _: object, namespace: argparse.Namespace, values: object, *__: object) -> None:
+        setattr(namespace, self.dest, values)
+        namespace.typed_settings = {*vars(namespace).get("typed_settings", ()), self.dest}
+
+
 def add_setting_flags(command: argparse._ActionsContainer, fields: Container[str], action: str = "store") -> None:
     """Add the flags of the scheduling settings with these names. `given_settings` reads them."""
     for setting in (one for one in SCHEDULING_SETTINGS if one.field in fields):
@@ -49,7 +58,7 @@ def add_setting_flags(command: argparse._ActionsContainer, fields: Container[str
         if setting.default == "false":
             how = {"action": "store_const", "const": True}
         elif field in _ATTRIBUTES:
-            how |= {"default": getattr(FOR_FILES, field)}
+            how |= {"default": getattr(FOR_FILES, field), "action": _StoreTyped}
         elif isinstance(getattr(FOR_FILES, field), Enum):
             how |= {"choices": values.split("|")}
         names = (setting.flag, *_OTHER_NAMES.get(field, ()))
@@ -65,6 +74,17 @@ def given_settings(arguments: argparse.Namespace) -> dict[str, Any]:
     """Return the values of the scheduling settings among the arguments, by their names in the table."""
     found = {one.field: vars(arguments).get(_ATTRIBUTES.get(one.field, one.field)) for one in SCHEDULING_SETTINGS}
     return {field: value for field, value in found.items() if value is not None}
+
+
+def with_defaults(arguments: argparse.Namespace, values: Mapping[str, object]) -> argparse.Namespace:
+    """Return a copy of the arguments with these values, by their names in the table, where no flag gives one."""
+    found = argparse.Namespace(**vars(arguments))
+    for field, value in values.items():
+        name = _ATTRIBUTES.get(field, field)
+        unset = (None, getattr(FOR_FILES, field)) if field in _ATTRIBUTES else (None,)
+        if vars(found).get(name) in unset and name not in vars(found).get("typed_settings", ()):
+            setattr(found, name, value)
+    return found
 
 
 def with_written_gpu(arguments: argparse.Namespace, objects: Iterable[object]) -> argparse.Namespace:
@@ -93,14 +113,19 @@ def written_gpu(objects: Iterable[object]) -> DeviceResource:
 
 
 def queues_in(loaded: "RawManifests") -> Iterator[Queue]:
-    """Yield the Queues of files that have a status, as those of a dump do. Others report what is wrong with them."""
+    """Yield the Queues of files that have a status."""
+    return stored_in(loaded, Queue)
+
+
+def stored_in(loaded: "RawManifests", kind: type[T]) -> Iterator[T]:
+    """Yield the objects of a kind that have a status, as those of a dump do. Others report what is wrong with them."""
     from dra_scheduling.wire import InvalidObjectError, UnknownKindError, read  # noqa: PLC0415  keeps --help fast
 
-    yield from (one for one in loaded.stored if isinstance(one, Queue))
-    for one in (one for one in loaded.manifests if one.raw.get("kind") == "Queue" and one.raw.get("status")):
+    yield from (one for one in loaded.stored if isinstance(one, kind))
+    for one in (one for one in loaded.manifests if one.raw.get("kind") == kind.__name__ and one.raw.get("status")):
         with suppress(InvalidObjectError, UnknownKindError):
-            if isinstance(queue := read(one.raw), Queue):
-                yield queue
+            if isinstance(value := read(one.raw), kind):
+                yield value
 
 
 def _setting_problem(written: Sequence[str]) -> str:

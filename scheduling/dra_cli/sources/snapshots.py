@@ -17,13 +17,15 @@ from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.load import SUFFIXES, load
 from dra_cli.sources.opt_in_policy import setting_for, terms_in_force
-from dra_cli.sources.scheduler_flags import given_settings, with_written_gpu
+from dra_cli.sources.published_settings import published_in, with_published
+from dra_cli.sources.scheduler_flags import given_settings, queues_in, stored_in
 from dra_cli.sources.shard_filter import ShardFilter, mention_empty_shard, mention_shards, shards_among
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.errors import ApiError
 from dra_scheduling.basics.server_versions import ServerVersion
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.device_usage import DeviceUsage
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
@@ -60,7 +62,8 @@ class Snapshot:
     """
 
     def __init__(self, arguments: argparse.Namespace, source: str, namespace: str = "default") -> None:
-        self.arguments = arguments
+        self._given = arguments
+        self._published: dict[str, str] | None = None
         self.source = source
         self.namespace = namespace
         self._now: str = arguments.now or time_now()
@@ -73,18 +76,16 @@ class Snapshot:
         self._objects: dict[tuple[type[KubernetesObject], ObjectKey], KubernetesObject] = {}
         self._by_kind: defaultdict[type, dict[ObjectKey, Any]] = defaultdict(dict)
         self._kept: dict[object, object] = {}
+        self._kept_by: dict[ChangeWatcher, object] = {}
         self._outdated_by: defaultdict[type, set[object]] = defaultdict(set)
         self.watchers: list[ChangeWatcher] = []
         """Called after each change with kind, key, and the object before and after it. They only take notes."""
-        self.settings = simulated_settings(**given_settings(arguments))
-        self.scheduler_names = self.settings.scheduler_names
-        self.shard_label: str = vars(arguments).get("shard_label", SHARD_LABEL)
-        shard = vars(arguments).get("shard")
-        self.shard = ShardFilter(Shard(shard, self.shard_label), self.scheduler_names) if shard else None
+        self.shard: ShardFilter | None = None
         """With `--shard`, the objects are those that its scheduler sees."""
         self.reads_nodes = True
         self.live: LiveCluster | None = None
         self.server_version: ServerVersion | None = None
+        self._set_arguments(arguments)
 
     @property
     def now(self) -> str:
@@ -99,16 +100,34 @@ class Snapshot:
 
     def set_server_version(self, version: ServerVersion | None) -> None:
         """Take the default gates of this version into arguments and settings. Call it before `cluster` is read."""
-        self.server_version, features = version, self.settings.features.on_server(version)
-        if features != self.settings.features:
-            self.arguments = argparse.Namespace(**{**vars(self.arguments), "features": features})
-            self.settings = simulated_settings(**given_settings(self.arguments))
+        self.server_version = version
+        self._set_arguments(self.arguments)
 
-    def set_written_gpu(self) -> None:
-        """Count GPUs as the scheduler of the Queues does. That cannot change once `cluster` is read."""
-        if "cluster" not in vars(self):
-            self.arguments = with_written_gpu(self.arguments, self.by_key(Queue).values())
-            self.settings = simulated_settings(**given_settings(self.arguments))
+    def follow_settings(self, coming: Sequence[object]) -> None:
+        """Use the settings that the scheduler publishes in these objects, before they are taken in.
+
+        After a change, `cluster` is built again, and so is all that was `kept` unless its class `is_history`.
+        """
+        texts = (self._published or {}) | published_in(coming)
+        if texts == self._published:
+            return
+        self._published, before = texts, self.settings
+        self._set_arguments(with_published(self._given, texts, (*self.by_key(Queue).values(), *coming)))
+        if self.settings != before and vars(self).pop("cluster", None) is not None:
+            outdated = {build for build in self._kept if not getattr(build, "is_history", False)}
+            self.watchers[:] = [one for one in self.watchers if self._kept_by.get(one) not in outdated]
+            self._kept = {build: one for build, one in self._kept.items() if build not in outdated}
+            self._kept_by = {one: build for one, build in self._kept_by.items() if build not in outdated}
+
+    def _set_arguments(self, arguments: argparse.Namespace) -> None:
+        self.settings = simulated_settings(**given_settings(arguments))
+        if (features := self.settings.features.on_server(self.server_version)) != self.settings.features:
+            arguments = argparse.Namespace(**{**vars(arguments), "features": features})
+            self.settings = simulated_settings(**given_settings(arguments))
+        self.arguments, self.scheduler_names = arguments, self.settings.scheduler_names
+        self.shard_label: str = vars(arguments).get("shard_label", SHARD_LABEL)
+        if (shard := vars(arguments).get("shard")) and not self._objects:
+            self.shard = ShardFilter(Shard(shard, self.shard_label), self.scheduler_names)
 
     @property
     def unchosen_shards(self) -> list[str]:
@@ -119,7 +138,9 @@ class Snapshot:
         """Return the same objects as a shard sees them."""
         views: dict[str, Snapshot] = self.kept(_no_views, object)
         if name not in views:
-            view = Snapshot(argparse.Namespace(**{**vars(self.arguments), "shard": name}), self.source, self.namespace)
+            view = Snapshot(argparse.Namespace(**{**vars(self._given), "shard": name}), self.source, self.namespace)
+            view.server_version = self.server_version
+            view.follow_settings(self.objects)
             view.workloads, view.unseen, view.is_partial = self.workloads, self.unseen, self.is_partial
             view.add(self._objects.values())
             views[name] = view
@@ -167,7 +188,9 @@ class Snapshot:
         `object` stands for every kind. Without kinds it is built once, and may follow by `watchers`.
         """
         if build not in self._kept:
+            known = len(self.watchers)
             self._kept[build] = build(self)
+            self._kept_by = dict.fromkeys(self.watchers[known:], build) | self._kept_by
             for kind in kinds:
                 self._outdated_by[kind].add(build)
         return cast("T", self._kept[build])
@@ -229,6 +252,7 @@ def snapshots(
     snapshot.live = live
     snapshot.set_server_version(live.server_version())
     read = () if scope is ReadScope.PERMITTED else (*kinds, *optional)
+    read = (*read, DeviceUsage) if read else ()
     snapshot.reads_nodes = not read or Node in read
     namespace = arguments.namespace if scope is ReadScope.NAMESPACE else None
     for changes in live.follow(*read, namespace=namespace, partial=bool(optional) or scope is not ReadScope.ALL):
@@ -238,9 +262,9 @@ def snapshots(
             _insist(live, kinds, everywhere=scope is ReadScope.ALL or arguments.all_namespaces)
         mention_gaps(live)
         snapshot.now = arguments.now or time_now()
+        snapshot.follow_settings([value for _, _, value in changes])
         for change in changes:
             snapshot.change(*change)
-        snapshot.set_written_gpu()
         yield snapshot
 
 
@@ -275,13 +299,13 @@ def mention_gaps(live: "LiveCluster") -> None:
 def _of_files(arguments: argparse.Namespace) -> Snapshot:
     snapshot, loaded = Snapshot(arguments, "input"), load(arguments.paths)
     snapshot.set_server_version(loaded.server_version)
+    snapshot.follow_settings([*stored_in(loaded, DeviceUsage), *queues_in(loaded)])
     manifests = complete(loaded, now=arguments.now, settings=snapshot.settings)
     if not manifests.problems:
         mention_ignored(manifests)
     snapshot.now, snapshot.problems, snapshot.workloads = manifests.now, manifests.problems, manifests.workloads
     snapshot.is_time_assumed = not (arguments.now or loaded.now)
     snapshot.add(manifests.objects)
-    snapshot.set_written_gpu()
     return snapshot
 
 

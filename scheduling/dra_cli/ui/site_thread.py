@@ -140,14 +140,13 @@ class SiteThread:
     def _apply(self, changes: Sequence[Change]) -> None:
         # An eviction is dated by it, also while no page is open.
         self._set_time()
+        self.site.snapshot.follow_settings([value for _, _, value in changes])
         for change in changes:
             try:
                 self.site.snapshot.change(*change)
             except Exception as error:  # noqa: BLE001  one object must not end the view
                 self.report(error)
         if not self.is_ready:
-            if self.site.is_live:
-                self.site.snapshot.set_written_gpu()
             for request in self._first_pages():
                 self._guarded(request, partial(self.site.begin, request))
             self._sample()

@@ -174,7 +174,7 @@ def _shown(value: Any) -> str:  # noqa: ANN401  the value of any field
         case bool():
             return str(value).lower()
         case float():
-            return f"{value:g}"
+            return f"{value:.15g}"
         case Features():
             switched = sorted((value.gates ^ DEFAULT_FEATURES.gates).union(value.kept_off))
             return ",".join(f"{gate}={_shown(value.has(gate))}" for gate in switched)

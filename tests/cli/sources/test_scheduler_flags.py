@@ -7,12 +7,15 @@ import sys
 
 import pytest
 
+from dra_apiserver.http_front import HttpFront
 from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_cases.command import as_list, dra
+from dra_cases.published import settings_record
 from dra_cases.replays import gpu_class, machine, node_pool, nodes, runs, table
 from dra_cli.arguments import parser
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.sources.scheduler_flags import given_settings
+from dra_cli.sources.snapshots import snapshots
 from dra_operator.settings import Settings
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import scheduler_settings
@@ -55,6 +58,75 @@ def test_variable_flag_and_comparison_change_the_loop_alike(setting):
     for arguments in (flagged, compared):
         given = {"nodeclaims": DEFAULT_SCHEDULING.nodeclaims} | given_settings(arguments)
         assert simulated_settings(DEFAULT_SCHEDULING, **given) == operator
+
+
+def settings_of(*words):
+    return next(snapshots(PARSER.parse_args(words))).settings
+
+
+@pytest.mark.parametrize("setting", SCHEDULING_SETTINGS, ids=lambda one: one.flag)
+def test_a_published_setting_counts_as_its_flag_even_where_a_command_has_none(setting, write):
+    text = other_value(setting)
+    dump = write("dump.json", as_list([settings_record(**{setting.variable: text})]))
+
+    assert settings_of("claims", "-f", str(dump)) == simulated_settings(**{setting.field: setting.parsed(text)})
+
+
+def test_a_flag_overrides_a_published_setting_even_with_its_default(write):
+    variables = {"DRA_SCORING": "kube", "DRA_FAULT_TAINTS": "xid", "DRA_MAINTENANCE_LEAD_SECONDS": "1234567"}
+    dump = write("dump.json", as_list([settings_record(**variables)]))
+
+    found = settings_of("explain", "pod/p", "-f", str(dump), "--scoring", "pack", "--fault-taints", "")
+
+    assert found == simulated_settings(maintenance_lead_seconds=1_234_567)
+
+
+def test_no_setting_of_the_process_is_published():
+    record = settings_record(DRA_PROMETHEUS_URL="https://metrics.example", DRA_PROMETHEUS_HEADERS="X-Key: hunter2")
+
+    assert record == settings_record()
+
+
+SHARDS = [settings_record(DRA_SHARD="default", DRA_SCORING="kube"), settings_record(DRA_SHARD="east")]
+
+
+@pytest.mark.parametrize(
+    ("records", "words", "scoring", "warning"),
+    [
+        (SHARDS, (), "kube", "The shards differ in DRA_SCORING, so the settings of shard default are used. Pass"),
+        (SHARDS, ("--shard", "east"), "pack", ""),
+        (SHARDS, ("--shard", "default"), "kube", ""),
+        ([settings_record(DRA_SCORING="kube"), SHARDS[1]], (), "kube", ""),
+        ([settings_record("[1")], (), "pack", "of DeviceUsage default is ignored"),
+        ([settings_record('{"DRA_SCORING": "kube", "DRA_PREFER": "x"}')], (), "kube", "DRA_PREFER=x is ignored"),
+        (
+            [settings_record('{"DRA_SCORING": "kube", "DRA_NEW": "1"}')],
+            (),
+            "kube",
+            "does not know the scheduler's DRA_NEW",
+        ),
+    ],
+)
+def test_the_settings_are_those_of_one_shard_and_what_is_unusable_is_named(
+    write, capsys, records, words, scoring, warning
+):
+    found = settings_of("jobs", "-f", str(write("dump.json", as_list(records))), *words)
+
+    lines = capsys.readouterr().err.splitlines()
+    assert (found.profile, [warning in line for line in lines]) == (scoring, [True] * bool(warning))
+
+
+def test_a_dump_carries_the_settings_into_a_simulation(tmp_path):
+    world = {
+        "nodes": {"n1": {"gpus": 1}},
+        "pods": {"low": {"runs": "n1", "gpus": 1}, "high": {"gpus": 1, "priority": 9}},
+    }
+    with HttpFront([*gpu_classes(), *gpu_manifests(world), settings_record(DRA_EVICTION="report")]) as server:
+        dump = dra("dump", "--kubeconfig", str(server.kubeconfig(tmp_path))).out
+
+    evictions = (dra("simulate", "-", *flags, text=dump).out for flags in ((), ("--eviction", "on")))
+
+    assert [len(json.loads(one)["evictions"]) for one in evictions] == [0, 1]
 
 
 def test_without_flags_a_simulation_plans_in_every_pool_and_removes_no_node():

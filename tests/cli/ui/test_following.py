@@ -7,6 +7,7 @@ import pytest
 
 from dra_apiserver.http_front import HttpFront
 from dra_browser.served_view import ServedView
+from dra_cases.published import settings_record
 from dra_cases.stuck_jobs import sound_job
 from dra_cases.waiting_pods import waiting_pod
 from dra_controlplane.waiting import wait_until
@@ -99,3 +100,16 @@ def test_it_counts_gpus_as_the_scheduler_does(tmp_path, setting):
 
     with HttpFront(world.objects) as server, ServedView("--kubeconfig", server.kubeconfig(tmp_path)) as view:
         assert ("4 gpu" in until(view, "jobs", "on-n0-0")) == (not setting)
+
+
+def test_it_follows_a_change_of_the_schedulers_settings(tmp_path):
+    world = sound_job(1, 2, 2, is_gang=True)
+    world.run("n0", range(4))
+
+    with HttpFront(world.objects) as server, ServedView("--kubeconfig", server.kubeconfig(tmp_path)) as view:
+        until(view, "jobs", "on-n0-0", "4 gpu")
+        server.put(settings_record(DRA_GPU="other.example.com"))
+        until(view, "jobs", "on-n0-0", absent="4 gpu")
+        server.put(settings_record())
+        server.put(waiting_pod("latecomer"))
+        until(view, "jobs", "latecomer", "4 gpu")

@@ -74,6 +74,7 @@ from dra_scheduling.provisioning import who_provisions
 from dra_scheduling.provisioning.who_provisions import WAITING_FOR_NODE
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.queues.queue_tree import no_other_shard
+from dra_scheduling.settings.published import published_text
 from dra_scheduling.settings.table import AutoscalerMode
 from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.wire import KubernetesObject
@@ -224,6 +225,7 @@ class SchedulerRole:
         has_usage = DEVICE_USAGES in served
         self._usage = DeviceUsageWriter(api, is_served=has_usage, may_write=term.has_taken_over, record=record)
         self._usage.on_since, self._usage.has_remainder = self._remainder_began, settings.quota_remainder
+        self._usage.settings = published_text(settings, settings.shard, settings.shard_label)
         self._days = DailyUsageWriter(api, days=settings.usage_days, may_write=term.has_taken_over, record=record)
         self._templates = FractionTemplateWriter(settings, api, cache, report, may_write=term.is_leading)
         self._resizes = DeferredResizes(settings.scheduler_name, report, may_write=term.is_leading)
@@ -278,7 +280,9 @@ class SchedulerRole:
         elif isinstance(value, EvictionRecord):
             if event := self._evictions.for_loop(value, is_gone=True):
                 self._observe(event)
-        elif not isinstance(value, DeviceUsage):
+        elif isinstance(value, DeviceUsage):
+            self._usage.removed(value)
+        else:
             self._thread.removed(value)
         self._status.removed(value)
         self._resizes.removed(value.metadata.uid)

@@ -13,7 +13,8 @@ from dra_cli.commands.check.findings import Finding, Severity, findings_blocks
 from dra_cli.commands.command import DONE, SAYS_NO
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.load import load
-from dra_cli.sources.scheduler_flags import given_settings, queues_in, with_written_gpu
+from dra_cli.sources.published_settings import with_dumped_settings
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.output import Block, emit
 from dra_cli.terminal.problems import InputProblem, each_once, raise_if_any
 
@@ -32,7 +33,7 @@ def run_check(arguments: argparse.Namespace) -> int:
     from dra_cli.emulation.manifest_reader import Kept  # noqa: PLC0415
     from dra_cli.simulation.simulate import is_strict  # noqa: PLC0415
 
-    arguments = with_written_gpu(arguments, queues_in(loaded))
+    arguments = with_dumped_settings(arguments, loaded)
     manifests = complete(
         loaded, arguments.namespace, kept=Kept.EVERYTHING, settings=simulated_settings(**given_settings(arguments))
     )

@@ -4,7 +4,7 @@ import argparse
 
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_view, settle_view
-from dra_cli.sources.scheduler_flags import add_setting_flags, add_shard
+from dra_cli.sources.scheduler_flags import FAULT_SETTINGS, add_setting_flags, add_shard
 
 
 def _add_devices(devices: argparse.ArgumentParser) -> None:
@@ -15,7 +15,7 @@ def _add_devices(devices: argparse.ArgumentParser) -> None:
         choices=["model", "node", "device"],
         help="show one table only, also as JSON or YAML (default: all as tables, otherwise device)",
     )
-    add_setting_flags(devices, {"gpu"})
+    add_setting_flags(devices, {"gpu", *FAULT_SETTINGS})
     add_shard(devices)
 
 

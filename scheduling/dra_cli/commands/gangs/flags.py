@@ -4,7 +4,7 @@ import argparse
 
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_view, settle_view
-from dra_cli.sources.scheduler_flags import add_setting_flags, add_shard
+from dra_cli.sources.scheduler_flags import FAULT_SETTINGS, add_setting_flags, add_shard
 
 
 def _add_gangs(gangs: argparse.ArgumentParser) -> None:
@@ -12,7 +12,7 @@ def _add_gangs(gangs: argparse.ArgumentParser) -> None:
         "name", metavar="NAME", nargs="?", help="show subgroups and nodes of this group or owner, also as TYPE/NAME"
     )
     add_view(gangs, "list only the groups of this namespace", "groups of a workload, pod or PodGroup")
-    add_setting_flags(gangs, {"gpu", "scheduler_name", "opt_in", "maintenance_lead_seconds"})
+    add_setting_flags(gangs, {"gpu", "scheduler_name", "opt_in", "maintenance_lead_seconds", *FAULT_SETTINGS})
     add_shard(gangs)
 
 

@@ -4,7 +4,7 @@ import argparse
 
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_repeated, add_view, settle_view
-from dra_cli.sources.scheduler_flags import add_setting_flags, add_shard
+from dra_cli.sources.scheduler_flags import FAULT_SETTINGS, add_setting_flags, add_shard
 
 
 def _add_jobs(jobs: argparse.ArgumentParser) -> None:
@@ -17,7 +17,7 @@ def _add_jobs(jobs: argparse.ArgumentParser) -> None:
         help="only the jobs in this state (may be repeated; default: all but finished and empty)",
     )
     add_view(jobs, "list only the jobs of this namespace", "jobs of a workload, pod or PodGroup")
-    add_setting_flags(jobs, {"gpu", "scheduler_name", "opt_in", "quota_remainder"})
+    add_setting_flags(jobs, {"gpu", "scheduler_name", "opt_in", "quota_remainder", *FAULT_SETTINGS})
     add_shard(jobs)
 
 

@@ -4,7 +4,7 @@ import argparse
 
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import FORMATS, add_view, settle_view
-from dra_cli.sources.scheduler_flags import add_setting_flags, add_shard
+from dra_cli.sources.scheduler_flags import FAULT_SETTINGS, add_setting_flags, add_shard
 
 
 def _add_queues(queues: argparse.ArgumentParser) -> None:
@@ -12,7 +12,9 @@ def _add_queues(queues: argparse.ArgumentParser) -> None:
     add_view(queues, "list only the waiting jobs or the device hours of this namespace", "Queues", (*FORMATS, "csv"))
     queues.add_argument("--usage", action="store_true", help="show device hours by queue and namespace, also as -o csv")
     queues.add_argument("--by", choices=["queue", "namespace"], help="with --usage: sum up by only one of the two")
-    add_setting_flags(queues, {"gpu", "scheduler_name", "opt_in", "maintenance_lead_seconds", "quota_remainder"})
+    add_setting_flags(
+        queues, {"gpu", "scheduler_name", "opt_in", "maintenance_lead_seconds", "quota_remainder", *FAULT_SETTINGS}
+    )
     add_shard(queues)
 
 

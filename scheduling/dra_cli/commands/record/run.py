@@ -18,10 +18,12 @@ from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.simulation.job_tables.job_parts import JOB_KINDS, MAIN_KINDS, whole_job
 from dra_cli.simulation.job_tables.pod_holdings import DEVICE_KINDS
 from dra_cli.sources.live_cluster import PAUSE_SECONDS, Change
+from dra_cli.sources.published_settings import published_in, with_published
 from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
-from dra_cli.sources.scheduler_flags import given_settings, with_written_gpu
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.model.crds.device_usage import DeviceUsage
 from dra_scheduling.model.kinds import ApiKind
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject
@@ -53,7 +55,8 @@ def run_record(arguments: argparse.Namespace) -> int:
         changes = live.follow(*JOB_KINDS, *DEVICE_KINDS, namespace=arguments.namespace, partial=True)
         listed = next(changes)
         _check_rights(live)
-        arguments = with_written_gpu(arguments, (value for _, _, value in listed))
+        texts = published_in(live.objects(DeviceUsage, partial=True))
+        arguments = with_published(arguments, texts, (value for _, _, value in listed))
         with recorded_table(arguments.table) as table:
             recorder = JobRecorder(table, simulated_settings(**given_settings(arguments)).gpu, _say)
             jobs = counted(recorder.resume(listed, int(time.time())), "job")

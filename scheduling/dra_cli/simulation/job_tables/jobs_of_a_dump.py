@@ -1,10 +1,12 @@
 """The jobs of a dump, or of `kubectl get jobs,pods -o yaml`, as jobs to replay."""
 
+from argparse import Namespace
 from collections import Counter
 from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.input_limits import MOST_JOBS
 from dra_cli.manifests.load import RawManifests
 from dra_cli.simulation.job_tables.holdings import HoldingDoubt
@@ -12,7 +14,8 @@ from dra_cli.simulation.job_tables.job_parts import JOB_KINDS, JobName, JobParts
 from dra_cli.simulation.job_tables.observed_jobs import ObservedJob, observed_job
 from dra_cli.simulation.job_tables.pod_holdings import DEVICE_KINDS, PodHoldings
 from dra_cli.simulation.job_tables.rows import MOST_PROBLEMS, JobHolding, JobRow, JobTable, ReplayNote, broken_limit
-from dra_cli.sources.scheduler_flags import queues_in, written_gpu
+from dra_cli.sources.published_settings import with_dumped_settings
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of
@@ -33,7 +36,8 @@ def finished_jobs(file: str, loaded: RawManifests, gpu: DeviceResource | None) -
     if sum(one.raw.get("kind") == "Job" for one in loaded.manifests) > MOST_JOBS:
         raise UnusableInputError(InputProblem(file, "", "", f"expected at most {MOST_JOBS:,} Jobs"))
     problems = list(loaded.problems)
-    gpu, parts = gpu or written_gpu(queues_in(loaded)), JobParts()
+    gpu = gpu or simulated_settings(**given_settings(with_dumped_settings(Namespace(), loaded))).gpu
+    parts = JobParts()
     pods = PodHoldings(parts, gpu)
     _read(loaded, parts, pods, problems)
     jobs = dict(_jobs(file, parts, gpu, problems))

@@ -47,6 +47,8 @@ class QueueHistory:
     length in `seconds` doubles.
     """
 
+    is_history = True
+
     def __init__(self, _snapshot: Snapshot) -> None:
         self.start = self.end = 0.0
         self.seconds = FIRST_PERIOD_SECONDS

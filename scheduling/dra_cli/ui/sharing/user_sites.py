@@ -53,6 +53,8 @@ class UserSites:
         """Return the site to build this visitor's page from."""
         if (rights := self._limits(visitor)) is None:
             return self._whole
+        if rights in self._kept and self._kept[rights].site.snapshot.settings != self._whole.snapshot.settings:
+            del self._kept[rights]
         kept = self._kept.get(rights) or self._add(rights)
         kept.used = time.monotonic()
         return self._dressed(kept.site, rights)

@@ -1,4 +1,4 @@
-"""Samples the devices in use, and keeps the DeviceUsage, the time in its annotation, and its metric."""
+"""Samples the devices in use, and keeps the DeviceUsage, its annotations, and its metric."""
 
 import asyncio
 from collections.abc import Callable
@@ -26,6 +26,7 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.device_usage import RECORD_NAME, REMAINDER_SINCE, DeviceUsage, DeviceUsageStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.queues.device_hours import Account, DevicesInUse, DeviceTimeMeter, account_of
+from dra_scheduling.settings.published import PUBLISHED_SETTINGS
 from dra_scheduling.wire import read_as, write
 
 WRITE_SECONDS = 10.0
@@ -80,6 +81,9 @@ class DeviceUsageWriter(Writer):
         self._due = self._last_use = 0.0
         self._term = 0
         self._since = ""
+        self._lacks_settings = False
+        self.settings = ""
+        """The `published_text`, which every write stores."""
         self.has_remainder = True
         """Without it no time is kept, so that turning it on later spares what has started meanwhile."""
         self.on_since: Callable[[DeviceUsage], object] = lambda _record: None
@@ -88,9 +92,15 @@ class DeviceUsageWriter(Writer):
     def changed(self, value: DeviceUsage) -> None:
         """Take over the time of the own record. Each of its writes would be a copy in the recording."""
         since, name = value.metadata.annotations.get(REMAINDER_SINCE, ""), value.metadata.name
+        if name == self._empty.metadata.name:
+            self._lacks_settings = value.metadata.annotations.get(PUBLISHED_SETTINGS, "") != self.settings
         if self.has_remainder and name == self._empty.metadata.name and since not in {"", self._since}:
             self._since = since
             self.on_since(DeviceUsage(ObjectMeta(name=name, annotations={REMAINDER_SINCE: since})))
+
+    def removed(self, value: DeviceUsage) -> None:
+        """Take note that the settings have to be published again, if this was the own record."""
+        self._lacks_settings |= value.metadata.name == self._empty.metadata.name
 
     async def take_over(self, is_leading: Callable[[], bool]) -> None:
         """Store the present time unless one is stored, or remove it. A failure holds up no decision."""
@@ -103,7 +113,7 @@ class DeviceUsageWriter(Writer):
         try:
             stored = await self._get() if self._is_served else self._empty
             if REMAINDER_SINCE in stored.metadata.annotations and is_leading():
-                await self._put(DeviceUsage(self._with_since(stored), stored.status))
+                await self._put(DeviceUsage(self._annotated(stored), stored.status))
         except ApiError as error:
             _log.warning("could not remove since when guests can be reclaimed yet", error=str(error))
 
@@ -118,7 +128,7 @@ class DeviceUsageWriter(Writer):
                     self.changed(now)
                     # Readers of a record rely on its status.
                     status = stored.status if stored.status.until else DeviceUsageStatus(since=time, until=time)
-                    await self._put(DeviceUsage(self._with_since(stored), status))
+                    await self._put(DeviceUsage(self._annotated(stored), status))
         except ApiError as error:
             _log.warning("could not store since when guests can be reclaimed yet", error=str(error))
         if not self._since:
@@ -142,7 +152,7 @@ class DeviceUsageWriter(Writer):
             self._meter.sample(in_use, now)
         if in_use:
             self._last_use = now
-        if now >= self._due and self._last_use >= seconds_of(self._written.status.until):
+        if now >= self._due and (self._lacks_settings or self._last_use >= seconds_of(self._written.status.until)):
             self._due = now + seconds_between_writes(len(self._written.status.entries))
             self._outdated.add(RECORD_NAME)
 
@@ -171,7 +181,7 @@ class DeviceUsageWriter(Writer):
             if term != self._term or not self._may_write():
                 return
             self.changed(stored)
-            record = DeviceUsage(self._with_since(stored), self._meter_for(stored, self._sample).status())
+            record = DeviceUsage(self._annotated(stored), self._meter_for(stored, self._sample).status())
             if self._is_served and (record.metadata, record.status.entries) != (stored.metadata, stored.status.entries):
                 record = await self._put(record)
             if term == self._term:
@@ -179,12 +189,11 @@ class DeviceUsageWriter(Writer):
                 # Only what is stored: a counter that fell after a crash would look like a reset.
                 self._export(record.status)
 
-    def _with_since(self, stored: DeviceUsage) -> ObjectMeta:
-        notes = {**stored.metadata.annotations, REMAINDER_SINCE: self._since}
+    def _annotated(self, stored: DeviceUsage) -> ObjectMeta:
+        own = {REMAINDER_SINCE: self._since, PUBLISHED_SETTINGS: self.settings}
+        notes = stored.metadata.annotations | {key: text for key, text in own.items() if text}
         if not self.has_remainder:
-            del notes[REMAINDER_SINCE]
-        elif not self._since:
-            return stored.metadata
+            notes.pop(REMAINDER_SINCE, None)
         return replace(stored.metadata, annotations=notes)
 
     def _meter_for(self, stored: DeviceUsage, sample: tuple[DevicesInUse, float]) -> DeviceTimeMeter:

@@ -25,7 +25,8 @@ from dra_cli.simulation.job_replay.result import ReplayResult, run_seconds
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobTable
 from dra_cli.simulation.simulate import manifests_of
-from dra_cli.sources.scheduler_flags import given_settings, queues_in, with_written_gpu
+from dra_cli.sources.published_settings import with_dumped_settings
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.escaping import EscapingStream
 from dra_cli.terminal.output import counted, emit
 from dra_cli.terminal.problems import UnusableInputError, raise_if_any
@@ -45,7 +46,7 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
     """
     if arguments.report is not None:
         require_page(arguments.report)
-    arguments = with_written_gpu(arguments, queues_in(loaded))
+    arguments = with_dumped_settings(arguments, loaded)
     gpu = simulated_settings(**given_settings(arguments)).gpu if "gpu" in given_settings(arguments) else None
     table = read_job_table(
         arguments.jobs,
@@ -61,8 +62,10 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
     has_baseline = not arguments.no_baseline and any(row.start is not None for row in table.rows)
     planned = [*arguments.runs, *[(KUBE_LIKE, arguments.kube_like)] * has_baseline]
     for _, run in planned:
-        # One warning about the Queues is enough.
+        # One warning about the settings is enough.
         run.gpu_problem = vars(arguments).get("gpu_problem")
+        run.settings_warnings = vars(arguments).get("settings_warnings", ())
+    planned = [(name, with_dumped_settings(run, loaded)) for name, run in planned]
     notes: dict[str, None] = {}
     replays = [(name, _replay(loaded, table, run, name, notes)) for name, run in planned]
     facts = {

@@ -11,7 +11,9 @@ from dra_operator.metrics import REGISTRY
 from dra_operator.roles.scheduler.writers import device_usage
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageWriter
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE
+from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage
+from dra_scheduling.settings.published import PUBLISHED_SETTINGS
+from dra_scheduling.wire import read_as
 
 PATH = "/apis/dra-scheduler.dev/v1alpha1/deviceusages/default"
 
@@ -171,3 +173,28 @@ async def test_without_the_crd_only_the_metric_counts():
 
     assert (metric(), api.calls) == (40, [])
     replica.lead(is_leading=False)
+
+
+@pytest.mark.parametrize("has_remainder", [True, False])
+async def test_an_idle_leader_publishes_its_settings_and_restores_them(replicas, has_remainder):
+    api, first, second = replicas
+
+    def published():
+        return api.objects[PATH]["metadata"]["annotations"][PUBLISHED_SETTINGS]
+
+    for replica, text in ((first, "old"), (second, "new")):
+        replica.writer.settings, replica.writer.has_remainder = text, has_remainder
+        await replica.writer.take_over(lambda: True)
+        await replica.sample(1000, 0)
+        assert published() == text
+
+    api.objects[PATH]["metadata"]["annotations"][PUBLISHED_SETTINGS] = "edited"
+    second.writer.changed(read_as(DeviceUsage, api.objects[PATH]))
+    await second.sample(1020, 0)
+    assert published() == "new"
+
+    second.writer.changed(record := read_as(DeviceUsage, api.objects[PATH]))
+    api.server.call("DELETE", PATH)
+    second.writer.removed(record)
+    await second.sample(1040, 0)
+    assert published() == "new"
