@@ -16,6 +16,7 @@ from dra_cli.emulation.fraction_admission import FractionAdmission
 from dra_cli.emulation.idle_objects import idle_and_others
 from dra_cli.emulation.loaded_manifests import FILE_SETTINGS, LoadedManifests, ManifestSubject, subject_of
 from dra_cli.emulation.manifest_reader import Kept, ManifestReader, PodBudget
+from dra_cli.emulation.observed_types import with_observed_types
 from dra_cli.emulation.pod_disruption_budgets import with_budget_statuses
 from dra_cli.emulation.podgroups import dated_groups, derived_groups
 from dra_cli.emulation.running_pods import bound_in_namespace_queues
@@ -69,7 +70,7 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
     reader.play_operators()
     objects = (*with_budget_statuses(tuple(_with_controllers(reader, settings, idle)), reader.without_status), *idle)
     return LoadedManifests(
-        objects=in_order(objects),
+        objects=in_order(with_observed_types(objects, settings.features)),
         files=reader.files,
         ignored=dict(sorted(reader.ignored.items())),
         problems=each_once((*loaded.problems, *reader.problems, *reader.budget.problems())),

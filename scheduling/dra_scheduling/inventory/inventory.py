@@ -11,6 +11,7 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.mappings import exchange, remove_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.requirements import WELL_KNOWN_LABELS, Requirement, Requirements
+from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.instancetypes import Expanded, attribute_bindings, expand
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, DaemonSets, requested_by, takes_devices
 from dra_scheduling.inventory.delegation import is_delegated
@@ -207,7 +208,7 @@ class Inventory:
         found = self._tables.get((template.name, without))
         if found is None:
             node_class = template.pool.spec.template.spec.node_class_ref.name
-            own = (machine_of(name, one, self._tainted.of(one.candidate)) for name, one in self._of_class(node_class))
+            own = (self._machine_of(name, one) for name, one in self._of_class(node_class))
             machines = (self._less_daemons(_with_labels(one, template), template, without) for one in own)
             usable = (one for one in machines if template.requirements.conflict(one.requirements) is None)
             found = self._tables[template.name, without] = MachineTable(usable)
@@ -275,7 +276,10 @@ class Inventory:
     def _apply_type(self, value: InstanceType) -> ClusterEvent:
         before = exchange(self.instance_types, value.name, value)
         if before is not None and before.spec == value.spec:
-            if before.metadata.labels != value.metadata.labels:
+            if (before.metadata.labels, before.observed_allocatable) != (
+                value.metadata.labels,
+                value.observed_allocatable,
+            ):
                 return self._forget_answers()
             # Whether its devices may be trusted now is in the status.
             return ClusterEvent.NOTHING if before.status == value.status else ClusterEvent.SUPPLY
@@ -341,6 +345,13 @@ class Inventory:
         keys = frozenset(key for _, one in types for key in one.requirements.by_key)
         opened = replace(template.requirements, open_keys=template.requirements.open_keys | keys)
         return replace(template, requirements=opened)
+
+    def _machine_of(self, name: str, expanded: Expanded) -> Machine:
+        machine = machine_of(name, expanded, self._tainted.of(expanded.candidate))
+        if observed := in_base_units(self.instance_types[name].observed_allocatable.items()):
+            room = {key: min(amount, observed.get(key, amount)) for key, amount in machine.allocatable.items()}
+            return replace(machine, allocatable=room)
+        return machine
 
     def _less_daemons(self, machine: Machine, template: PoolTemplate, without: frozenset[ObjectKey]) -> Machine:
         requirements = template.requirements.narrowed(machine.requirements)

@@ -8,6 +8,7 @@ from dra_cluster.machines import DRIVERS_TAINT, NODE_CLAIMS, TYPE_LABEL, TYPES, 
 from dra_cluster.operators import Operators, RunningOperator
 from dra_cluster.proxy import Proxy
 from dra_controlplane.client import path_of
+from dra_kube.api import Json
 
 FAILURE_WRITES = {
     "give it up": Match(method="PATCH", path=r"/nodeclaims/n-[^/]+/status", body='"DRADriverPoolsTimeout"'),
@@ -125,3 +126,31 @@ def test_a_launch_that_outlasts_the_time_of_its_type_backs_its_offering_off_and_
     status = machines.api.get(TYPES, machines.type)["status"]
     assert status["launchFailedOfferings"] == [{"zone": "a", "capacityType": "on-demand"}]
     assert status["launchFailureMessage"].endswith("within 1 s: NoHost: all are in use")
+
+
+@pytest.mark.controlplane
+def test_a_type_keeps_what_its_nodes_really_have_until_it_is_edited(
+    machines: Machines, nodeclaims: RunningOperator
+) -> None:
+    def observed_after(stem: str, wanted: Json, **resources: str) -> str:
+        name = machines.claim(stem)
+        machines.launch(name)
+        machines.node(name, **resources)
+        machines.world.mirror.until(
+            lambda: machines.api.get(TYPES, machines.type).get("status", {}).get("observed") == wanted, f"{wanted}"
+        )
+        return name
+
+    machines.instance_type(devices={})
+    small = observed_after(
+        "a", {"generation": 1, "allocatable": {"cpu": "15", "memory": "60Gi"}}, cpu="15", memory="60Gi"
+    )
+    large = observed_after(
+        "b", {"generation": 1, "allocatable": {"cpu": "15", "memory": "62Gi"}}, cpu="14", memory="62Gi"
+    )
+    for name in (small, large):
+        machines.api.delete(NODE_CLAIMS, name)
+        machines.until(name, "Drained", "True")
+    machines.api.patch(path_of(TYPES, machines.type), {"spec": {"overhead": {"memory": "4Gi"}}})
+
+    observed_after("c", {"generation": 2, "allocatable": {"cpu": "12"}}, cpu="12", memory="60Gi")

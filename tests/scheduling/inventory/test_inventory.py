@@ -274,3 +274,15 @@ def test_pools_whose_nodes_others_make_are_planned_with_only_where_that_is_wante
 
     assert [one.name for one in everybody.templates()] == ["theirs"]
     assert ours.templates() == ()
+
+
+def test_what_nodes_of_a_type_were_seen_to_have_limits_it_at_once_and_until_its_next_edit() -> None:
+    found = inventory(pools=POOL, types={"t": {"cpu": 8}})
+    written = found.instance_types["t"]
+    table(found)
+    seen = replace(written, status=read_as(InstanceTypeStatus, {"observed": {"allocatable": {"cpu": 7}}}))
+    edited = replace(seen, metadata=replace(seen.metadata, generation=1))
+
+    for value, millicores in ((seen, 7000), (edited, 8000)):
+        assert found.apply(value) == ClusterEvent.SUPPLY
+        assert table(found).machines[0].allocatable["cpu"] == millicores

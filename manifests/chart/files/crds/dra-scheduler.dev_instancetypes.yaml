@@ -809,6 +809,24 @@ spec:
                 launchFailureMessage:
                   description: Why the last launch failed, in the provider's words.
                   type: string
+                observed:
+                  description: Set once a node of the type has offered less than capacity less overhead.
+                  type: object
+                  properties:
+                    generation:
+                      description: The generation of the spec that this holds for. An edit of the spec ends it.
+                      type: integer
+                      format: int64
+                    allocatable:
+                      description: The most that a node has offered of each such resource. Plans count on no more.
+                      type: object
+                      maxProperties: 64
+                      additionalProperties:
+                        anyOf:
+                          - {type: integer}
+                          - {type: string}
+                        x-kubernetes-int-or-string: true
+                        pattern: ^\+?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 conditions:
                   description: Whether the type is valid.
                   type: array

@@ -33,8 +33,9 @@ from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
-from dra_scheduling.nodeclaims import ChangeType, Step, is_own
+from dra_scheduling.nodeclaims import ChangeType, Step, Wait, is_own
 from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE, OWN_GROUP
+from dra_scheduling.nodeclaims.observed_room import observed_with
 from dra_scheduling.provisioning.nodepool_limits import SUPPLY
 from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -228,6 +229,16 @@ class NodeClaimsRole:
         pause = await self._stepper.take(claim, step, instance_type)
         if pause is not None:
             self._queue.add_in(Task(Subject.CLAIM, claim.name), pause)
+        if isinstance(step, Wait):
+            await self._observe(claim)
+
+    async def _observe(self, claim: NodeClaim) -> None:
+        """Note what the node says of its type. This is no step: where an older CRD prunes it, nothing waits for it."""
+        (instance_type, expanded), nodes = self._index.type_of(claim), self._index.nodes_of(claim)
+        if instance_type is None or expanded is None or len(nodes) != 1:
+            return
+        if room := observed_with(instance_type, expanded, claim, nodes[0]):
+            await self._writer.show_observed(instance_type, room)
 
     def _next_step(self, claim: NodeClaim) -> tuple[Step, InstanceType | None]:
         nodes = self._index.nodes_of(claim)

@@ -21,7 +21,7 @@ from dra_operator.rate_limiting import Clock
 from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.instancetypes.status import VALID as TYPE_IS_VALID
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.crds.instancetypes import Failure, InstanceType, InstanceTypeStatus
+from dra_scheduling.model.crds.instancetypes import Failure, InstanceType, InstanceTypeStatus, ObservedRoom
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool, NodePoolStatus
 from dra_scheduling.model.eviction_events import EvictionCause
@@ -128,6 +128,13 @@ class StepWriter:
         if step.failure is Failure.LAUNCH:
             status["launchFailureMessage"] = step.message or None
         await patch_as_seen(self._api, value, {"status": status}, "status")
+
+    async def show_observed(self, value: InstanceType, room: ObservedRoom) -> None:
+        """Write what the nodes of a type really offer."""
+        gone: dict[str, str | None] = dict.fromkeys(value.status.observed.allocatable)
+        amounts = gone | {name: str(amount) for name, amount in room.allocatable.items()}
+        observed = {"generation": room.generation, "allocatable": amounts}
+        await patch_as_seen(self._api, value, {"status": {"observed": observed}}, "status")
 
     async def show_type(self, value: InstanceType, status: InstanceTypeStatus) -> None:
         """Write what is made of a type."""

@@ -128,6 +128,13 @@ class FailedOffering(Value, frozen=True):
         return f"{self.zone} ({self.capacity_type})"
 
 
+class ObservedRoom(Value, frozen=True):
+    """The most that nodes have offered of each resource of which one had too little, under one spec of their type."""
+
+    generation: int = 0
+    allocatable: dict[str, Quantity] = {}
+
+
 class InstanceTypeStatus(Value, frozen=True):
     """What the operator makes of it. `devices` is the text of `drivers` for a table, `cheapest_price` a decimal."""
 
@@ -155,6 +162,7 @@ class InstanceTypeStatus(Value, frozen=True):
     launch_failed_offerings: tuple[FailedOffering, ...] = ()
     launch_failure_message: str = ""
     """Why the last launch failed, in the provider's words."""
+    observed: ObservedRoom = ObservedRoom()
 
     def failed_offerings(self, failure: Failure) -> tuple[FailedOffering, ...]:
         """Return the offerings that the back-off after such a failure is limited to; none means the whole type."""
@@ -189,6 +197,12 @@ class InstanceType(ClusterScopedObject, frozen=True):
         """
         written = (one for one in self.spec.requirements if one.key == INSTANCE_TYPE_LABEL and one.operator == "In")
         return next((one.values[0] for one in written if len(one.values) == 1), self.name)
+
+    @property
+    def observed_allocatable(self) -> dict[str, Quantity]:
+        """What plans count on in place of capacity less overhead; nothing if the spec has changed since."""
+        observed = self.status.observed
+        return observed.allocatable if observed.generation == self.metadata.generation else {}
 
     def shares_class_with(self, other: "InstanceType") -> bool:
         """Whether node pools of some node class may use both."""
