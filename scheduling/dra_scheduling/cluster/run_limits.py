@@ -13,7 +13,7 @@ from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of, written_duration
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
+from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod, is_foreign_launcher
 from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.jobs.run_times import overlong_seconds, queue_run_times, too_long_refusal
 from dra_scheduling.model.ids import ObjectKey
@@ -136,7 +136,7 @@ class RunLimits:
 
     def _read_gang(self, key: JobKey) -> list[Pod]:
         members = self._members(Job(key=key))
-        running = list(filter(_runs, members))
+        running = list(filter(_runs, _deciding(members)))
         late = [pod for pod in running if pod.key in self._late]
         is_over = len(late) == len(running) if late else None
         was_over = exchange(self._late_gangs, key, is_over)
@@ -175,7 +175,7 @@ class RunLimits:
         return [pod for pod in self._jobs.members(job) if not is_foreign_launcher(self._jobs, pod)]
 
     def _of_members(self, job: Job) -> str | None:
-        members = [pod for pod in self._members(job) if not self._jobs.is_left_over(pod)]
+        members = _deciding([pod for pod in self._members(job) if not self._jobs.is_left_over(pod)])
         if not all(_annotated(pod) for pod in members if _runs(pod) or has_completed(pod)):
             return ""
         if not (limits := list(filter(None, map(_annotated, filter(_runs, members))))):
@@ -191,6 +191,12 @@ class RunLimits:
         self._inherited.pop(key, None)
         if self._rules:
             self._touched_gangs.add(key)
+
+
+def _deciding(members: list[Pod]) -> list[Pod]:
+    """Return the members whose limits are the run's. Once one with devices runs, none without prolongs it."""
+    with_devices = [pod for pod in members if not is_cpu_pod(pod)]
+    return with_devices if any(map(_runs, with_devices)) else members
 
 
 def _annotated(pod: Pod) -> RunLimit | None:

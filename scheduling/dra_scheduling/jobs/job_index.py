@@ -195,9 +195,11 @@ class JobIndex(GroupDefinitions):
         self.ordinals.remove_pod(key)
 
     def _follow_terms(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> None:
-        if changed := [*self._grants.set_pod(key, pod, group), *self.remainder.set_member(key, pod, group)]:
+        # What another scheduler's pod says of its terms is its owner's word.
+        ours = group if pod and self.is_ours(pod) else None
+        if changed := [*self._grants.set_pod(key, pod, ours), *self.remainder.set_member(key, pod, group)]:
             self._settle_each(changed)
-        if changed := self._group_queues.set_pod(key, pod, group if pod and self.is_ours(pod) else None):
+        if changed := [*self._group_queues.set_pod(key, pod, ours), *self.kueue.set_outsider(key, pod, ours)]:
             self._settle_each(changed)
 
     def set_owner(
@@ -354,7 +356,8 @@ class JobIndex(GroupDefinitions):
         else:
             self._jobs.pop(key, None)
         if (after := self._jobs.get(key)) is not None:
-            after = self._jobs[key] = self._grants.applied_to(self.remainder.applied_to(after))
+            after = self._grants.applied_to(self.remainder.applied_to(after), is_derived=self._is_derived(key))
+            self._jobs[key] = after
         if after == before:
             return
         move_member(self._by_namespace, key, key.namespace if before else None, key.namespace if after else None)

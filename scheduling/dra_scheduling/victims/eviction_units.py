@@ -1,7 +1,7 @@
 """Units, the pods that are evicted together, and what a set of them costs."""
 
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
@@ -180,12 +180,18 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
         return
     youngest_first = _in_order(candidates)[::-1]
     surplus = dict.fromkeys(_surplus(occupants, youngest_first))
+    asked = set(candidates)
     yield from (Unit(pods, tier, is_surplus=True) for pods in surplus)
     if surplus:
         others = _each_alone(occupants, [one for one in youngest_first if (one,) not in surplus])
         yield from (Unit(pods, tier, is_surplus=True, is_substitute=True) for pods in others if pods not in surplus)
-    if set(candidates).difference(*surplus):
-        yield Unit(_in_order(one for pods in leaves.values() for one in pods if not one.stays_behind), tier)
+    if asked.difference(*surplus):
+        yield Unit(_in_order(_going((one for pods in leaves.values() for one in pods), asked)), tier)
+
+
+def _going(members: Iterable[Occupant], candidates: Container[Occupant]) -> list[Occupant]:
+    """Return the members that go with the candidates. For a system pod even a node's agent is a candidate."""
+    return [one for one in members if not one.stays_behind or one in candidates]
 
 
 def may_have_surplus(occupants: Occupants, member: Occupant) -> bool:
@@ -252,7 +258,7 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
         for other in together - gone:
             counts[other.leaf] -= 1
         gone |= together
-        yield _in_order(together)
+        yield _in_order(_going(together, members) if broken else together)
 
 
 def _units_of_tree(
@@ -260,7 +266,7 @@ def _units_of_tree(
 ) -> Iterator[Unit]:
     """Yield each candidate with all pods below its highest ancestor that goes as a whole, else alone."""
     if group.is_whole:
-        pods = [one for leaf in group.leaves() for one in leaves.get(leaf.name, ()) if not one.stays_behind]
+        pods = _going((one for leaf in group.leaves() for one in leaves.get(leaf.name, ())), candidates)
         if not candidates.isdisjoint(pods):
             yield Unit(_in_order(pods), tier)
         return

@@ -17,7 +17,6 @@ from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey, MemberGroup
-from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
 from dra_scheduling.jobs.members.readiness import has_been_ready
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUNS, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
@@ -29,7 +28,7 @@ from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_mess
 from dra_scheduling.victims.eviction_units import Tier, Unit, may_have_surplus, occupants_of
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.mass_fault_guard import FaultWaves, MassFault, listed_faults
-from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.occupants import Occupant, Occupants, is_bystander
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.promises import missed_start
 from dra_scheduling.victims.protections import Protections
@@ -155,7 +154,7 @@ def left_behind(cluster: Cluster, job: Job, victims: Sequence[Pod]) -> list[Pod]
     if victims and cluster.jobs.size(job) == 1 and cluster.jobs.group_of(victims[0]) is job:
         return []
     jobs, gone = cluster.jobs, {pod.key for pod in victims}
-    rest = [pod for pod in _placed_members(cluster, job) if pod.key not in gone and not is_foreign_launcher(jobs, pod)]
+    rest = [pod for pod in _placed_members(cluster, job) if pod.key not in gone and not is_bystander(cluster, pod)]
     # A member whose node was deleted runs no more.
     rest = [pod for pod in rest if not pod.spec.node_name or pod.spec.node_name in cluster.nodes]
     if not rest or job.disruption is DisruptionMode.ALL:

@@ -20,6 +20,7 @@ from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.devices.pool_shares import ONE, PARENT, part_of_resource, part_of_result
 from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.gangs.foreign_members import is_foreign_member
 from dra_scheduling.gangs.node_counts import DEVICES, DRA_GONE, PLUGIN_GONE, WAY_PER_DEVICE
 from dra_scheduling.jobs.job import GUEST_QUEUE, LONE_POD, NON_PREEMPTIBLE_PRIORITY, DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
@@ -183,8 +184,9 @@ class Occupant:
 
     @property
     def stays_behind(self) -> bool:
-        """Whether it `is_foreign_launcher`, so that its gang goes without it."""
-        return self.attributes.state is OccupantState.FOREIGN and self.attributes.is_cpu_pod
+        """Whether its gang goes without it: the same as `is_bystander`, by its attributes."""
+        known = self.attributes
+        return known.is_cpu_pod and (known.state is OccupantState.FOREIGN or known.is_infrastructure)
 
     @property
     def title(self) -> str:
@@ -605,6 +607,13 @@ def _used(tables: dict[Hashable, Table], key: Hashable, new: Callable[[], Table]
         while held > entries and len(tables) > KEPT_TABLES:
             held -= len(tables.pop(next(iter(tables)))) + TABLE_WEIGHT
     return table
+
+
+def is_bystander(cluster: Cluster, pod: Pod) -> bool:
+    """Whether a member has no devices and is no victim for what it is. It stays, and shields no other member."""
+    if not is_cpu_pod(pod):
+        return False
+    return is_foreign_member(cluster, pod) or MIRROR in pod.metadata.annotations or is_infrastructure(pod)
 
 
 def _harm(cluster: Cluster, pod: Pod, job: Job) -> Harm:

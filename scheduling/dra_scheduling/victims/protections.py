@@ -10,7 +10,8 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.protection import Protection
 from dra_scheduling.disruption.do_not_disrupt import stays_until, unmovable_until
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
-from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.extended_resources.resource_names import is_cpu_pod
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.bindrequests import EVICTION_REFUSED
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, record_key, spared_message
@@ -129,13 +130,17 @@ class Protections:
             return f"terminating for too long ({pod.key})" if end + OVERDUE_SECONDS < self._now else ""
         if unit.job.key == self._preemptor.job.key:
             return "of the same job"
-        if not unit.is_surplus and self._cluster.jobs.has_guests(unit.job) and not unit.job.is_evicted_singly:
+        if not unit.is_surplus and self._cluster.jobs.has_guests(unit.job) and self._needs_guests(unit.job):
             return "in a gang with guests"
         if self._rights.must_move(unit) and (why := self.pin(unit)):
             return why
         of_job = self._rights.verdict_on(unit) or self._minimum(unit) or self._min_runtime(unit) or self._spared(unit)
         why = of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
         return why or (self._service(unit) if self._has_services else "")
+
+    def _needs_guests(self, job: Job) -> bool:
+        """Whether the job cannot go without guests that have devices."""
+        return not (job.is_evicted_singly or all(map(is_cpu_pod, self._cluster.jobs.guests_of(job))))
 
     def _minimum(self, unit: Unit) -> str:
         """Protect a semi-preemptible gang as a whole, although each of its members could go."""

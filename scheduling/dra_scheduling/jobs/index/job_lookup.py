@@ -36,10 +36,11 @@ from dra_scheduling.jobs.sources.kai_podgroups import INVALID_GROUP
 from dra_scheduling.jobs.sources.kueue_workloads import KUEUE, KueueWorkloads, managed
 from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.crds.podgroups import GroupObject, PriorityClass
+from dra_scheduling.model.crds.podgroups import NAMED_QUEUE_ANNOTATION, GroupObject, PodGroup, PriorityClass
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import GRANT
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
+from dra_scheduling.model.metadata.kept_queue import KEPT_QUEUE
 from dra_scheduling.model.metadata.workload_descriptions import NO_DESCRIPTION, Description
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.commitments import Commitments
@@ -102,7 +103,10 @@ class JobLookup:
         if not (pod.spec.node_name and self._has_queues):
             return job
         job = self.remainder.applied_to(job, pod) if job.borrows_by_default else job
-        return as_bound(job, pod) if GRANT in pod.metadata.annotations else job
+        if GRANT not in (notes := pod.metadata.annotations):
+            return job
+        has_strayed = notes.get(KEPT_QUEUE, job.queue) != job.queue and self._is_derived(job.key)
+        return as_bound(job, pod, has_strayed=has_strayed)
 
     def is_safe_to_disrupt(self, pod: Pod) -> bool:
         """Whether the pod may be evicted only to run elsewhere. Its workload's word wins over its own."""
@@ -168,6 +172,12 @@ class JobLookup:
         # Otherwise the pods of a rolling update to another queue would inherit the old one.
         job = self._lone_job(pod) if membership and is_loose(membership) else self.job_of(pod)
         return job.charged_queue
+
+    def _is_derived(self, key: JobKey) -> bool:
+        """Whether the group has its queue from pods and their owners. An edit of any other moves it on purpose."""
+        if not isinstance(group := self.groups.get(key), PodGroup):
+            return group is None
+        return group.is_managed and group.metadata.annotations.get(NAMED_QUEUE_ANNOTATION) == group.spec.queue
 
     def _lone_job(self, pod: Pod) -> Job:
         if GUEST_ANNOTATION in pod.metadata.annotations and self.remainder.is_guest(pod):

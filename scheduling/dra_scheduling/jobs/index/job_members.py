@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.jobs.index.job_lookup import JobLookup
 from dra_scheduling.jobs.job import (
     LONE_POD,
@@ -100,9 +101,11 @@ class JobMembers(JobLookup):
 
     def started_at(self, job: Job) -> float:
         """Return when the job started, in seconds since 1970: by its group or its first pod; 0 if unknown."""
-        times = [when for pod in self.placed(job) if (when := seconds_of(pod.status.start_time))] or [0.0]
-        # The group's owner can write its time, and must not extend a min-runtime with that.
-        return min(max(seconds_of(job.last_start), min(times)), max(times))
+        starts = [(pod, when) for pod in self.placed(job) if (when := seconds_of(pod.status.start_time))]
+        times = [when for _, when in starts] or [0.0]
+        # The group's owner can write its time and add members without devices. Neither may extend a min-runtime.
+        latest = max([when for pod, when in starts if not is_cpu_pod(pod)] or times)
+        return min(max(seconds_of(job.last_start), min(times)), latest)
 
     def later_members(self, job: Job) -> Sequence[LaterMembers]:
         """Return the pods that the controller creates only once a leader is placed or ready."""
@@ -115,6 +118,10 @@ class JobMembers(JobLookup):
     def has_guests(self, job: Job) -> bool:
         """Whether a job that is no guest itself counts on members that are."""
         return job.key in self._guests and not job.is_guest
+
+    def guests_of(self, job: Job) -> list[Pod]:
+        """Return the members that are guests."""
+        return self._pods(self._guests.get(job.key, ()))
 
     def is_needed_guest(self, pod: Pod) -> bool:
         """Whether a gang with other members counts on the guest, as when its namespace has opted in since."""

@@ -2,20 +2,35 @@
 
 Pods that are evicted singly each keep their own. Any other job keeps that of its running members, for new ones too:
 a single non-preemptible member would shield a whole gang.
+
+A grant holds in the queue whose quota it took. A running pod can be edited into a derived group of another queue. It
+borrows there, or its owner could use the same quota again and again.
 """
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import count_member, exchange
+from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import Grant, grant_of
+from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Pod
 
 _WEAKEST_FIRST = (PREEMPTIBLE, SEMI_PREEMPTIBLE, NON_PREEMPTIBLE)
+_BORROWED = Grant(PREEMPTIBLE)
+
+
+class _Member(NamedTuple):
+    """What a running member adds to its group. `leads` is whether it is a replica with devices that may borrow."""
+
+    grant: Grant
+    queue: str
+    leads: bool
 
 
 def preemptibility_of(job: Job, *, serves: bool) -> str:
@@ -27,9 +42,9 @@ def preemptibility_of(job: Job, *, serves: bool) -> str:
     return SEMI_PREEMPTIBLE if serves and not job.names_priority else PREEMPTIBLE
 
 
-def as_bound(job: Job, pod: Pod) -> Job:
+def as_bound(job: Job, pod: Pod, *, has_strayed: bool = False) -> Job:
     """Return the job with the pod's own preemptibility, unless all members have one together."""
-    grant = grant_of(pod)
+    grant = _BORROWED if has_strayed else grant_of(pod)
     if grant is None or (kept := _with(job, grant)) is job:
         return job
     return job if _is_shared(job, grant) and job.key.kind != LONE_POD else kept
@@ -49,30 +64,40 @@ def _is_shared(job: Job, grant: Grant) -> bool:
     return has_minimum or job.is_one_run
 
 
+def _precedence(member: _Member) -> tuple[bool, int, bool]:
+    return not member.leads, _WEAKEST_FIRST.index(member.grant.preemptibility), not member.grant.serves
+
+
 class GroupGrants:
     """The grants of each group's running members."""
 
     def __init__(self) -> None:
-        self._members: dict[ObjectKey, tuple[JobKey, Grant]] = {}
-        self._counts: dict[JobKey, dict[Grant, int]] = {}
+        self._members: dict[ObjectKey, tuple[JobKey, _Member]] = {}
+        self._counts: dict[JobKey, dict[_Member, int]] = {}
 
-    def applied_to(self, job: Job) -> Job:
-        """Return a group with the preemptibility that its members share: the weakest, of those that serve if any do."""
-        shared = [one for one in self._counts.get(job.key, ()) if _is_shared(job, one)]
+    def applied_to(self, job: Job, *, is_derived: bool = False) -> Job:
+        """Return a group with the preemptibility that its members share: the weakest, of those that lead if any do.
+
+        Those are protected only within the quota, so they shield nothing that borrows.
+        """
+        shared = [one for one in self._counts.get(job.key, ()) if _is_shared(job, one.grant)]
         if not shared:
             return job
-        return _with(job, min(shared, key=lambda one: (not one.serves, _WEAKEST_FIRST.index(one.preemptibility))))
+        if is_derived and any(one.queue not in {"", job.queue} for one in shared):
+            return _with(job, _BORROWED)
+        return _with(job, min(shared, key=_precedence).grant)
 
     def set_pod(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> list[JobKey]:
         """Take over a pod, or with None forget it; return the groups whose set of grants has changed."""
         now = None
         if pod and group and (grant := grant_of(pod)) and not (pod.is_finished or pod.metadata.is_deleting):
-            now = group, Grant(grant.preemptibility, grant.serves)
+            leads = grant.serves and grant.preemptibility != NON_PREEMPTIBLE and not is_cpu_pod(pod)
+            now = group, _Member(Grant(grant.preemptibility, grant.serves), kept_queue(pod), leads)
         elif key not in self._members:
             return []
         before = exchange(self._members, key, now)
         return [] if before == now else [*self._count(now, 1), *self._count(before, -1)]
 
-    def _count(self, member: tuple[JobKey, Grant] | None, step: int) -> Iterator[JobKey]:
+    def _count(self, member: tuple[JobKey, _Member] | None, step: int) -> Iterator[JobKey]:
         if member is not None and count_member(self._counts, *member, step):
             yield member[0]

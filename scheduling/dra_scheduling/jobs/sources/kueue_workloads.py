@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.mappings import count_member, exchange, move_member
+from dra_scheduling.basics.mappings import add_count, count_member, exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.families.built_in import JOB, is_sweep, unreplaced_pods
@@ -92,6 +92,9 @@ class KueueWorkloads:
         self._of_batch_job: dict[ObjectKey, set[tuple[JobKey, _Member]]] = {}
         self._admitted = AdmittedPods(is_placed)
         self._may_start: set[ObjectKey] = set()
+        self._outsiders: dict[ObjectKey, JobKey] = {}
+        """The members that run in a queue of ours. No marks on another member take their job out of it."""
+        self._outsider_counts: dict[JobKey, int] = {}
 
     def has(self, pod: ObjectKey) -> bool:
         """Whether the pod counts as admitted by Kueue."""
@@ -200,6 +203,16 @@ class KueueWorkloads:
         )
         return self._set_member(pod.key, (job, member))
 
+    def set_outsider(self, key: ObjectKey, pod: Pod | None, job: JobKey | None) -> list[JobKey]:
+        """Take over any member after `set_pod`, or with None forget it; return the jobs to settle."""
+        runs = pod and _runs_in_queue(pod) and not (key in self._joined or pod.is_finished or pod.metadata.is_deleting)
+        if not (runs or key in self._outsiders):
+            return []
+        before = exchange(self._outsiders, key, now := job if runs else None)
+        steps = ((now, 1), (before, -1)) if before != now else ()
+        flipped = [one for one, step in steps if one and add_count(self._outsider_counts, one, step) == max(step, 0)]
+        return [one for one in flipped if one in self._members]
+
     def remove_pod(self, key: ObjectKey) -> set[JobKey]:
         """Forget a pod; return the jobs to settle."""
         if key not in self._aliases:
@@ -249,7 +262,7 @@ class KueueWorkloads:
 
     def admitted(self, job: Job) -> Job:
         """Return the job on the terms of its Workload; as it is if Kueue has admitted none of its pods."""
-        if job.key not in self._members and job.key.kind != KUEUE_WORKLOAD:
+        if (job.key not in self._members or job.key in self._outsider_counts) and job.key.kind != KUEUE_WORKLOAD:
             return job
         job, workload = managed(job), self._workload_of(job.key)
         if self._is_unread:

@@ -1,0 +1,148 @@
+"""A gang that borrows is reclaimed, whatever its owner adds to it or writes on its members."""
+
+import msgspec
+import pytest
+
+from dra_builders.gpu_worlds import NOW
+from dra_builders.shorthand import merged
+from dra_scenarios.offline import LibraryRun
+from dra_scenarios.scenario import Scenario, differences
+from dra_scheduling.basics.times import time_of
+
+GRANT, QUEUE, LIMIT = (f"dra-scheduler.dev/{name}" for name in ("granted", "queue", "max-run-time"))
+
+
+def notes(annotations):
+    return {"metadata": {"annotations": annotations}}
+
+
+def bound(grant, queue="a"):
+    return notes({GRANT: grant, QUEUE: queue})
+
+
+def owned_by(kind, api_version, name="x"):
+    owner = {"apiVersion": api_version, "kind": kind, "name": name, "uid": name, "controller": True}
+    return {"metadata": {"ownerReferences": [owner]}}
+
+
+WORKER = merged({"runs": "n1", "gpus": 4, "group": "g", "queue": "a", "priority": 0}, bound("preemptible"))
+EXTRA = {"runs": "n1", "gpus": 0, "group": "g", "queue": "a", "priority": 0, "started": 10}
+WORLD = {
+    "nodes": {"n1": {"gpus": 8}},
+    "quotas": {"a": 1, "b": 7},
+    "groups": {"g": {"min": 2, "queue": "a"}},
+    "pods": {"w0": WORKER, "w1": WORKER},
+}
+NEW = {"new": {"gpus": 7, "queue": "b", "priority": 0}}
+RECLAIMS = {"pods": NEW, "reason": "Reclaim", "binds": "new@n1", "seconds": 40}
+AGENT = owned_by("DaemonSet", "apps/v1")
+BINDERS = {"another scheduler": {"scheduler": "other"}, "its owner": {}, "us": notes({QUEUE: "a"})}
+STAYING = {
+    "a DaemonSet": AGENT,
+    "a mirror": notes({"kubernetes.io/config.mirror": "x"}),
+    "a DaemonSet and a vital role": merged(AGENT, {"labels": {"ray.io/node-type": "head"}}),
+}
+GOING = {
+    "a grant": notes({GRANT: "non-preemptible"}),
+    "a service's grant": notes({GRANT: "non-preemptible serves"}),
+    "a replica's grant": notes({GRANT: "semi-preemptible serves since=2020-01-01T00:00:00Z"}),
+    "labels": {"is": "non-preemptible", "labels": {"dra-scheduler.dev/serves": "true"}},
+    "a priority": {"priority": 1000},
+    "do-not-disrupt": notes({"karpenter.sh/do-not-disrupt": "true"}),
+}
+
+
+def play(world, **step):
+    scenario = msgspec.convert({"name": "", "world": merged(WORLD, world), "steps": {"": step}}, Scenario)
+    observed = LibraryRun(scenario).play(scenario.steps[""])
+    assert list(differences(scenario.steps[""], observed)) == []
+
+
+@pytest.mark.parametrize("binder", BINDERS)
+@pytest.mark.parametrize("mark", STAYING | GOING)
+def test_a_member_without_devices_shields_nobody(mark, binder):
+    extra = merged(merged(EXTRA, BINDERS[binder]), (STAYING | GOING)[mark])
+    goes = mark in GOING and binder != "another scheduler"
+
+    # All three are its minimum, so that an evictable member goes with the others.
+    play({"groups": {"g": {"min": 3}}, "pods": {"extra": extra}}, evicts="w0, w1" + ", extra" * goes, **RECLAIMS)
+
+
+def test_nor_does_a_guest_without_devices():
+    play(
+        {"pods": {"extra": merged(EXTRA, notes({"dra-scheduler.dev/guest": "true"})) | {"queue": ""}}},
+        evicts="w0, w1",
+        **RECLAIMS,
+    )
+
+
+@pytest.mark.parametrize("mark", [AGENT, {"scheduler": "other"}])
+def test_nor_does_one_in_a_subgroup_that_the_gang_can_spare(mark):
+    group = {"min": None, "minGroups": 1, "subgroups": {"head": {"min": 1}, "more": {"min": 3}}}
+    pods = {name: {"group": "g/more"} for name in WORLD["pods"]}
+    pods |= {"head": EXTRA | {"group": "g/head"}, "extra": merged(EXTRA, mark) | {"group": "g/more"}}
+
+    play({"groups": {"g": group}, "pods": pods}, evicts="w0, w1", **RECLAIMS)
+
+
+def test_a_system_pod_still_evicts_a_gang_of_agents():
+    agent = merged(EXTRA | {"cpu": 2}, AGENT)
+    world = {"nodes": {"n1": {"cpu": 4}}, "pods": {"w0": None, "w1": None, "d0": agent, "d1": agent}}
+    dns = {"namespace": "kube-system", "priority": 2_000_000_000, "gpus": 0, "cpu": 4}
+
+    play(world, pods={"dns": dns}, evicts="d0, d1", binds="dns@n1", seconds=90)
+
+
+def test_a_service_within_quota_that_joins_the_gang_does_not_lend_it_its_terms():
+    service = merged(EXTRA | {"gpus": 1}, bound("non-preemptible serves"))
+    world = {"groups": {"g": {"min": 3}}, "pods": {"w1": {"gpus": 3}, "service": service}}
+
+    play(world, evicts="w0, w1, service", **RECLAIMS)
+
+
+@pytest.mark.parametrize("binder", ["its owner", "us"])
+@pytest.mark.parametrize("limit", [{}, {LIMIT: "900h"}])
+def test_a_member_without_devices_does_not_prolong_a_run(binder, limit):
+    late = merged(bound("non-preemptible"), notes({LIMIT: "10m"}))
+    extra = merged(merged(EXTRA, BINDERS[binder]), notes(limit))
+    world = {"groups": {"g": {"min": 3}}, "pods": {"w0": late, "w1": late, "extra": extra}}
+    world["quotas"] = {"a": {"quota": 8, "spec": {"maxRunTime": "10m"}}}
+
+    play(world, evicts="w0, w1, extra", **RECLAIMS | {"reason": "Overrun"})
+
+
+def test_nor_does_it_renew_a_minimum_runtime():
+    group = {"min": 3, "metadata": {"annotations": {"kai.scheduler/last-start-timestamp": time_of(NOW)}}}
+    quotas = {"a": {"quota": 1, "spec": {"reclaimMinRuntime": "10m"}}}
+
+    play({"groups": {"g": group}, "quotas": quotas, "pods": {"extra": EXTRA}}, evicts="w0, w1, extra", **RECLAIMS)
+
+
+def derived(queue, named):
+    labels = {"app.kubernetes.io/managed-by": "dra-scheduler"}
+    return {"queue": queue, "metadata": {"labels": labels, "annotations": {"dra-scheduler.dev/named-queue": named}}}
+
+
+@pytest.mark.parametrize("minimum", [1, 2])
+@pytest.mark.parametrize(("named", "is_edited"), [("shared", False), ("a", True)])
+def test_pods_borrow_in_a_group_of_another_queue_unless_the_group_itself_was_moved(minimum, named, is_edited):
+    group = derived("shared", named) | {"min": minimum}
+    pods = dict.fromkeys(WORLD["pods"], bound("non-preemptible"))
+    world = {"quotas": {"shared": 0}, "groups": {"g": group}, "pods": pods}
+
+    play(world, **{"pods": NEW, "waits": {"new": "not preemptible"}} if is_edited else RECLAIMS | {"evicts": "w0, w1"})
+
+
+@pytest.mark.parametrize("extra", [{"runs": None}, {"scheduler": "other"}, {}], ids=["waits", "foreign", "on a node"])
+def test_the_marks_of_kueue_on_one_member_take_no_gang_out_of_its_queue(extra):
+    labels = {"training.kubeflow.org/job-name": "x", "training.kubeflow.org/replica-type": "worker"}
+    member = merged({"group": None, "labels": labels}, owned_by("PyTorchJob", "kubeflow.org/v1"))
+    marked = merged(merged(merged(EXTRA, member), extra), {"labels": {"kueue.x-k8s.io/podset": "worker"}})
+    pods = {"w0": member, "w1": member, "extra": marked}
+    world = {"groups": {"g": None, "pg-x-x": derived("a", "a") | {"min": 2}}, "pods": pods}
+    scenario = msgspec.convert({"name": "", "world": merged(WORLD, world), "steps": {"": RECLAIMS}}, Scenario)
+
+    observed = LibraryRun(scenario).play(scenario.steps[""])
+
+    assert {"w0", "w1"} <= set(observed.evicted)
+    assert "new@n1" in observed.bound
