@@ -114,7 +114,8 @@ FAULTY_PODS = _gauge(
 FAULT_BRAKED_PODS = _gauge("fault_braked_pods", "Pods that are not evicted because many devices turned faulty at once.")
 GPU_USE_READS = _counter(
     "gpu_use_reads",
-    "Readings of Prometheus: ok, unreachable, slow, huge, partial, failed, or settings for a bad token or CA file.",
+    "Readings of Prometheus: ok, unreachable, slow, huge, partial, failed, empty for no series of any GPU, "
+    "or settings for a bad token, CA file or proxy.",
     "result",
 )
 GPU_USE_PODS = _gauge(

@@ -1,12 +1,17 @@
 """How far back a spell is followed, and at what cost. The real Prometheus is in `test_idle.py`."""
 
+import asyncio
+import re
+
+import pytest
 from hypothesis import given, strategies
 
-from dra_access.gpu_use.held_gpus import gpu_holders
+from dra_access.gpu_use.held_gpus import GpuHolder, gpu_holders
 from dra_access.gpu_use.idle_spells import GpuActivity, read_use
 from dra_access.gpu_use.prometheus import GpuSeries, PrometheusError
 from dra_prometheus.gpu_pods import decoded, gpu_pod
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.ids import DeviceID
 
 NOW, HOUR, DAY = 1_800_000_000, 3_600, 86_400
 
@@ -50,6 +55,43 @@ def test_a_spell_is_the_longest_run_of_zeros_on_all_cards_since_the_start(cards,
         assert (use.activity, use.since, use.until) == (GpuActivity.IDLE, NOW - 60 * (length - 1), NOW)
     else:
         assert use.activity is not GpuActivity.IDLE
+
+
+@given(
+    strategies.lists(MINUTES.filter(lambda one: len(one) < 9), min_size=1, max_size=2),
+    strategies.integers(0, 3),
+)
+def test_a_spell_bridges_short_gaps_also_between_two_replies(cards, longest) -> None:
+    history = History(*(lambda t, one=one: one.get((NOW - t) // 60, "0") if t < NOW else "0" for one in cards))
+    use, _ = history.read(NOW - 60 * 52, longest_gap=60 * longest)
+
+    marks = ({one.get(minute, "0") for one in cards} for minute in range(1, 51))
+    steps = "".join("b" if "1" in one else "i" if one == {"0"} else "-" for one in marks)
+    spell = re.match(f"(-{{0,{longest}}}i)*", steps)[0]
+    assert (NOW - use.since, sum(end - begin for begin, end in use.gaps)) == (60 * len(spell), 60 * spell.count("-"))
+    assert use.may_be_longer == steps[len(spell) :].startswith("-" * (longest + 1))
+
+
+@pytest.mark.parametrize("fold", [str.lower, str.upper])
+def test_the_case_of_labels_and_their_values_does_not_matter(fold) -> None:
+    async def source(first, last, step):
+        for labels, value in (
+            ({"UUID": "GPU-ab", "exported_namespace": "team", "exported_pod": "plain", "pod_uid": "uid-plain"}, "0"),
+            ({"UUID": "GPU-cd"}, "0"),
+            ({"UUID": "GPU-ef", "GPU_I_ID": "1", "GPU_I_PROFILE": "1g.10gb", "namespace": "team", "pod": "mig"}, "0"),
+            ({"UUID": "GPU-ef", "GPU_I_ID": "2"}, "90"),
+        ):
+            values = [(time, value) for time in range(first, last + 1, step)]
+            found.append(GpuSeries({fold(name): fold(text) for name, text in labels.items()}, values))
+        return found
+
+    found, (plain, claiming, mig) = [], (decoded(gpu_pod(name, NOW - HOUR)) for name in ("plain", "claiming", "mig"))
+    by_claim = GpuHolder(claiming, 0, {DeviceID("gpu.nvidia.com", "node-1", "gpu-0"): "GPU-cd"})
+    holders = [GpuHolder(plain, 1, {}), by_claim, GpuHolder(mig, 1, {}, has_only_partitions=True)]
+
+    uses = asyncio.run(read_use(source, holders, NOW, look_back=0)).pods.values()
+
+    assert [(one.activity, *one.cards.values()) for one in uses] == [("idle", 1), ("idle", 1), ("idle", 1 / 7)]
 
 
 def test_a_known_spell_is_continued_with_one_request() -> None:

@@ -16,12 +16,21 @@ async def test_a_scraped_pod_is_idle_then_busy_then_without_data_and_at_last_pro
     dcgm_exporter.gpus.append(gpu := Gpu("GPU-1", "team/notebook"))
     holders = gpu_holders([decoded(gpu_pod("notebook", time.time() - 60))], {}.get, ())
 
+    async def activities() -> list[GpuActivity]:
+        try:
+            reading = await read_use(
+                PrometheusServer(url=prometheus.url).series, holders, time.time(), look_back=60, step=1
+            )
+        except PrometheusError as error:
+            if error.reason != "empty":
+                raise
+            return [GpuActivity.NO_DATA]
+        return [one.activity for one in reading.pods.values()]
+
     async def until(activity: GpuActivity) -> None:
-        source = PrometheusServer(url=prometheus.url).series
         async with asyncio.timeout(60):
             while True:
-                reading = await read_use(source, holders, time.time(), look_back=60, step=1)
-                if [one.activity for one in reading.pods.values()] == [activity]:
+                if await activities() == [activity]:
                     return
                 await asyncio.sleep(0.2)
 

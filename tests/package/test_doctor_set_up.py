@@ -82,7 +82,7 @@ async def test_the_use_of_gpus_is_checked_by_that_setting_too(monkeypatch) -> No
         return []
 
     await gpu_use_checks.check_gpu_use(
-        SimpleNamespace(name="p", series=series), with_example_gpus(EXAMPLE), installed()
+        SimpleNamespace(query="", lacks_series="", name="p", series=series), with_example_gpus(EXAMPLE), installed()
     )
 
     assert counted == [gpu_named(EXAMPLE)]

@@ -8,12 +8,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from http import HTTPStatus
 from pathlib import Path
+from typing import TypeVar
 
 import aiohttp
 import msgspec
 from yarl import URL
 
 from dra_access.errors import NoAccessError
+from dra_access.proxies import Proxy, proxy_for
+from dra_access.socks_connector import SocksConnector
 from dra_access.tls import tls_context
 
 WINDOW = "$window"
@@ -22,19 +25,40 @@ _LABELS = (
     "UUID, GPU_I_ID, pod, namespace, exported_pod, exported_namespace, pod_name, pod_namespace, pod_uid, "
     "GPU_I_PROFILE, dra_pool_name, dra_device_name"
 )
-_PERCENTS = (
+# Each measure has the name that dcgm-exporter gave it up to 4.8, and the one since 4.9, with the factor to percent.
+_SAMPLED = {"DCGM_FI_DEV_GPU_UTIL": 1, "DCGM_FI_DEV_GPU_UTIL_RATIO": 100}
+_PROFILED = {"DCGM_FI_PROF_GR_ENGINE_ACTIVE": 100, "DCGM_FI_PROF_GR_ENGINE_UTIL_RATIO": 100}
+_VIDEO = {
+    "DCGM_FI_DEV_ENC_UTIL": 1,
+    "DCGM_FI_DEV_ENC_UTIL_RATIO": 100,
+    "DCGM_FI_DEV_DEC_UTIL": 1,
+    "DCGM_FI_DEV_DEC_UTIL_RATIO": 100,
+}
+
+
+def _peaks(metrics: Mapping[str, int], selector: str = "", comparison: str = "") -> list[str]:
+    return [f"max_over_time({name}{selector}[{WINDOW}]) * {factor}{comparison}" for name, factor in metrics.items()]
+
+
+def _highest(*peaks: str) -> str:
+    # Without a label that tells the metrics apart, `or` would keep only the first.
+    each = " or ".join(f'label_replace({one}, "part", "{at}", "", "")' for at, one in enumerate(peaks))
+    return f"max by ({_LABELS}) ({each})"
+
+
+DEFAULT_QUERY = _highest(
     # Under MIG it is 0 whatever runs.
-    'max_over_time(DCGM_FI_DEV_GPU_UTIL{GPU_I_ID=""}[$window])',
-    "max_over_time(DCGM_FI_PROF_GR_ENGINE_ACTIVE[$window]) * 100",
+    *_peaks(_SAMPLED, '{GPU_I_ID=""}'),
+    *_peaks(_PROFILED),
     # The video engines can prove use, but not idleness.
-    "max_over_time(DCGM_FI_DEV_ENC_UTIL[$window]) > 0",
-    "max_over_time(DCGM_FI_DEV_DEC_UTIL[$window]) > 0",
+    *_peaks(_VIDEO, comparison=" > 0"),
 )
-# Without a label that tells the metrics apart, `or` would keep only the first.
-_EACH = " or ".join(f'label_replace({one}, "part", "{at}", "", "")' for at, one in enumerate(_PERCENTS))
-DEFAULT_QUERY = f"max by ({_LABELS}) ({_EACH})"
+PROFILED_QUERY = _highest(*_peaks(_PROFILED))
+"""Only the measure that covers all the time between two samples. The other one covers a second at most."""
 _HEADER = re.compile(r"([\w!#$%&'*+.^`|~-]+):[ \t]*([ -~]*)", re.ASCII)
 _LONGEST_QUOTE = 300
+# Decoded, JSON takes over ten times its size, so a reply is decoded in parts. No true one comes near these limits.
+_MOST_SERIES, _LONGEST_PART = 200_000, 2**20
 
 
 class PrometheusError(Exception):
@@ -52,16 +76,31 @@ class GpuSeries(msgspec.Struct, frozen=True, gc=False):
     values: Sequence[tuple[float, str]] = ()
 
 
+class _RawSeries(msgspec.Struct, gc=False):
+    metric: msgspec.Raw
+    values: msgspec.Raw = msgspec.Raw(b"[]")
+
+
 class _Matrix(msgspec.Struct):
-    result: list[GpuSeries] | None = None
+    result: list[_RawSeries] | None = None
 
 
 class _Reply(msgspec.Struct, rename="camel"):
-    status: str
+    status: str = ""
     data: _Matrix | None = None
-    error: str = ""
-    warnings: list[str] | None = None
+    error: msgspec.Raw = msgspec.Raw(b"null")
+    warnings: msgspec.Raw = msgspec.Raw(b"null")
     is_partial: bool = False
+
+
+class _GoogleError(msgspec.Struct):
+    message: str = ""
+
+
+_METRIC, _VALUES = msgspec.json.Decoder(dict[str, str]), msgspec.json.Decoder(list[tuple[float, str]])
+_ERROR, _WARNINGS = msgspec.json.Decoder(str | _GoogleError | None), msgspec.json.Decoder(list[str] | None)
+_UNDECODABLE = (msgspec.DecodeError, UnicodeError, RecursionError)
+T = TypeVar("T")
 
 
 def headers_named(lines: Iterable[str]) -> dict[str, str]:
@@ -101,23 +140,36 @@ class PrometheusServer:
         url = prometheus_url(self.url)
         return f"Prometheus at {url.origin()}{url.raw_path.rstrip('/')}"
 
-    async def series(self, first: int, last: int, step: int) -> Sequence[GpuSeries]:
-        """Return the query's values at each step from `first` through `last`. Raises `PrometheusError`."""
-        base, headers = prometheus_url(self.url), self._headers()
+    @property
+    def lacks_series(self) -> str:
+        """The message for a reply without any GPU, which names what was sought."""
+        *some, last = *_SAMPLED, *_PROFILED
+        sought = f"of {', '.join(some)} or {last}" if self.query == DEFAULT_QUERY else "for the query that was given"
+        return f"{self.name} has no recent series {sought} with the label UUID; check that it scrapes dcgm-exporter"
+
+    async def series(self, first: int, last: int, step: int) -> Iterable[GpuSeries]:
+        """Return the query's values at each step from `first` through `last`, to be read once, one by one.
+
+        Raises `PrometheusError`, as may reading them.
+        """
+        base, headers, proxy = prometheus_url(self.url), self._headers(), self._proxy()
         query = self.query.replace(WINDOW, f"{2 * step}s")
-        asked = {"query": query, "start": first, "end": last, "step": step, "partial_response": "false"}
+        # Google's service refuses any other parameter. Thanos needs none, since it warns of a partial reply.
+        asked = {"query": query, "start": first, "end": last, "step": step}
         url = (base / "api/v1/query_range").with_query(base.query).update_query({k: str(v) for k, v in asked.items()})
         try:
-            status, body = await self._get(url, headers)
+            status, body = await self._get(url, headers, proxy)
         except TimeoutError:
             raise PrometheusError("slow", f"{self.name} did not answer within {self.timeout_seconds:g} s") from None
         except (aiohttp.ClientError, OSError, ValueError) as error:
             # Their own texts may quote the URL or the reply.
-            raise PrometheusError("unreachable", f"{self.name} cannot be read: {_cause(error)}") from None
+            way = f" through the proxy {proxy.url}" if proxy else ""
+            raise PrometheusError("unreachable", f"{self.name} cannot be read{way}: {_cause(error)}") from None
         # A proxy's error page may echo the request as it was sent.
         login = b64encode(f"{base.user or ''}:{base.password}".encode("latin-1", "replace")) if base.password else b""
         sent = (login.decode(), *(one.partition("=")[2] for one in base.raw_query_string.split("&")))
         secrets = (*headers.values(), base.password or "", *base.query.values(), *sent)
+        secrets += (proxy.password, *proxy.headers.values()) if proxy else ()
         return self._decoded(status, body, [word for one in secrets for word in one.split()])
 
     def _headers(self) -> dict[str, str]:
@@ -128,6 +180,12 @@ class PrometheusServer:
             raise PrometheusError("settings", f"{self.token_file}: expected a token on one line")
         return {**self.headers, "Authorization": f"Bearer {token.decode()}"}
 
+    def _proxy(self) -> Proxy | None:
+        try:
+            return proxy_for(str(prometheus_url(self.url).origin()), "", os.environ)
+        except NoAccessError as error:
+            raise PrometheusError("settings", str(error)) from None
+
     def _trust(self) -> ssl.SSLContext | bool:
         try:
             # An empty file must not mean the system's authorities.
@@ -135,35 +193,61 @@ class PrometheusServer:
         except NoAccessError:
             raise PrometheusError("settings", f"{self.ca_file}: expected a certificate in PEM") from None
 
-    async def _get(self, url: URL, headers: Mapping[str, str]) -> tuple[int, bytearray]:
+    async def _get(self, url: URL, headers: Mapping[str, str], proxy: Proxy | None) -> tuple[int, bytearray]:
         if any(name.lower() == "authorization" for name in headers):
             url = url.with_user(None)
         body, trust = bytearray(), self._trust()
+        connector = SocksConnector(proxy, 1) if proxy and proxy.is_socks else None
+        via, login = (proxy.url, proxy.headers) if proxy and not proxy.is_socks else (None, {})
+        # Inside a tunnel, the proxy's login would reach the server.
+        headers = {**headers, **login} if url.scheme == "http" else headers
         async with (
-            aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=self.timeout_seconds)) as session,
-            session.get(url, headers=headers, ssl=trust, allow_redirects=False) as response,
+            aiohttp.ClientSession(connector=connector, timeout=aiohttp.ClientTimeout(self.timeout_seconds)) as session,
+            session.get(url, headers=headers, ssl=trust, allow_redirects=False, proxy=via, proxy_headers=login) as sent,
         ):
-            async for chunk in response.content.iter_chunked(2**16):
+            async for chunk in sent.content.iter_chunked(2**16):
                 body += chunk
                 if len(body) > self.most_bytes:
-                    problem = f"{self.name} sent more than {self.most_bytes:,} bytes; narrow the query"
-                    raise PrometheusError("huge", problem)
-            return response.status, body
+                    raise self._too_large(f"{self.most_bytes:,} bytes")
+            return sent.status, body
 
-    def _decoded(self, status: int, body: bytearray, secrets: Sequence[str]) -> Sequence[GpuSeries]:
+    def _decoded(self, status: int, body: bytearray, secrets: Sequence[str]) -> Iterable[GpuSeries]:
+        # A series is an object with one for its labels.
+        if body.count(b"{") > 2 * _MOST_SERIES:
+            raise self._too_large(f"{_MOST_SERIES:,} series")
         try:
             reply = msgspec.json.decode(body, type=_Reply)
-        except (msgspec.DecodeError, UnicodeError, RecursionError):
-            reply = _Reply("")
+            error, warnings = self._part(_ERROR, reply.error), self._part(_WARNINGS, reply.warnings)
+        except _UNDECODABLE:
+            reply, error, warnings = _Reply(), None, None
         if status != HTTPStatus.OK or reply.status == "error":
-            said = _quoted(reply.error, secrets) or _advice(status) or _quoted(_plain_text(body), secrets)
+            said = _quoted(error.message if isinstance(error, _GoogleError) else error or "", secrets)
+            said = said or _advice(status) or _quoted(_plain_text(body), secrets)
             raise PrometheusError("failed", f"{self.name} answered with HTTP {status}{said and ': '}{said}")
         if reply.status != "success" or reply.data is None:
-            raise PrometheusError("failed", f"{self.name} did not answer as Prometheus does; check the URL")
-        if reply.warnings or reply.is_partial:
-            said = _quoted("; ".join(reply.warnings or ()), secrets)
+            raise self._strange_reply()
+        if warnings or reply.is_partial:
+            said = _quoted("; ".join(warnings or ()), secrets)
             raise PrometheusError("partial", f"{self.name} sent a partial reply{said and ': '}{said}")
-        return reply.data.result or ()
+        return map(self._one_series, reply.data.result) if reply.data.result else ()
+
+    def _one_series(self, raw: _RawSeries) -> GpuSeries:
+        try:
+            metric, values = self._part(_METRIC, raw.metric), self._part(_VALUES, raw.values)
+        except _UNDECODABLE:
+            raise self._strange_reply() from None
+        return GpuSeries(metric, values)
+
+    def _part(self, decoder: "msgspec.json.Decoder[T]", raw: msgspec.Raw) -> T:
+        if len(raw) > _LONGEST_PART:
+            raise self._too_large(f"{_LONGEST_PART:,} bytes in one series or message")
+        return decoder.decode(raw)
+
+    def _too_large(self, limit: str) -> PrometheusError:
+        return PrometheusError("huge", f"{self.name} sent more than {limit}; narrow the query")
+
+    def _strange_reply(self) -> PrometheusError:
+        return PrometheusError("failed", f"{self.name} did not answer as Prometheus does; check the URL")
 
 
 def _content(path: str) -> bytes:
@@ -179,6 +263,8 @@ def _cause(error: Exception) -> str:
         return f"its certificate is not trusted ({getattr(error.certificate_error, 'verify_message', '')})"
     if isinstance(error, aiohttp.ClientSSLError):
         return "the TLS handshake failed"
+    if isinstance(error, aiohttp.ClientHttpProxyError):
+        return f"it answered with HTTP {error.status}"
     if isinstance(error, OSError) and error.errno:
         return os.strerror(error.errno) if error.errno > 0 else "its name is not known"
     return f"the reply broke off or is no HTTP ({type(error).__name__})"
@@ -192,7 +278,7 @@ def _advice(status: int) -> str:
 
 def _plain_text(body: bytearray) -> str:
     """Return a reply's text, unless it is markup or JSON, whose beginning tells nothing."""
-    text = body.decode(errors="replace").strip()
+    text = body[:_LONGEST_PART].decode(errors="replace").strip()
     return "" if text.startswith(("<", "{")) else text
 
 

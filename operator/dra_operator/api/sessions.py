@@ -1,21 +1,19 @@
 """aiohttp sessions that follow a `Connection`: its proxy and server name, and its credentials as they are now."""
 
 import asyncio
-import ssl
 from collections.abc import Callable
 from http import HTTPStatus
 from typing import Any
 
 import aiohttp
-from aiohttp.client_proto import ResponseHandler
 from multidict import CIMultiDict
 from yarl import URL
 
 from dra_access.connection import Connection, Credentials
 from dra_access.errors import NoAccessError
-from dra_access.proxies import Proxy, socks_tunnel
+from dra_access.socks_connector import SocksConnector
+from dra_deprecated.old_places import keep_old_names
 
-TUNNEL_SECONDS = 10.0
 SEND_AGAIN = frozenset({HTTPStatus.TEMPORARY_REDIRECT, HTTPStatus.PERMANENT_REDIRECT})
 """The redirects that ask for the same request at another URL. After others a write may be applied, or become a GET."""
 
@@ -34,7 +32,7 @@ def new_session(
     """
     proxy = connection.proxy
     return aiohttp.ClientSession(
-        connector=_SocksConnector(proxy, limit) if proxy and proxy.is_socks else aiohttp.TCPConnector(limit=limit),
+        connector=SocksConnector(proxy, limit) if proxy and proxy.is_socks else aiohttp.TCPConnector(limit=limit),
         cookie_jar=aiohttp.DummyCookieJar(),
         middlewares=(_Route(connection, tolerates_refusal),),
         **options,
@@ -114,19 +112,4 @@ def is_redirect(status: int) -> bool:
     return HTTPStatus.MULTIPLE_CHOICES <= status < HTTPStatus.BAD_REQUEST
 
 
-class _SocksConnector(aiohttp.BaseConnector):
-    def __init__(self, proxy: Proxy, limit: int) -> None:
-        super().__init__(limit=limit)
-        self._proxy = proxy
-
-    async def _create_connection(self, req: aiohttp.ClientRequest, *_: Any, **__: Any) -> ResponseHandler:  # noqa: ANN401
-        host, loop = req.url.raw_host or "", asyncio.get_running_loop()
-        tls = req.ssl if req.is_ssl() and isinstance(req.ssl, ssl.SSLContext) else None
-        try:
-            tunnel = await asyncio.to_thread(socks_tunnel, self._proxy, host, req.url.port or 0, TUNNEL_SECONDS)
-            name = (req.server_hostname or host) if tls else None
-            return (await loop.create_connection(self._factory, sock=tunnel, ssl=tls, server_hostname=name))[1]
-        except OSError as error:
-            raise aiohttp.ClientConnectionError(
-                f"cannot connect to {host} through {self._proxy.url}: {error}"
-            ) from None
+keep_old_names(__name__)

@@ -3,24 +3,28 @@
 import csv
 import json
 import time
+from dataclasses import replace
 from types import SimpleNamespace
-from urllib.parse import unquote_plus
+from urllib.parse import parse_qs, unquote_plus
 
 import pytest
 
+from dra_access.gpu_use.prometheus import PrometheusServer
 from dra_apiserver.http_front import HttpFront
 from dra_cases.command import as_list, dra
 from dra_cli.commands.doctor.gpu_use_checks import check_gpu_use
 from dra_cli.manifests.load import DUMPED_AT
 from dra_cli.sources.examined_cluster import ExaminedCluster
-from dra_cli.sources.installation import Installation
+from dra_cli.sources.installation import Installation, OperatorDeployment
 from dra_operator.settings import Settings
 from dra_prometheus.canned import Canned, answering
-from dra_prometheus.exporter import DECODER, ENCODER, ENGINE, UTIL, Gpu
+from dra_prometheus.exporter import DECODER, ENCODER, ENGINE, RATIOS, UTIL, Gpu
 from dra_prometheus.gpu_pods import gpu_pod
 from dra_prometheus.server import Past, Prometheus
-from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.kinds import REGISTRY
+from dra_scheduling.model.pods import GPU_IDLE
+from dra_scheduling.wire import read
 
 pytestmark = pytest.mark.prometheus
 
@@ -74,6 +78,8 @@ OBJECTS = [
     pod("notebook", 2, labels={"kueue.x-k8s.io/queue-name": "research"}),
     *map(pod, ("busy", "honored", "gap", "vanished", "unseen", "video", "old-card", "light", "blip", "other-uid")),
     pod("half-seen", 2),
+    pod("long-gap"),
+    pod("gaps", 2),
     pod("half-busy", 2),
     pod("formula", annotations={"scheduling.volcano.sh/queue-name": FORMULA}),
     pod("web", ownerReferences=[OWNED]),
@@ -99,6 +105,9 @@ HISTORY = [
     *past("busy", (1, 70)),
     *past("honored", honor_labels=True),
     *past("gap", (2.1, None), (2, 0)),
+    *past("long-gap", (3, None), (2, 0)),
+    *past("gaps", (5, 50), (4, 0), (3, None), (2.8, 0), (1, None), (0.8, 0)),
+    *past("gaps", (5.5, None), (5.3, 0), (2.9, None), (2.7, 0), card="gaps-2"),
     *past("vanished", (0.1, None)),
     *past("video", video_percent=30),
     *past("old-card", metrics=(UTIL, ENCODER, DECODER)),
@@ -133,9 +142,15 @@ WITHOUT_DATA = {
 }
 
 
+def with_exporters(is_old):
+    return [one._replace(gpu=replace(one.gpu, version=(4, 8))) if is_old(one) else one for one in HISTORY]
+
+
 @pytest.fixture(scope="module")
 def url(tmp_path_factory):
-    with Prometheus(tmp_path_factory.mktemp("prometheus"), history=HISTORY) as server:
+    """Half of the nodes still have dcgm-exporter 4.8, and the others had it until they changed their ways."""
+    history = with_exporters(lambda one: len(one.gpu.uuid) % 2 or one.until < NOW)
+    with Prometheus(tmp_path_factory.mktemp("prometheus"), history=history) as server:
         yield server.url
 
 
@@ -152,16 +167,38 @@ def report(url):
 
 def test_only_jobs_whose_gpus_all_report_and_rest_are_idle(report) -> None:
     always = ("honored", "old-card", "formula", "web", "mig", "dra", "dra-mig", "share-a", "share-b")
-    hours = {"notebook": 3, "gap": 2, "blip": 1, "db-0": 1, "gang": 2} | dict.fromkeys(always, 6)
+    hours = {"notebook": 3, "long-gap": 2, "blip": 1, "db-0": 1, "gang": 2} | dict.fromkeys(always, 6)
+    hours |= {"gap": 5.9, "gaps": 3.5}
 
     found = {one["name"]: one["idleSeconds"] for one in report["jobs"]}
 
     assert found.keys() == hours.keys()
-    assert {name for name in hours if not 0 <= hours[name] * HOUR - found[name] <= 120} == set()
+    assert {name for name in hours if not -120 * ("gap" in name) <= hours[name] * HOUR - found[name] <= 120} == set()
+
+
+@pytest.mark.parametrize("is_old", [True, False], ids=["4.8", "4.9"])
+def test_either_exporter_alone_gives_the_same_report(report, tmp_path, is_old) -> None:
+    with Prometheus(tmp_path, history=with_exporters(lambda _: is_old)) as server:
+        assert json.loads(idle(server.url, "--min-idle", "0").out) == report
+
+
+def test_short_gaps_are_bridged_and_named_and_after_a_long_one_the_time_is_a_lower_bound(report, url) -> None:
+    found = {one["name"]: (one["gapSeconds"] // 60, one["mayBeLonger"]) for one in report["jobs"]}
+    said = idle(url, "-o", "table").out
+
+    # A window covers the first minute of a gap. Those of two cards count once where they overlap.
+    assert {name: one for name, one in found.items() if any(one)} == {
+        "gap": (5, False),
+        "gaps": (17 + 11, False),
+        "long-gap": (0, True),
+    }
+    assert "with at least" in said
+    assert "before the idleness begins: pod/long-gap." in said
+    assert "not counted (pod/gaps 28m, pod/gap 5m)" in said
 
 
 def test_shares_and_partitions_count_as_parts_and_services_are_marked(report) -> None:
-    parts = {"notebook": 2, "gang": 2, "mig": 0.143, "dra-mig": 0.143, "share-a": 0.5, "share-b": 0.5}
+    parts = {"notebook": 2, "gaps": 2, "gang": 2, "mig": 0.143, "dra-mig": 0.143, "share-a": 0.5, "share-b": 0.5}
 
     assert {one["name"]: one["gpus"] for one in report["jobs"] if one["gpus"] != 1} == parts
     assert [one["name"] for one in report["jobs"] if one["service"]] == ["web"]
@@ -204,10 +241,11 @@ def test_only_a_dump_is_judged_as_of_its_own_time(url) -> None:
     dump = {"apiVersion": "v1", "kind": "List", "metadata": {"annotations": {DUMPED_AT: time_of(NOW)}}, "items": pods}
     before = int(time.time())
 
-    by_hand = json.loads(dra("idle", "--prometheus", url, "-f", "-", text=as_list(pods)).out)
+    with answering(Canned()) as (other, requests):
+        dra("idle", "--prometheus", other, "-f", "-", text=as_list(pods))
     dumped = dra("idle", "--prometheus", url, "-f", "-", "-o", "table", text=json.dumps(dump)).out
 
-    assert (before <= seconds_of(by_hand["time"]) <= time.time(), by_hand["jobs"]) == (True, [])
+    assert before <= int(parse_qs(requests[0].path)["end"][0]) <= time.time() + 60
     assert f"As of {time_of(NOW)}: 1 job idle" in dumped
 
 
@@ -284,8 +322,20 @@ def test_nothing_of_the_cluster_or_of_the_filters_enters_a_query() -> None:
     with answering(Canned()) as (url, requests):
         ended = idle(url, "-n", "team")
 
-    assert (ended.code, json.loads(ended.out)["jobs"]) == (0, [])
+    assert ended.code == 2
     assert [[word in unquote_plus(one.path) for word in ("team", "notebook")] for one in requests] == [[False, False]]
+
+
+def test_no_series_at_all_is_an_error_that_names_what_was_sought(url) -> None:
+    def asked(*pods, now=NOW + HOUR, words=()):
+        return dra("idle", "--prometheus", url, "--now", time_of(now), "-f", "-", *words, text=as_list(pods))
+
+    late, unlabelled = asked(pod("busy")), asked(pod("busy"), now=NOW, words=("--query", "vector(0)"))
+
+    assert (late.code, late.out, unlabelled.code) == (2, "", 2)
+    assert [name for name in (UTIL, RATIOS[UTIL], ENGINE, RATIOS[ENGINE]) if name not in late.err] == []
+    assert "for the query that was given with the label UUID" in unlabelled.err
+    assert asked(pod("no-gpu", 0), gpu_pod("new", NOW + HOUR - 60)).code == 0
 
 
 def test_older_history_that_fails_is_named_after_what_is_known() -> None:
@@ -331,11 +381,13 @@ def test_a_pod_whose_claim_may_not_be_read_is_not_idle(url, plain_cluster) -> No
     assert "share-a" in {one["pod"] for one in report["withoutData"]} - {one["name"] for one in report["jobs"]}
 
 
-def test_doctor_names_the_gpus_without_data(url, plain_cluster, monkeypatch) -> None:
+def test_doctor_names_the_gpus_without_data_and_those_that_may_hide_short_use(url, plain_cluster, monkeypatch) -> None:
     monkeypatch.setattr(time, "time", lambda: NOW)
 
-    (found,) = (one for one in json.loads(dra("doctor", "--pre", "--prometheus", url).out) if one["check"] == "gpu-use")
+    every = json.loads(dra("doctor", "--pre", "--prometheus", url).out)
+    found, sampled = (one for one in every if one["check"] == "gpu-use")
 
+    assert (sampled["status"], sampled["details"]) == ("note", ["team/blip (GPU-blip)", "team/old-card (GPU-old-card)"])
     assert found["status"] == "warning"
     assert found["details"] == [f"team/{name} ({gpus})" for name, (gpus,) in WITHOUT_DATA.items()]
 
@@ -354,3 +406,42 @@ async def test_doctor_asks_the_schedulers_prometheus_without_the_users_headers(m
 
     assert (found.status, "--prometheus" in found.remedy, requests[0].headers["X-Own"]) == ("unknown", True, None)
     assert await check() == []
+
+
+def examined(*objects):
+    values = [read(one) for one in objects]
+    return ExaminedCluster(SimpleNamespace(objects=lambda kind: [one for one in values if type(one) is kind]))
+
+
+QUEUE = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "lab"}}
+LIMITED = QUEUE | {"spec": {"maxIdleTime": "2h"}}
+
+
+@pytest.mark.parametrize(
+    ("queue", "is_installed", "reason", "found"),
+    [
+        (QUEUE, True, "", []),
+        (LIMITED, True, "", [("warning", "has no Prometheus")]),
+        (LIMITED, False, "", [("unknown", "Prometheus is not known")]),
+        (LIMITED, False, "NoUse", []),
+        (LIMITED, False, "NoReading", [("warning", "cannot measure whether 1 pod is idle: team/p (why)")]),
+    ],
+)
+async def test_doctor_says_when_the_scheduler_cannot_measure_idleness(queue, is_installed, reason, found) -> None:
+    one, status = pod("p"), "True" if reason == "NoUse" else "Unknown"
+    one["status"]["conditions"] = [{"type": GPU_IDLE, "status": status, "message": "why"}] * bool(reason)
+    deployment = OperatorDeployment(namespace="", name="", account="", image="", wanted=1, ready=1, settings=Settings())
+    installation = Installation(deployments=(deployment,) * is_installed, local=Settings(), is_expected=True)
+
+    said = await check_gpu_use(None, examined(queue, one), installation)
+
+    assert [(one.status, words) for one, (_, words) in zip(said, found, strict=True) if words in one.message] == found
+
+
+async def test_cards_that_may_hide_short_use_are_a_warning_where_idle_jobs_are_evicted(url, monkeypatch) -> None:
+    monkeypatch.setattr(time, "time", lambda: NOW)
+    installation = Installation(deployments=(), local=Settings(), is_expected=True)
+
+    said = await check_gpu_use(PrometheusServer(url=url), examined(LIMITED, pod("old-card"), pod("busy")), installation)
+
+    assert [(one.status, one.details) for one in said] == [("ok", ()), ("warning", ("team/old-card (GPU-old-card)",))]

@@ -8,7 +8,14 @@ from typing import Self
 
 UTIL, ENGINE = "DCGM_FI_DEV_GPU_UTIL", "DCGM_FI_PROF_GR_ENGINE_ACTIVE"
 ENCODER, DECODER = "DCGM_FI_DEV_ENC_UTIL", "DCGM_FI_DEV_DEC_UTIL"
-METRICS = (UTIL, ENGINE, ENCODER, DECODER)
+RATIOS = {
+    UTIL: "DCGM_FI_DEV_GPU_UTIL_RATIO",
+    ENGINE: "DCGM_FI_PROF_GR_ENGINE_UTIL_RATIO",
+    ENCODER: "DCGM_FI_DEV_ENC_UTIL_RATIO",
+    DECODER: "DCGM_FI_DEV_DEC_UTIL_RATIO",
+}
+"""What 4.9 has made of each metric of 4.8. All run from 0 to 1, as only ENGINE did before."""
+METRICS = (*RATIOS, *RATIOS.values())
 
 
 @dataclass
@@ -21,8 +28,10 @@ class Gpu:
     node: str = "node-1"
     instance: str = ""
     more_labels: dict[str, str] = field(default_factory=dict)
-    metrics: tuple[str, ...] = METRICS
+    metrics: tuple[str, ...] = tuple(RATIOS)
     video_percent: float = 0
+    version: tuple[int, int] = (4, 9)
+    """That of its node's exporter."""
 
     @property
     def labels(self) -> dict[str, str]:
@@ -41,7 +50,9 @@ class Gpu:
         # Under MIG, GPU_UTIL stays 0.
         values = {UTIL: 0 if self.instance else int(percent), ENGINE: percent / 100 + 2e-6}
         values |= {ENCODER: self.video_percent, DECODER: 0}
-        return {name: values[name] for name in self.metrics}
+        if self.version < (4, 9):
+            return {name: values[name] for name in self.metrics}
+        return {RATIOS[name]: values[name] / (1 if name == ENGINE else 100) for name in self.metrics}
 
 
 def sample(name: str, labels: dict[str, str], value: float) -> str:

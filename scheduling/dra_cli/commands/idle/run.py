@@ -12,7 +12,7 @@ from dra_access.gpu_use.idle_spells import GpuActivity, PodGpuUse, read_use
 from dra_access.gpu_use.prometheus import PrometheusError
 from dra_cli.commands.command import DONE
 from dra_cli.commands.idle.flags import COLUMNS
-from dra_cli.reports.job_list.idle_runs import BATCH_JOB, NO_DATA_ADVICE, IdleRun, idle_runs
+from dra_cli.reports.job_list.idle_runs import BATCH_JOB, LONGEST_GAP, NO_DATA_ADVICE, IdleRun, idle_runs
 from dra_cli.sources.prometheus_flags import prometheus_of
 from dra_cli.sources.snapshots import ReadScope, snapshots, time_now
 from dra_cli.terminal.escaping import escaped
@@ -26,7 +26,7 @@ from dra_scheduling.model.slices import ResourceSlice
 
 Row = dict[str, Any]
 JOB_COLUMNS = ("namespace", "kind", "name", "queue", "gpus", "idleSince", "idleSeconds", "idleGpuHours")
-JOB_COLUMNS_OF_CSV = (*JOB_COLUMNS, "mayBeLonger", "service")
+JOB_COLUMNS_OF_CSV = (*JOB_COLUMNS, "mayBeLonger", "service", "gapSeconds")
 SUM_COLUMNS = ("jobs", "gpus", "idleGpuHours")
 SHOWN_WITHOUT_DATA = 10
 
@@ -44,13 +44,23 @@ def run_idle(arguments: argparse.Namespace) -> int:
     holders = gpu_holders(snapshot.of(Pod), claims.get, slices, snapshot.settings.gpu)
     now, step = seconds_of(snapshot.now), int(arguments.step)
     try:
-        reading = asyncio.run(read_use(server.series, holders, now, look_back=arguments.look_back, step=step))
+        reading = asyncio.run(
+            read_use(
+                server.series,
+                holders,
+                now,
+                look_back=arguments.look_back,
+                step=step,
+                longest_gap=LONGEST_GAP,
+                lacks_series=server.lacks_series,
+            )
+        )
     except PrometheusError as error:
         raise UnusableInputError(InputProblem("--prometheus", "", "", str(error))) from None
     runs = [
         one
         for one in idle_runs(snapshot, reading.pods)
-        if arguments.namespace in {None, one.name.namespace} and one.until - one.since >= arguments.min_idle
+        if arguments.namespace in {None, one.name.namespace} and one.seconds >= arguments.min_idle
     ]
     runs.sort(key=lambda one: (-one.gpu_hours, one.pods[0].key))
     uses = [one for one in reading.pods.values() if arguments.namespace in {None, one.holder.pod.metadata.namespace}]
@@ -63,8 +73,9 @@ def run_idle(arguments: argparse.Namespace) -> int:
 
 def _job_row(run: IdleRun) -> Row:
     names = (run.name.namespace, run.name.kind, run.name.name, run.queue or None)
-    amounts = (run.gpus, time_of(run.since), int(run.until - run.since), run.gpu_hours)
-    row = dict(zip(JOB_COLUMNS_OF_CSV, (*names, *amounts, run.may_be_longer, run.is_service), strict=True))
+    amounts = (run.gpus, time_of(run.since), int(run.seconds), run.gpu_hours)
+    marks = (run.may_be_longer, run.is_service, int(run.gap_seconds))
+    row = dict(zip(JOB_COLUMNS_OF_CSV, (*names, *amounts, *marks), strict=True))
     return row | {"pods": [one.metadata.name for one in run.pods]}
 
 
@@ -143,7 +154,13 @@ def _unseen_table(unseen: Sequence[Row]) -> Table:
 def _notes(jobs: Sequence[Row], uses: Sequence[PodGpuUse], least: float, now: str) -> Iterator[str]:
     hours, states = sum(one["idleGpuHours"] for one in jobs), Counter(one.activity for one in uses)
     pods = ", ".join(f"{states[one]} {one}" for one in GpuActivity if states[one]) or "none"
-    found = f"{counted(len(jobs), 'job')} idle for {span_text(least)} or longer, with {hours:,.1f} GPU hours"
+    cut = [_job_cell(one) for one in jobs if one["mayBeLonger"]]
+    found = f"{counted(len(jobs), 'job')} idle for {span_text(least)} or longer"
+    found += f", with {'at least ' * bool(cut)}{hours:,.1f} GPU hours"
     yield f"As of {now}: {found}. Running pods with GPUs: {pods}."
+    if cut:
+        yield f"The samples or --look-back end before the idleness begins: {some_of(cut)}."
+    if gaps := [f"{_job_cell(one)} {span_text(one['gapSeconds'])}" for one in jobs if one["gapSeconds"]]:
+        yield f"Gaps in the samples are not counted ({some_of(gaps)}). For maxIdleTime, each starts the time anew."
     if unseen := [str(one.holder.pod.key) for one in uses if one.missing]:
         yield f"GPUs without data never count as idle ({some_of(unseen)}): {NO_DATA_ADVICE}."

@@ -25,8 +25,10 @@ BATCH_JOB = "Job"
 _QUEUE_KEYS = (QUEUE_NAME_LABEL, "kueue.x-k8s.io/local-queue-name", "scheduling.volcano.sh/queue-name")
 NO_DATA_ADVICE = (
     "check that dcgm-exporter runs on these nodes, is scraped, and names pods; with DRA it needs "
-    "KUBERNETES_ENABLE_DRA for MIG, and MIG needs DCGM_FI_PROF_GR_ENGINE_ACTIVE"
+    "KUBERNETES_ENABLE_DRA for MIG, and MIG needs DCGM_FI_PROF_GR_ENGINE_UTIL_RATIO or _ACTIVE"
 )
+LONGEST_GAP = 1_800
+"""A report bridges so many seconds without samples. An eviction needs more proof, so the scheduler bridges none."""
 
 
 class IdleRun(NamedTuple):
@@ -40,11 +42,18 @@ class IdleRun(NamedTuple):
     until: float
     may_be_longer: bool
     is_service: bool
+    gap_seconds: float = 0
+    """For how long within the spell any of its GPUs had no samples."""
+
+    @property
+    def seconds(self) -> float:
+        """For how long it has been seen idle."""
+        return self.until - self.since - self.gap_seconds
 
     @property
     def gpu_hours(self) -> float:
         """Of the present spell."""
-        return self.gpus * (self.until - self.since) / 3_600
+        return self.gpus * self.seconds / 3_600
 
 
 def idle_runs(snapshot: Snapshot, uses: Mapping[str, PodGpuUse]) -> Iterator[IdleRun]:
@@ -69,7 +78,17 @@ def idle_runs(snapshot: Snapshot, uses: Mapping[str, PodGpuUse]) -> Iterator[Idl
             until=last.until,
             may_be_longer=last.may_be_longer,
             is_service=any(map(jobs.is_exempt_from_idle_time, pods)),
+            gap_seconds=_covered((gap for one in some for gap in one.gaps), last.since),
         )
+
+
+def _covered(spans: Iterable[tuple[float, float]], since: float) -> float:
+    """Return how many seconds after `since` lie in any of the spans."""
+    seconds = 0.0
+    for begin, end in sorted(spans):
+        seconds += max(end - max(begin, since), 0)
+        since = max(since, end)
+    return seconds
 
 
 def _run_of(jobs: JobIndex, pod: Pod) -> JobKey:

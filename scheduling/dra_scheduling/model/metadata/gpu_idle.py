@@ -41,6 +41,14 @@ def idle_condition(pod: Pod) -> PodCondition | None:
     return None
 
 
+def unmeasured_because(pod: Pod) -> str:
+    """Return why it is no longer known whether a running pod is idle, if it was when that was last known."""
+    said = idle_condition(pod)
+    if said is None or said.status != "Unknown" or pod.is_finished or pod.metadata.is_deleting:
+        return ""
+    return said.message or "no reason is given"
+
+
 def idle_spell(pod: Pod) -> IdleSpell | None:
     """Return what the condition of a running pod says; None if it is dated before the pod's start or its own proof."""
     said = idle_condition(pod)

@@ -9,11 +9,11 @@ only while this process's last reading bears it out.
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 
 from dra_access.gpu_use.held_gpus import gpu_holders
-from dra_access.gpu_use.idle_spells import GpuActivity, GpuUseReading, SeriesSource, read_use
+from dra_access.gpu_use.idle_spells import NO_SERIES, GpuActivity, GpuUseReading, SeriesSource, read_use
 from dra_access.gpu_use.prometheus import GpuSeries, PrometheusError
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
 from dra_operator.api.object_requests import as_seen, patch_status, path_of
@@ -42,7 +42,7 @@ READ_SECONDS = 30.0
 LOOK_BACK_SECONDS = 86_400.0
 WRITES_PER_SECOND, WRITERS = 20.0, 2
 """Of each of the two queues."""
-OK, RESULTS = "ok", ("unreachable", "slow", "huge", "partial", "failed", "settings")
+OK, RESULTS = "ok", ("unreachable", "slow", "huge", "partial", "failed", NO_SERIES, "settings")
 _ENDED: Json = {"type": GPU_IDLE, "$patch": "delete"}
 
 _log = log("idle")
@@ -71,7 +71,7 @@ class IdleConditionWriter(Writer):
         if self._server is None:
             return
         start_at_zero(GPU_USE_READS, (OK, *RESULTS))
-        jobs = [self._keep_reading(HOST.get().gpu_series(self._server))]
+        jobs = [self._keep_reading(HOST.get().gpu_series(self._server), self._server.lacks_series)]
         for queue in (self._marks, self._ends):
             rate = TokenBucket(rate=WRITES_PER_SECOND, burst=WRITES_PER_SECOND, clock=monotonic)
             jobs += (queue.work(partial(self._write, rate)) for _ in range(WRITERS))
@@ -104,21 +104,21 @@ class IdleConditionWriter(Writer):
     def _own_pods(self) -> Iterator[Pod]:
         return filter(self._is_ours, self._cache.of_kind(Pod))
 
-    async def _keep_reading(self, source: SeriesSource) -> None:
+    async def _keep_reading(self, source: SeriesSource, lacks_series: str) -> None:
         while True:
             self._new_term.clear()
             due = monotonic() + self._step
             if self._may_write():
-                reading = await self._read(source)
+                reading = await self._read(source, lacks_series)
                 if self._may_write() and not self._new_term.is_set():
                     self._take(reading)
             await wait_at_most(self._new_term.wait(), max(due - monotonic(), 0))
 
-    async def _read(self, source: SeriesSource) -> GpuUseReading:
+    async def _read(self, source: SeriesSource, lacks_series: str) -> GpuUseReading:
         """Return the reading, which has no pods if it has failed."""
         deadline = monotonic() + READ_SECONDS
 
-        async def in_time(first: int, last: int, step: int) -> Sequence[GpuSeries]:
+        async def in_time(first: int, last: int, step: int) -> Iterable[GpuSeries]:
             try:
                 async with asyncio.timeout(deadline - monotonic()):
                     return await source(first, last, step)
@@ -130,7 +130,13 @@ class IdleConditionWriter(Writer):
             holders = gpu_holders(pods, partial(cache.get, ResourceClaim), cache.of_kind(ResourceSlice), self._gpu)
             known = {**dict(_stored_spells(pods)), **self._proven}
             return await read_use(
-                in_time, holders, wall_time(), look_back=LOOK_BACK_SECONDS, known=known, step=self._step
+                in_time,
+                holders,
+                wall_time(),
+                look_back=LOOK_BACK_SECONDS,
+                known=known,
+                step=self._step,
+                lacks_series=lacks_series,
             )
         except PrometheusError as error:
             return GpuUseReading({}, error)
