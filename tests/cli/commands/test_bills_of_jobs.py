@@ -14,11 +14,13 @@ from dra_cli.simulation.job_tables.job_parts import JOB_KINDS, read_part
 from dra_cli.simulation.job_tables.pod_holdings import DEVICE_KINDS
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
+from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.wire import key_of
 
 MARCH = seconds_of("2026-03-01T00:00:00Z")
 DRA, DRIVER = "resource.k8s.io/v1", "gpu.nvidia.com"
 OF_JOB = {"ownerReferences": [{"apiVersion": "batch/v1", "kind": "Job", "name": "train", "uid": "train"}]}
+OF_POD = {"apiVersion": "v1", "kind": "Pod", "name": "p", "uid": "p", "controller": True}
 
 
 def at(hour):
@@ -140,6 +142,20 @@ def test_a_shared_claim_passes_to_its_next_user_and_counts_once(table):
         see(10, gone(second))
 
     assert bill(table)[0] == {"a/z-first": 2, "a/second": 3}
+
+
+@pytest.mark.parametrize("is_dump", [False, True])
+@pytest.mark.parametrize(("owners", "payer"), [([], "shared"), ([OF_POD], "own")], ids=["shared", "made for the pod"])
+def test_a_claim_is_billed_to_the_queue_in_its_label_unless_it_was_made_for_its_pod(table, is_dump, owners, payer):
+    labelled, user = claim("c", "40Gi"), pod("p", 0, claim="c", labels={QUEUE_LABEL: "own"})
+    labelled["metadata"] |= {"labels": {QUEUE_LABEL: "shared"}, "ownerReferences": owners}
+    if is_dump:
+        dumped(table, 10, SLICE, labelled, user)
+    else:
+        with recording(table, 0, SLICE, labelled, user) as see:
+            see(10, gone(user))
+
+    assert bill(table, "queue")[0] == {payer: 5}
 
 
 def test_pods_count_after_their_job_is_deleted_under_the_label_of_their_node(table):
