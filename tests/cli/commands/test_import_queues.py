@@ -127,6 +127,21 @@ def test_a_quota_under_another_name_is_a_loss_until_it_is_named():
     assert gpu_terms(imported(queue, flags=("--gpu", "example.com/gpu")))["team"] == (None, 2, 2, 1)
 
 
+@pytest.mark.parametrize(
+    ("name", "entry", "is_named"),
+    [
+        ("google.com/tpu", "google.com/tpu", True),
+        ("deviceclass/neuron.aws.com", "neuron.aws.com", True),
+        ("nvidia.com/gpu", "nvidia.com/gpu", False),
+    ],
+)
+def test_a_quota_that_the_scheduler_would_not_count_by_default_names_its_setting(name, entry, is_named):
+    flavors = [{"name": "any", "resources": [{"name": name, "nominalQuota": 2}]}]
+    queue = kueue_queue("ClusterQueue", "team", resourceGroups=[{"flavors": flavors}])
+
+    assert (f"DRA_GPU lists {entry}" in imported(queue, flags=("--gpu", entry)).err) == is_named
+
+
 def test_an_existing_default_queue_is_not_printed_and_another_clash_is_named():
     ended = imported(volcano("speech"), volcano("vision"), team("default-queue", 2), team("vision", 1))
 

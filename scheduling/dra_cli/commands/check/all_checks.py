@@ -1,6 +1,7 @@
 """All checks over the input, each finding with its file and object."""
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 
 from dra_cli.commands.check.device_classes import class_remarks, uncharged_remarks, uncounted_gpu_remarks
 from dra_cli.commands.check.device_taints import devices_of, fault_remarks, rule_remarks
@@ -26,6 +27,7 @@ from dra_cli.commands.check.resource_slices import pool_remarks, sharing_remarks
 from dra_cli.commands.check.storage import StorageChecks
 from dra_cli.commands.check.topology_terms import TopologyChecks
 from dra_cli.commands.check.two_ways import stopped_plugin_remarks, two_way_remarks
+from dra_cli.commands.check.uncounted_resources import bounded_queues, uncounted_text
 from dra_cli.commands.check.unservable_claims import Fitting
 from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
 from dra_cli.emulation.workload_pods import Workload
@@ -123,6 +125,7 @@ class _Checks:
         if advice := counter_advice(self._empty.cluster):
             first = self._empty.cluster.queues.objects[sharing_queues(self._empty.cluster)[0]]
             yield subject_of(first), warning("$.spec.resources.gpu", f"{UNEQUAL_PARTITIONS}; {advice}")
+        yield from self._of_uncounted()
         if not self._manifests.of(NodePool):
             yield from ((subject_of(queue), remark) for queue, remark in overbooking_remarks(self._empty.cluster))
         yield from self._of_other_schedulers()
@@ -141,6 +144,13 @@ class _Checks:
         for key, hint in ungrouped_jobs(self._groups.jobs, self._manifests.of(BatchJob), pods):
             if (subject := ManifestSubject("Job", key)) in self._manifests.files:
                 yield subject, warning("$.metadata.annotations", hint.text("can run"))
+
+    def _of_uncounted(self) -> Iterator[tuple[ManifestSubject, Remark]]:
+        cluster = self._empty.cluster
+        requested = (extended_names(pod_requests(pods[0])) for pods in self._replicas.values())
+        if text := uncounted_text(cluster, chain(self._around.offers, requested)):
+            first = cluster.queues.objects[bounded_queues(cluster)[0]]
+            yield subject_of(first), warning("$.spec.resources.gpu", ": ".join(text))
 
     def _of_other_schedulers(self) -> Iterator[tuple[ManifestSubject, Remark]]:
         names = self._manifests.settings.scheduler_names

@@ -17,6 +17,7 @@ from dra_scheduling.queues.amounts import GPU
 from dra_scheduling.queues.queue_warnings import listing_advice
 
 SELECTORS = "$.spec.selectors"
+ACCELERATOR_WORDS = frozenset({"gpu", "tpu", "neuron", "gaudi"})
 
 
 def class_remarks(device_class: DeviceClass, index: ClassIndex, offer: OfferedDevices) -> Remarks:
@@ -74,7 +75,7 @@ def uncounted_gpu_drivers(device_class: DeviceClass, cluster: Cluster) -> list[s
 
 
 def _is_gpu(driver: str, device: Device) -> bool:
-    """Whether its type, or without one its driver, has the word "gpu", as HAMi's have, or it runs CUDA."""
+    """Whether its type, or without one its driver, has a word for an accelerator, as HAMi's have, or it runs CUDA."""
     kind = device.attributes.get("type")
     words = re.split(r"[-._]", ((kind and kind.string) or driver).lower())
-    return "gpu" in words or "cudaComputeCapability" in device.attributes
+    return not ACCELERATOR_WORDS.isdisjoint(words) or "cudaComputeCapability" in device.attributes

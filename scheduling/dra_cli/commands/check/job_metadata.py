@@ -25,6 +25,9 @@ from dra_scheduling.model.metadata.fractions import FRACTION_ANNOTATIONS, is_gpu
 from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
 
 SHOWN = 5
+BACKGROUND_LABEL = "kai.scheduler/background"
+"""Not obeyed: placeholders use up no quota, so a tenant could set the label to reclaim, and then take it off again."""
+BACKGROUND_ADVICE = "the scheduler ignores this: pods give way to jobs of any queue if their PriorityClass is negative"
 
 
 def metadata_remarks(meta: ObjectMeta, classes: Collection[str]) -> Remarks:
@@ -35,6 +38,8 @@ def metadata_remarks(meta: ObjectMeta, classes: Collection[str]) -> Remarks:
             path = f'$.metadata.{place}["{key}"]'
             if key in FIELDS[place]:
                 yield from _value_remarks(FIELDS[place][key], value, path, classes)
+            elif (place, key, value) == ("labels", BACKGROUND_LABEL, "true"):
+                yield warning(path, BACKGROUND_ADVICE)
             elif (meant := meant_by(key)) and meant not in written[PLACES[meant]]:
                 yield warning(path, f"the scheduler ignores this: it reads the {PLACES[meant][:-1]} {meant}")
     yield from time_remarks(meta)

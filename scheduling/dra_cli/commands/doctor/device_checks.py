@@ -7,6 +7,7 @@ from dra_cli.commands.check.offered_devices import OfferedDevices, selected
 from dra_cli.commands.check.partition_sizes import UNEQUAL_PARTITIONS, counter_advice
 from dra_cli.commands.check.resource_slices import SHARED_BY_DEFAULT, WHOLE_BY_DEFAULT, sharing_remarks
 from dra_cli.commands.check.two_ways import ONE_WAY, announcers
+from dra_cli.commands.check.uncounted_resources import uncounted_text
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
@@ -95,7 +96,9 @@ def two_way_findings(state: Cluster) -> Iterator[Diagnosis]:
 
 
 def uncounted_gpu_findings(state: Cluster) -> Iterator[Diagnosis]:
-    """Yield the classes of GPUs that no queue counts."""
+    """Yield the extended resources and the classes of GPUs that no queue counts."""
+    if text := uncounted_text(state, state.offers):
+        yield Diagnosis(Health.WARNING, *text)
     for name, one in sorted(state.classes.classes.items()):
         if drivers := uncounted_gpu_drivers(one, state):
             message = f"no queue counts the GPUs of driver {some_of(drivers)} that claims get by DeviceClass {name}"

@@ -8,6 +8,7 @@ from dra_cli.simulation.job_replay.kueue_terms import FlavorQuota
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.device_measure import counts_for
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.queues import (
     NO_LIMIT,
@@ -85,7 +86,9 @@ class ImportLosses:
         if name in SPEC_UNITS:
             return name
         entry = name.removeprefix(CLASS_PREFIX)
-        if counts_for(self._gpu, name) or (entry != name and entry in self._gpu.device_classes):
+        if _counts(self._gpu, name):
+            if not _counts(DEFAULT_GPU, name):
+                self.add(subject, f"the amounts of {name} hold only if the scheduler's DRA_GPU lists {entry}, too")
             return GPU
         advice = f"; if these are your GPUs, pass --gpu {entry}" if "/" in name and CLASS_PREFIX not in entry else ""
         self.add(subject, f"the amounts of {name} are left out{advice}")
@@ -94,6 +97,11 @@ class ImportLosses:
     def lines(self) -> Iterator[str]:
         """Yield a line for each loss."""
         return (f"{in_short(list(subjects), SHOWN)}: {loss}" for loss, subjects in self._subjects.items())
+
+
+def _counts(gpu: DeviceResource, name: str) -> bool:
+    entry = name.removeprefix(CLASS_PREFIX)
+    return counts_for(gpu, name) or (entry != name and entry in gpu.device_classes)
 
 
 def with_ancestors(drafts: Mapping[str, QueueDraft]) -> list[tuple[QueueDraft, list[QueueDraft]]]:

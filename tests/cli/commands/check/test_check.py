@@ -431,3 +431,18 @@ def test_the_place_of_a_mistake_in_an_expression_is_told(column: int) -> None:
     broken = f"apiVersion: resource.k8s.io/v1\nkind: DeviceClass\nmetadata: {{name: b}}\nspec: {{{selectors}}}\n"
     (found,) = findings(broken)
     assert found.endswith(f"(line 1, column {column})")
+
+
+@pytest.mark.parametrize("kind", ["Pod", "Deployment"])
+@pytest.mark.parametrize(("value", "count"), [("true", 1), ("false", 0)])
+def test_the_label_of_kais_background_pods_is_named_with_what_replaces_it(kind: str, value: str, count: int) -> None:
+    labels = {"app": "probe", "kai.scheduler/background": value}
+    spec = {"schedulerName": "dra-scheduler", "containers": [{"name": "main", "image": "probe"}]}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "probe", "labels": labels}, "spec": spec}
+    template = {"metadata": {"labels": labels}, "spec": spec}
+    of_deployment = {"replicas": 3, "selector": {"matchLabels": {"app": "probe"}}, "template": template}
+    deployment = {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": "probe"}, "spec": of_deployment}
+
+    found = findings(json.dumps(pod if kind == "Pod" else deployment))
+
+    assert sum("kai.scheduler/background" in one and "PriorityClass is negative" in one for one in found) == count

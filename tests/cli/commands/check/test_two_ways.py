@@ -15,6 +15,10 @@ from dra_operator.settings import Settings
 from dra_scheduling.state.node_state import SEPARATE_DEVICES
 
 PLUGIN, HAMI, CHANNELS = "nvidia.com/gpu", "hami-core-gpu.project-hami.io", "compute-domain.nvidia.com"
+TPU = "google.com/tpu"
+TPU_QUEUE = team("b", 0) | {
+    "spec": {"deviceResources": [{"name": TPU, "deviceClasses": ["tpu.google.com"], "limit": 8}]}
+}
 
 
 def twice(annotation="", driver=GPU):
@@ -64,10 +68,11 @@ def test_a_mistyped_annotation_is_named():
     [
         ([*of_driver(HAMI, "hami-gpu"), team("a", 1)], 1),
         (of_driver(HAMI, "hami-gpu"), 0),
+        ([*of_driver("neuron.aws.com", "neuron"), team("a", 1)], 1),
         ([*of_driver(CHANNELS, "channel"), team("a", 1)], 0),
         ([*gpu_node("n1"), gpu_class(), team("a", 1)], 0),
     ],
-    ids=["HAMi", "no queues", "channels", "counted"],
+    ids=["HAMi", "no queues", "Neuron", "channels", "counted"],
 )
 async def test_both_commands_name_gpus_that_no_queue_counts(objects, count):
     parts = "no queue counts", "add it to DRA_GPU"
@@ -77,6 +82,35 @@ async def test_both_commands_name_gpus_that_no_queue_counts(objects, count):
 
 def test_the_advice_ends_the_warning():
     assert not having(checked([*of_driver(HAMI, "hami-gpu"), team("a", 1)], "--gpu", HAMI), "no queue counts")
+
+
+def with_plugin(*names):
+    return manifests.node("n1", resources=dict.fromkeys(names, "16"))
+
+
+@pytest.mark.parametrize(
+    ("objects", "count"),
+    [
+        pytest.param([with_plugin(TPU), team("a", 4)], 1, id="TPUs"),
+        pytest.param([with_plugin("aws.amazon.com/neuron", "aws.amazon.com/neuroncore"), team("a", 4)], 1, id="Neuron"),
+        pytest.param([with_plugin(TPU)], 0, id="no queues"),
+        pytest.param([with_plugin(TPU), team("a", -1)], 0, id="no quota or limit"),
+        pytest.param([with_plugin(TPU), team("a", 4), TPU_QUEUE], 0, id="a resource of their own"),
+        pytest.param([with_plugin(PLUGIN, "nvidia.com/gpumem"), team("a", 4)], 0, id="the memory of counted GPUs"),
+        pytest.param([with_plugin("nvidia.com/hostdev", "vpc.amazonaws.com/efa"), team("a", 4)], 0, id="network cards"),
+    ],
+)
+async def test_both_commands_name_accelerators_of_device_plugins_that_no_queue_counts(objects, count):
+    parts = "no queue counts", "to DRA_GPU"
+
+    assert (having(checked(objects), *parts), having(await diagnosed(objects), *parts)) == (count, count)
+
+
+def test_a_request_shows_uncounted_accelerators_without_any_node_and_the_advice_ends_the_warning():
+    objects = [manifests.pod("p", limits={TPU: 4}), team("a", 4)]
+
+    assert having(checked(objects), f"Queue a: no queue counts {TPU}", f"add {TPU} to DRA_GPU") == 1
+    assert not having(checked(objects, "--gpu", TPU), "no queue counts")
 
 
 def load(first):
