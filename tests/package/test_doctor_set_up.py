@@ -4,6 +4,7 @@ from types import SimpleNamespace
 from unittest.mock import Mock, create_autospec
 
 import pytest
+from msgspec.structs import replace
 
 from dra_builders import manifests
 from dra_builders.gpu_worlds import GPU_NAME, gpu_classes, gpu_manifests, queue
@@ -17,6 +18,7 @@ from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.metadata.ready_mark import BINDING, READY_ANNOTATION
 from dra_scheduling.model.shards import SHARD_LABEL
+from dra_scheduling.settings.table import SchedulingOptions
 from dra_scheduling.wire import read
 
 EXAMPLE = "gpu.example.com"
@@ -62,6 +64,7 @@ SOURCES = {
     "their default outranks the shell": ("", installed(gpu=EXAMPLE), False),
     "an older release states none": ("", installed({"gpu": EXAMPLE}), True),
     "no status, but the shell": (None, installed(gpu=EXAMPLE), True),
+    "published": (GPU_NAME, replace(installed({"gpu": GPU_NAME}), published=SchedulingOptions(gpu=EXAMPLE)), True),
     "nobody states it": (None, installed(), False),
 }
 

@@ -1,7 +1,7 @@
 """Which devices a cluster has and what state they are in: those of ResourceSlices, and the GPUs of device plugins."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from dra_deprecated.old_places import keep_old_names
@@ -24,7 +24,7 @@ from dra_scheduling.state.node_state import NodeState, TwinPools
 DRA, DEVICE_PLUGIN = "DRA", "DevicePlugin"
 FREE, USED, SHARED, HELD, TAINTED, OVERLAPPED = "free", "used", "shared", "held", "tainted", "overlapped"
 PARTLY_USED = "partly used"
-CORDONED, NOT_READY = "cordoned", "not ready"
+CORDONED, NOT_READY, FAULTY = "cordoned", "not ready", "faulty"
 """The states of a node that takes no new pods, and of its idle devices."""
 PARENT_ATTRIBUTE = "parentUUID"
 """Names the card of a MIG device that was made in advance, and so draws from no counters."""
@@ -149,8 +149,10 @@ def _as_card(partitions: Sequence[DeviceEntry]) -> DeviceEntry:
     )
 
 
-def closed_state(node: Node) -> str:
-    """Return why the node takes no new pods; empty if it does."""
+def closed_state(node: Node, faulty: Container[str] = ()) -> str:
+    """Return why the node takes no new pods; empty if it does. `faulty` are the names of faulty nodes."""
+    if node.name in faulty:
+        return FAULTY
     if any(one.key in DOWN_TAINTS for one in node.spec.taints):
         return NOT_READY
     return CORDONED if node.spec.unschedulable else ""

@@ -258,7 +258,7 @@ class DeviceTracker:
             entries = device_census.counted_once(cluster, state, entries)
             for hold in cluster.holds.on(name):
                 entries = [_reserved(one) if one.free and is_reserved_by(hold, one) else one for one in entries]
-            if closed := device_census.closed_state(state.node):
+            if closed := device_census.closed_state(state.node, cluster.faults.nodes):
                 entries = [_closed(one, closed) if one.free else one for one in entries]
             for source in {one.driver for one in entries if one.free} & self._needs.keys():
                 entries = list(self._with_stranded(entries, state, self._needs[source]))

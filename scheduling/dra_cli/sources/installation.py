@@ -16,6 +16,7 @@ from dra_operator.settings import DEFAULT_NAMESPACE, PROGRAM_DEFAULTS, Role, Set
 from dra_scheduling.basics.server_versions import ServerVersion
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.settings.setting import SettingsError
+from dra_scheduling.settings.table import SchedulingOptions
 
 NOT_THE_VIEW = "app.kubernetes.io/name!=dra-view"
 
@@ -57,6 +58,8 @@ class Installation(msgspec.Struct, frozen=True, kw_only=True):
     """False before installing, when it is no fault that something of ours is missing."""
     unreadable: ApiError | None = None
     server_version: ServerVersion | None = None
+    published: SchedulingOptions | None = None
+    """The settings that the scheduler has published. They outrank a Deployment's, which may lack those of Secrets."""
 
     def of_role(self, role: Role) -> list[OperatorDeployment]:
         """Return the Deployments that play a role."""
@@ -65,6 +68,8 @@ class Installation(msgspec.Struct, frozen=True, kw_only=True):
     def settings_of(self, role: Role) -> Settings:
         """Return the settings of a role; of one that is not deployed, those of the scheduler, or the local ones."""
         given = next((one.settings for one in (*self.of_role(role), *self.of_role(Role.SCHEDULER))), self.local)
+        if role is Role.SCHEDULER and self.published is not None:
+            given = msgspec.structs.replace(given, **msgspec.structs.asdict(self.published))
         return msgspec.structs.replace(given, feature_gates=given.feature_gates.on_server(self.server_version))
 
     def policy_remedy(self, chart_value: str) -> str:

@@ -21,6 +21,7 @@ class DeviceFilter:
     def __init__(self, snapshot: Snapshot, request: PageRequest) -> None:
         self._namespace, self._queue, self._model = request.namespace, request.queue, request.model
         self._state = request.query.get("state", "")
+        self._faulty = snapshot.cluster.faults.nodes
         self._above = snapshot.cluster.queues.attached
         self._profiles = {
             one for one in device_report(snapshot).partitions if self._model == one.model != str(one.card)
@@ -46,7 +47,7 @@ class DeviceFilter:
         if self.is_by_holder and not any(self.has_holder(one) and self.has_model(one.model) for one in node.users):
             return False
         if self._state == "faulty":
-            return any(one.faults and self._is_of_model(one) for one in node.entries)
+            return any((one.faults or one.node in self._faulty) and self._is_of_model(one) for one in node.entries)
         field = self._state if self._state in STATES else "total"
         if any(getattr(counts, field) and self.has_profile(one) for one, counts in node.partitions.items()):
             return True
@@ -58,7 +59,8 @@ class DeviceFilter:
         if self.is_by_holder and not (part.holder and self.has_holder(part.holder)):
             return False
         is_in_state = state not in STATES or state == part.state or (state, part.state) == ("free", STRANDED)
-        return (is_in_state or (state == "faulty" and part.has_fault)) and self._is_of_model(entry)
+        is_faulty = part.has_fault or entry.node in self._faulty
+        return (is_in_state or (state == "faulty" and is_faulty)) and self._is_of_model(entry)
 
     def selected(self, node: DevicesOfNode) -> Iterator[tuple[DeviceModel, int]]:
         """Yield how many of the node's devices the holders that pass have. One that they share counts once."""

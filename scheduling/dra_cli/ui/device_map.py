@@ -1,6 +1,6 @@
 """The map of all devices, by rack and node. A large cluster is summed up by rack, and drawn page by page."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import groupby
 from typing import NamedTuple
@@ -9,6 +9,7 @@ from dra_cli.reports.claim_report import claim_report
 from dra_cli.reports.device_census import CORDONED, DeviceCounts, DeviceHolder, added_counts, closed_state
 from dra_cli.reports.device_racks import NodeRack, natural_order, node_racks
 from dra_cli.reports.device_report import NETWORK, DevicesOfNode, device_report, node_devices
+from dra_cli.reports.fault_rows import REPAIR, node_faults
 from dra_cli.reports.job_list.overruns import idleness
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.device_filters import STATES, DeviceFilter, model_figures
@@ -16,6 +17,7 @@ from dra_cli.ui.map_cells import CellGrid, CellPart, cell_grid, most_parts
 from dra_cli.ui.page_contract import Paged, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_marks import QueueMarks, queue_marks_of
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cycle.status.fault_messages import faulty_nodes_text
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
@@ -81,6 +83,7 @@ def devices_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
         "racks": request.paged(list(racks.values()), RACKS_A_PAGE, "racks"),
         "states": STATES,
         "has_none": has_none,
+        "faults": faults_note(snapshot, (node.node for _, node in placed)),
         "claims": claims.of(list(map(claim_report, claims.rows))),
     }
     passes = partial(_passes, wanted, request, node_racks(snapshot))
@@ -122,7 +125,14 @@ def _idle_since(snapshot: Snapshot, holder: DeviceHolder) -> str:
 def why_closed(snapshot: Snapshot, name: str) -> str:
     """Return why the node of this name takes no new pods; empty if it does, or is not known."""
     state = snapshot.cluster.nodes.get(name)
-    return "" if state is None else closed_state(state.node)
+    return "" if state is None else closed_state(state.node, snapshot.cluster.faults.nodes)
+
+
+def faults_note(snapshot: Snapshot, names: Iterable[str]) -> str:
+    """Return which of these nodes are faulty, and the remedy; empty if none is."""
+    if not (faulty := sorted(snapshot.cluster.faults.nodes.keys() & names)):
+        return ""
+    return f"The {faulty_nodes_text(snapshot.cluster, faulty)}. {REPAIR}"
 
 
 def maintenance_of(snapshot: Snapshot, name: str) -> MaintenanceWindow | None:
@@ -138,6 +148,7 @@ def node_notes(snapshot: Snapshot, name: str) -> Iterator[tuple[str, str]]:
         yield from [] if Node in snapshot.unseen else [("no Node", "bad")]
     elif closed := why_closed(snapshot, name):
         yield closed, "warn" if closed == CORDONED else "bad"
+        yield from ((one, "bad") for one in node_faults(cluster, name))
     if window := maintenance_of(snapshot, name):
         yield IN_MAINTENANCE if window.start <= seconds_of(snapshot.now) else MAINTENANCE_AHEAD, "warn"
     if any(one.reservation or one.is_whole_node for one in cluster.holds.on(name)):

@@ -10,7 +10,7 @@ from dra_cli.reports.device_report import claims_in, device_report, entries_in, 
 from dra_cli.reports.explain.hold_rows import what_is_held, why_it_is_held
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.ui.device_map import maintenance_of, map_values, node_notes, why_closed
+from dra_cli.ui.device_map import faults_note, maintenance_of, map_values, node_notes, why_closed
 from dra_cli.ui.map_cells import cell_grid, shown_state
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_scheduling.basics.resources import CPU
@@ -83,6 +83,7 @@ def node_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
         "rack": node_racks(snapshot).get(name, NodeRack()),
         "maintenance": str(maintenance_of(snapshot, name) or ""),
         "notes": list(node_notes(snapshot, name)),
+        "faults": faults_note(snapshot, [name]),
         "room": [one for one in room if one[1]],
         "holds": list(_hold_lines(snapshot, cluster.holds.on(name))),
         "pods": request.paged(pods, parameter="pods", keys=POD_KEYS),

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from dra_cli.reports.device_census import CORDONED, NOT_READY, DeviceCounts
+from dra_cli.reports.device_census import CORDONED, FAULTY, NOT_READY, DeviceCounts
 from dra_cli.reports.device_racks import node_racks
 from dra_cli.reports.device_report import DevicesOfNode, device_report
 from dra_cli.sources.snapshots import Snapshot
@@ -16,7 +16,17 @@ from dra_scheduling.queues.amounts import MEMORY
 from dra_scheduling.state.node_state import NodeState
 
 READY = "ready"
-NODE_STATES = (READY, NOT_READY, CORDONED, IN_MAINTENANCE, MAINTENANCE_AHEAD, "reserved", "tainted", "faulty devices")
+NODE_STATES = (
+    READY,
+    NOT_READY,
+    FAULTY,
+    CORDONED,
+    IN_MAINTENANCE,
+    MAINTENANCE_AHEAD,
+    "reserved",
+    "tainted",
+    "faulty devices",
+)
 NO_DEVICES = DevicesOfNode("", (), DeviceCounts(), {}, {}, "")
 
 
@@ -82,7 +92,7 @@ def taints_of(node: Node) -> str:
 
 def _line(snapshot: Snapshot, state: NodeState, rack: str, devices: DevicesOfNode) -> NodeLine:
     notes = dict(node_notes(snapshot, state.node.name))
-    if notes.keys().isdisjoint((NOT_READY, CORDONED, IN_MAINTENANCE)):
+    if notes.keys().isdisjoint((NOT_READY, FAULTY, CORDONED, IN_MAINTENANCE)):
         is_ready = has_capacity(state.node)
         notes = {READY if is_ready else NOT_READY: "good" if is_ready else "warn", **notes}
         notes |= {"tainted": "plain"} if state.node.spec.taints else {}

@@ -1,19 +1,20 @@
-"""What is wrong with a whole node: a listed taint, or a listed condition that is true.
+"""What is wrong with a whole node: a listed taint, or a listed condition.
 
 Scheduling sees such a condition as a taint, as Kubernetes does with its own. So capacity, holds and planning need no
 rule for it. The Node is never written.
 """
 
 from collections.abc import Iterator
+from itertools import filterfalse
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.pods import CORDON_TAINT, Node, NodeCondition
 
 CONDITION_TAINT = "dra-scheduler.dev/node-fault"
-"""The key of that taint. Its value is the type of the condition."""
+"""The key of that taint. Its value is the type of the condition, with `=False` where that is the fault."""
 
 
 class FaultMarks(NamedTuple):
@@ -33,7 +34,22 @@ class FaultMarks(NamedTuple):
             return node
         return replace(node, spec=replace(node.spec, taints=(*node.spec.taints, *taints)))
 
+    def repaired(self, node: Node) -> Node:
+        """Return a node that is `seen` without its faults, and without the cordon that monitors add to them."""
+        gone = {CORDON_TAINT, *(one.key for one in self.on(node))}
+        taints = tuple(one for one in node.spec.taints if one.key not in gone)
+        status = replace(node.status, conditions=tuple(filterfalse(self._is_fault, node.status.conditions)))
+        return replace(node, spec=replace(node.spec, taints=taints, unschedulable=False), status=status)
+
     def _of_conditions(self, node: Node) -> Iterator[Taint]:
-        for one in node.status.conditions:
-            if one.status == "True" and one.type in self.conditions:
-                yield Taint(CONDITION_TAINT, one.type, "NoSchedule", one.last_transition_time)
+        for one in filter(self._is_fault, node.status.conditions):
+            value = one.type if one.status == "True" else f"{one.type}={one.status}"
+            yield Taint(CONDITION_TAINT, value, "NoSchedule", one.last_transition_time)
+
+    def _is_fault(self, one: NodeCondition) -> bool:
+        return f"{one.type}={one.status}" in self.conditions or (one.status == "True" and one.type in self.conditions)
+
+
+def mark_text(taint: Taint) -> str:
+    """Return a fault of a node in words, such as `condition GpuMemWatch`."""
+    return f"condition {taint.value}" if taint.key == CONDITION_TAINT else f"taint {taint.key}"

@@ -190,8 +190,10 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     fault_conditions: Annotated[
         frozenset[Annotated[str, Meta(pattern=FAULT_CONDITION)]],
         described(
-            "While a Node has one of these conditions, place no pods there, and evict a pod that has all its GPUs.",
-            "a comma list of condition types other than Ready, such as GpuMemWatch",
+            "While a Node has one of these conditions, place no pods there, and evict a pod that has all its GPUs. "
+            "TYPE: while it is true; TYPE=False: while it is false.",
+            "a comma list of condition types other than Ready, such as GpuMemWatch. One that ends in Ready needs the "
+            "status that is the fault, as in AcceleratedHardwareReady=False",
         ),
     ] = frozenset()
     fault_limit_percent: Annotated[

@@ -5,8 +5,8 @@ from enum import StrEnum
 from dra_scheduling.model.base import Value
 
 TAINT_KEY = r"^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"
-FAULT_CONDITION = f"^(?!Ready$){TAINT_KEY[1:]}"
-"""Ready is true on healthy nodes."""
+FAULT_CONDITION = f"^(?!Ready(=|$)|.*(?<!Not)Ready$){TAINT_KEY[1:-1]}(=True|=False)?$"
+"""A type that ends in Ready is true on healthy nodes, so it has to name the status. Kubernetes looks after Ready."""
 
 
 class EvictionMode(StrEnum):
@@ -44,7 +44,7 @@ class EvictionSettings(Value, frozen=True, kw_only=True):
     fault_taints: frozenset[str] = frozenset()
     """The keys of taints on devices or nodes for which a pod is evicted, so that its controller replaces it."""
     fault_conditions: frozenset[str] = frozenset()
-    """The types of node conditions that count like such a taint while they are true."""
+    """The node conditions that count like such a taint: `Type` or `Type=True` while true, `Type=False` while false."""
     fault_limit_percent: float = 10.0
     """Nobody is evicted for taints that more than this share of a driver's devices got at about the same time."""
     reclaim_delay_seconds: float = 0.0

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.reports.device_census import DRA, DeviceEntry, counts_of
 from dra_cli.reports.device_report import device_report
-from dra_cli.reports.fault_rows import fault_records, faults_table
+from dra_cli.reports.fault_rows import fault_records, faults_table, faulty_node_blocks, node_faults
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.near_names import unknown_name
@@ -60,7 +60,7 @@ def device_listing(snapshot: Snapshot) -> Listing:
     by, entries = snapshot.arguments.by, _selected(snapshot)
     if by in GROUPS:
         sums = _sums(entries, GROUPS[by])
-        return Listing(sums.items, lambda names: [_faulty_pods(snapshot, entries), sums.table(names)])
+        return Listing(sums.items, lambda names: [*_faults(snapshot, entries), sums.table(names)])
     named = {"/".join(filter(None, one[:3])): one for one in entries}
     summaries = [] if by else [_sums(entries, fields) for fields in GROUPS.values()]
 
@@ -74,24 +74,28 @@ def device_listing(snapshot: Snapshot) -> Listing:
         notes = Table(headers=("DRIVER", "POOL", "DEVICE", "NOTE"), rows=noted)
         # The sums come last, where they stay on the screen.
         totals = (one.table_with(some) for one in reversed(summaries))
-        return [devices, notes, idle, _faulty_pods(snapshot, some), *totals]
+        return [devices, notes, idle, *_faults(snapshot, some), *totals]
 
-    return Listing({name: _item(one) for name, one in named.items()}, blocks_of)
+    return Listing(
+        {name: _item(one, node_faults(snapshot.cluster, one.node)) for name, one in named.items()}, blocks_of
+    )
 
 
-def _item(entry: DeviceEntry) -> Item:
+def _item(entry: DeviceEntry, of_node: list[str]) -> Item:
     # The faults of a device plugin's GPUs are listed with their pods.
     faults = list(entry.faults if entry.device else ())
     notes = {"notes": list(entry.notes)} if entry.notes else {}
+    notes |= {"nodeFaults": of_node} if of_node else {}
     return {**{name: getattr(entry, name) for name in FIELDS}, "faults": faults, **notes}
 
 
-def _faulty_pods(snapshot: Snapshot, entries: Sequence[DeviceEntry]) -> Table:
-    """Return the faulty pods of these devices or their nodes: a fault may name no device that is published."""
+def _faults(snapshot: Snapshot, entries: Sequence[DeviceEntry]) -> list[Block]:
+    """Return the faulty nodes of these devices, and the faulty pods there: a fault may name no published device."""
     pods, nodes = {pod for one in entries for pod in one.pods}, {one.node for one in entries}
     prefix = "" if snapshot.arguments.namespace is None else f"{snapshot.arguments.namespace}/"
     records = (one for one in fault_records(snapshot.cluster) if one["pod"].startswith(prefix))
-    return faults_table([one for one in records if one["pod"] in pods or one["node"] in nodes])
+    table = faults_table([one for one in records if one["pod"] in pods or one["node"] in nodes])
+    return [table, *faulty_node_blocks(snapshot.cluster, nodes)]
 
 
 def _selected(snapshot: Snapshot) -> list[DeviceEntry]:

@@ -77,11 +77,11 @@ def state_of(cluster: ExaminedCluster, key: tuple[Installation, Shard | None, tu
 
 
 def counted_gpu(objects: Iterable[object], installation: Installation) -> DeviceResource:
-    """Return the `DRA_GPU` that the Queues state, as for every command; else that of the Deployment, or the shell."""
+    """Return the `DRA_GPU` that is published or the Queues state; else that of the Deployment, or the shell."""
     queues = [one for one in objects if isinstance(one, Queue)]
     written = [one.status.gpus.setting for one in queues if one.status.gpus]
     # An empty text stands for the default, but an older release, which `--pre` may meet, writes no other.
-    if any(written) or (written and not installation.of_role(Role.SCHEDULER)):
+    if installation.published is None and (any(written) or (written and not installation.of_role(Role.SCHEDULER))):
         return written_gpu(queues)
     return gpu_named(installation.settings_of(Role.SCHEDULER).gpu)
 

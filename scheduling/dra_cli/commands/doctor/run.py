@@ -5,6 +5,7 @@ import asyncio
 import sys
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from http import HTTPStatus
 
@@ -24,7 +25,7 @@ from dra_cli.commands.doctor.gpu_use_checks import check_gpu_use
 from dra_cli.commands.doctor.job_checks import check_gangs, check_queues, check_quotas, check_resources
 from dra_cli.commands.doctor.karpenter_checks import check_karpenter
 from dra_cli.commands.doctor.leader_checks import check_leaders
-from dra_cli.commands.doctor.maintenance_checks import check_maintenance
+from dra_cli.commands.doctor.maintenance_checks import check_maintenance, check_node_faults
 from dra_cli.commands.doctor.operator_checks import check_operator
 from dra_cli.commands.doctor.opt_in_checks import check_opt_in
 from dra_cli.commands.doctor.race_checks import check_races
@@ -36,10 +37,16 @@ from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, installation_in
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.sources.prometheus_flags import prometheus_of
+from dra_cli.sources.published_settings import published_in, with_published
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.output import Block, Table, counted, emit
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.errors import ApiError
+from dra_operator.settings import Role
+from dra_scheduling.model.crds.device_usage import RECORD_NAME, DeviceUsage
+from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.settings.setting import SettingsError
+from dra_scheduling.settings.table import SchedulingOptions
 
 Check = Callable[[ExaminedCluster, Installation], Awaitable[list[Diagnosis]]]
 CHECKS: Mapping[str, Check] = {
@@ -54,6 +61,7 @@ CHECKS: Mapping[str, Check] = {
     "devices": check_devices,
     "fields": check_fields,
     "maintenance": check_maintenance,
+    "node-faults": check_node_faults,
     "resources": check_resources,
     "queues": check_queues,
     "capacity": check_capacity,
@@ -93,8 +101,19 @@ async def _examine(
         raise UnusableInputError(InputProblem("cluster", cluster.live.server, "-", str(error))) from error
     except SettingsError as error:
         raise UnusableInputError(InputProblem("environment", "setting", "-", str(error))) from error
+    # Before an installation, a record may be left over from an earlier one.
+    if is_expected or installation.of_role(Role.SCHEDULER):
+        installation = msgspec.structs.replace(installation, published=_published(cluster))
     results = await asyncio.gather(*(_result(check, cluster, installation) for check in checks.values()))
     return [(name, one) for name, result in zip(checks, results, strict=True) for one in result]
+
+
+def _published(cluster: ExaminedCluster) -> SchedulingOptions | None:
+    """Return the settings of the scheduler of the whole cluster or of the default shard, if they can be read."""
+    with suppress(UnusableInputError):
+        if RECORD_NAME in (texts := published_in(cluster.objects(DeviceUsage))):
+            return SchedulingOptions(**given_settings(with_published(argparse.Namespace(shard=DEFAULT_SHARD), texts)))
+    return None
 
 
 async def _result(check: Check, cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from dra_cli.commands.listings import Listing, run_listing
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.reports.explain.workload_pods import job_selection
-from dra_cli.reports.fault_rows import faults_table
+from dra_cli.reports.fault_rows import faults_table, faulty_node_blocks
 from dra_cli.reports.gang_states import SHOWN, GangState, as_seen, gang_states, state_of_pods
 from dra_cli.reports.gang_tables import HEADERS, GangRecord, gang_record, gang_tables, subgroup_table
 from dra_cli.reports.job_summaries import job_summaries
@@ -71,7 +71,9 @@ def _listing(snapshot: Snapshot) -> Listing:
         subgroups = (subgroup_table(one.state) for one in gangs if arguments.name)
         unnamed = (one.state for one in gangs if arguments.name or one.state.status not in {TAINTED, NOT_HEALTHY})
         faults = faults_table([each for one in unnamed for each in one.faults or ()])
-        return [*_gang_tables(gangs, snapshot), faults, *subgroups, *_other_blocks(waiting, snapshot)]
+        is_waiting = bool(waiting) or any(one.state.pending for one in gangs)
+        nodes = faulty_node_blocks(cluster, cluster.faults.nodes if is_waiting else ())
+        return [*_gang_tables(gangs, snapshot), faults, *subgroups, *_other_blocks(waiting, snapshot), *nodes]
 
     items = {name: _item(cluster, one) for name, one in found.items()}
     hints = [UNDECIDED] if any(one.state.status == PENDING and not one.first_pod for one in found.values()) else []

@@ -11,6 +11,7 @@ from dra_cli.reports.explain.cluster_changes import (
     looser_budgets,
     mended_mistakes,
     old_replicas_first,
+    repaired,
     uncordoned,
 )
 from dra_cli.reports.explain.job_trial import JobTrial
@@ -91,6 +92,7 @@ def _proposals(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) 
         higher_limits(trial),
         as_borrower(trial),
         uncordoned(trial, groups),
+        repaired(trial),
         looser_placement(trial, groups),
         smaller_job(trial),
         other_devices(trial, groups),

@@ -2,7 +2,7 @@
 
 import math
 from bisect import bisect_left
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -149,11 +149,28 @@ def uncordoned(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Proposa
     """Yield the cordoned nodes that the job would use. Those of a NodePool are cordoned to be removed."""
     nodes = (trial.cluster.nodes[name].node for group in groups for name in group.names)
     cordoned = [one for one in nodes if one.spec.unschedulable and NODE_POOL_LABEL not in one.metadata.labels]
-    edits = {one.name: Edit(one, _without_cordon(one)) for one in cordoned[:MOST_CORDONED]}
+    if used := _used(trial, cordoned, _without_cordon):
+        yield Proposal(RemedyKind.UNCORDON, f"uncordon {_named(used)}", TrialChange(list(used.values())))
+
+
+def repaired(trial: JobTrial) -> Iterator[Proposal]:
+    """Yield the faulty nodes that the job would use."""
+    cluster = trial.cluster
+    faulty = [cluster.nodes[name].node for name in sorted(cluster.faults.nodes)]
+    if used := _used(trial, faulty, cluster.faults.marks.repaired):
+        verb = "repair and uncordon" if any(cluster.nodes[name].node.spec.unschedulable for name in used) else "repair"
+        yield Proposal(RemedyKind.REPAIR_NODE, f"{verb} {_named(used)}", TrialChange(list(used.values())))
+
+
+def _used(trial: JobTrial, nodes: Sequence[Node], edit: Callable[[Node], Node]) -> dict[str, Edit]:
+    """Return the edits of those nodes on which the job would be placed if all were edited."""
+    edits = {one.name: Edit(one, edit(one)) for one in nodes[:MOST_CORDONED]}
     placed = trial.placement(TrialChange(list(edits.values()))).assignments if edits else ()
-    if used := sorted({one.node for one in placed} & edits.keys()):
-        text = f"uncordon node{'s' if used[1:] else ''} {in_short(used, MOST_CORDONED)}"
-        yield Proposal(RemedyKind.UNCORDON, text, TrialChange([edits[name] for name in used]))
+    return {name: edits[name] for name in sorted({one.node for one in placed} & edits.keys())}
+
+
+def _named(nodes: Collection[str]) -> str:
+    return f"node{'s' if len(nodes) > 1 else ''} {in_short(list(nodes), MOST_CORDONED)}"
 
 
 def _without_cordon(node: Node) -> Node:

@@ -39,6 +39,7 @@ from dra_scheduling.model.crds.podgroups import (
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import share_named
 from dra_scheduling.model.namespaces import NAMESPACE_QUEUE_LABEL
+from dra_scheduling.model.node_faults import CONDITION_TAINT
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import Container, NodeAffinity, Pod, PodSpec, claim_keys
@@ -74,6 +75,7 @@ class RemedyKind(StrEnum):
     DECLARE_RUN_TIME = "DeclareRunTime"
     RAISE_LIMIT = "RaiseLimit"
     BORROW = "Borrow"
+    REPAIR_NODE = "RepairNode"
     UNCORDON = "Uncordon"
     TOLERATE_TAINT = "TolerateTaint"
     DROP_NODE_SELECTOR = "DropNodeSelector"
@@ -205,7 +207,9 @@ def looser_placement(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[P
     pod, nodes = trial.lead, trial.cluster.nodes
     taints = (untolerated(nodes[group.view.node].node.spec.taints, pod) for group in groups)
     keys = dict.fromkeys(tuple(sorted({one.key for one in some})) for some in taints)
-    usable = (some for some in keys if some and not any(key.startswith(NOT_TO_TOLERATE) for key in some))
+    faults = {CONDITION_TAINT, *trial.cluster.faults.marks.taints}
+    harmless = (some for some in keys if some and faults.isdisjoint(some))
+    usable = (some for some in harmless if not any(key.startswith(NOT_TO_TOLERATE) for key in some))
     for some in islice(usable, MOST_OF_A_KIND):
         text = f"let its pods tolerate the taint{'s' if some[1:] else ''} {', '.join(some)}"
         yield Proposal(RemedyKind.TOLERATE_TAINT, text, _of_specs(trial, partial(_tolerating, some)))
@@ -313,7 +317,8 @@ def other_devices(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Prop
             text = f"remove the constraint on {rule.match_attribute or rule.distinct_attribute} from {source.called}"
             change = source.changed(constraints=tuple(other for other in rules if other != rule))
             yield Proposal(RemedyKind.DROP_CONSTRAINT, text, change, source=source.called)
-    for key in _device_taints(trial, groups)[:MOST_OF_A_KIND]:
+    faults = trial.cluster.faults.marks.taints
+    for key in [one for one in _device_taints(trial, groups) if one not in faults][:MOST_OF_A_KIND]:
         for request in _requests(trial):
             change = request.changed(tolerations=(*request.exactly.tolerations, Toleration(key, "Exists")))
             text = f"tolerate the taint {key} in {request.called}, unless it marks a fault"

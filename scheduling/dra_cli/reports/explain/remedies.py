@@ -33,7 +33,7 @@ REMEDIES = {
     "YieldingToScheduler": "the other scheduler has bound or refused its pods",
     "NodeHeldForGang": "the gang has started or the pod has a higher priority; or the replaced node is deleted",
     "NodeReserved": "the reserving job has started, or the pod ends in time or has a higher priority in its queue",
-    "NodeFaulty": "the condition of the node is no longer true, or the pod tolerates dra-scheduler.dev/node-fault",
+    "NodeFaulty": "the node is repaired, so that its monitor clears the condition",
     "NodeUnschedulable": "the node is uncordoned",
     "MaintenanceAhead": "the pod has a run time that ends before the maintenance, or the maintenance is over",
     "NodeInMaintenance": "the maintenance is over, or its annotations are removed from the node",

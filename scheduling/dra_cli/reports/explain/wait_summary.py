@@ -55,6 +55,7 @@ from dra_scheduling.cycle.attempts.lost_room import written_loss
 from dra_scheduling.cycle.attempts.stalled_rollouts import StalledRollout
 from dra_scheduling.cycle.attempts.yielding import yield_text
 from dra_scheduling.cycle.nodes.nomination_messages import WaitFor, stored_nomination
+from dra_scheduling.cycle.status.fault_messages import faulty_nodes_text, lost_to_faults
 from dra_scheduling.cycle.status.group_status import INCOMPLETE, group_report
 from dra_scheduling.cycle.status.partial_jobs import partial_job
 from dra_scheduling.cycle.status.wait_messages import in_other_shard
@@ -76,6 +77,7 @@ from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
+from dra_scheduling.model.node_faults import mark_text
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.provisioning.gangs.waiting import awaits_node_for_victims
@@ -319,6 +321,7 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
             cause = closed if is_hopeless else f"{closed}. Without that room, {cause}"
         elif is_hopeless and (values := existing_labels(cluster, found.pod) or existing_values(cluster, groups)):
             cause = f"{cause}. {values}"
+        cause = _with_faulty_nodes(cluster, found, cause)
         step = "" if is_hopeless or not found.remedies else f"nodes are considered once {found.remedies[0]}"
         if is_hopeless and all(one.view.shortage for one in groups):
             step = next((one.text for one in with_new_claims(trial)), "")
@@ -333,6 +336,14 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
         if not (will_evict or found.reasons or summary.start in {UNTIL_MENDED, NOT_ON_THESE_NODES}):
             summary = replace(summary, above_quota=above_quota_text(cluster, found.pod))
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort, found.line)
+
+
+def _with_faulty_nodes(cluster: Cluster, found: Explanation, cause: str) -> str:
+    """Return the cause with the faulty nodes that would suit the pod, unless it is refused whatever the node."""
+    if found.reasons or not (names := lost_to_faults(cluster, found.pod)):
+        return cause
+    is_named = cause.endswith(tuple(mark_text(one) for name in names for one in cluster.faults.nodes[name]))
+    return cause if is_named and "faulty" in cause else f"{cause}; {faulty_nodes_text(cluster, names)}"
 
 
 def _with_excess(summary: WaitSummary, trial: JobTrial) -> WaitSummary:

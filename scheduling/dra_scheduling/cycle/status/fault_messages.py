@@ -1,15 +1,36 @@
-"""The faults of running pods in words, for conditions, Events and commands."""
+"""The faults of running pods and of nodes in words, for conditions, Events and commands."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.fit.rules import static_refusal
+from dra_scheduling.gangs.empty_nodes import demands_of, pods_when_empty
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.node_faults import mark_text
 from dra_scheduling.model.pods import Pod
 
 TAINTED, NOT_HEALTHY, NODE_FAULTY = "DeviceTainted", "DeviceUnhealthy", "NodeFaulty"
-SHOWN_PODS, SHOWN_FAULTS = 5, 3
+SHOWN_PODS, SHOWN_FAULTS, SHOWN_NODES = 5, 3, 2
+
+
+def faulty_nodes_text(cluster: Cluster, names: Sequence[str]) -> str:
+    """Return that these nodes are faulty, and by what."""
+    marks = dict.fromkeys(mark_text(one) for name in names for one in cluster.faults.nodes[name])
+    subject = f"nodes {in_short(names, SHOWN_NODES)} are" if names[1:] else f"node {names[0]} is"
+    return f"{subject} faulty by the {in_short(list(marks), SHOWN_NODES)}"
+
+
+def lost_to_faults(cluster: Cluster, pod: Pod, wanted: int = 1) -> list[str]:
+    """Return the nodes that only a fault closes to this pod, if they are large enough for `wanted` such pods."""
+    faults, room = cluster.faults, dict[str, int]()
+    demands = demands_of(cluster, pod) if faults.nodes else ()
+    for state in filter(None, map(cluster.nodes.get, sorted(faults.nodes))):
+        pods, node = pods_when_empty(cluster, state, demands, wanted), state.node
+        if pods and static_refusal(pod, node) and not static_refusal(pod, faults.marks.repaired(node)):
+            room[node.name] = pods
+    return list(room) if sum(room.values()) >= wanted else []
 
 
 def faults_text(cluster: Cluster, pod: Pod) -> str:

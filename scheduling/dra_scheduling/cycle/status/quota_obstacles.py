@@ -30,6 +30,7 @@ from dra_scheduling.cluster.missing_nodes import MissingNodes
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.attempts.lost_room import written_loss
 from dra_scheduling.cycle.holds.lent_holds import passing_reservations, places_for
+from dra_scheduling.cycle.status.fault_messages import faulty_nodes_text
 from dra_scheduling.cycle.status.jobs_within_quota import JobWithinQuota, without_kept_answers
 from dra_scheduling.cycle.status.usable_devices import usable_devices
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets, budgets_left
@@ -471,16 +472,24 @@ class _Trial:
             for name, state in self._cluster.nodes.items()
             if state.node.spec.unschedulable or any(one.key in UNAVAILABLE for one in state.node.spec.taints)
         }
-        if not nodes:
+        faults = self._cluster.faults
+        if not (nodes or faults.nodes):
             return None
         is_guarded = self._cluster.jobs.serves(self._pods[0]) and MissingNodes(self._cluster).guarded
         remark = ", and too many are missing at once to share the loss" if is_guarded else ""
         self._lifted.enter_context(self._cluster.shares.assuming(self._demand))
-        self._pods = _tolerating(self._pods, UNAVAILABLE)
-        return lambda room: _Obstacle(
-            QuotaWaitCause.NODES_UNAVAILABLE,
-            f"node {in_short(sorted(nodes & room.nodes or nodes), SHOWN)} is cordoned or not ready{remark}",
-        )
+        # With the cordon, a pod also tolerates the conditions that report a fault.
+        self._pods = _tolerating(self._pods, (*UNAVAILABLE, *sorted(faults.marks.taints)))
+
+        def blame(room: _Room) -> _Obstacle:
+            every = nodes.union(faults.nodes)
+            used = every & room.nodes or every
+            faulty, closed = sorted(used.intersection(faults.nodes)), sorted(used.difference(faults.nodes))
+            texts = [faulty_nodes_text(self._cluster, faulty)] if faulty else []
+            texts += [f"node {in_short(closed, SHOWN)} is cordoned or not ready"] if closed else []
+            return _Obstacle(QuotaWaitCause.NODES_UNAVAILABLE, ", and ".join(texts) + remark)
+
+        return blame
 
     def _free_behind_taints(self) -> list[str]:
         """Return the tainted nodes on which the job could start. They may be meant for others, so they are no cause."""

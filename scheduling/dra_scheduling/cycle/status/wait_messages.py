@@ -24,6 +24,7 @@ from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
+from dra_scheduling.cycle.status.fault_messages import faulty_nodes_text, lost_to_faults
 from dra_scheduling.cycle.status.partial_jobs import MissingGang, partial_job
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_ON_NODE, NOT_SERVED, extended_names
@@ -38,6 +39,7 @@ from dra_scheduling.jobs.remedies import (
     absent_template,
     unserved_resource,
 )
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.plan import NOT_PLANNED
 from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
@@ -225,6 +227,7 @@ def _clauses(cluster: Cluster, outcome: Refused, counted: KnownRoom | None) -> I
         holds, parts[RemarkKind.VICTIMS] = [], []
     else:
         yield from _causes(cluster, outcome, own)
+        yield from _of_faulty_nodes(cluster, outcome)
     for remark in [one for one in outcome.remarks if one.kind is RemarkKind.NEW_NODE][-1:]:
         yield from _of_new_nodes(remark.text, outcome.reasons[len(outcome.reasons) - remark.reasons :][:SHOWN_REASONS])
     # Until when room is held is less important than the figures of the cause.
@@ -276,6 +279,21 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
             elif one is nearest or place < SHOWN_REASONS:
                 rank = Keep.FIGURES if one.facts.cause and not has_devices else _rank_of_other(one, place)
                 yield _on_nodes(one, Keep.ESSENTIAL if one is nearest else rank, lead)
+
+
+def _of_faulty_nodes(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
+    """Yield the faulty nodes, if they could hold all that a gang lacks: a fault must not rewrite every message."""
+    if outcome.gang is None or (obstacle := outcome.gang.obstacle).kind is ObstacleKind.MEMBER:
+        return
+    if cluster.faults.nodes:
+        job, is_counted = cluster.jobs.job_of(outcome.pod), obstacle.kind is ObstacleKind.ROOM
+        lacking = obstacle.wanted - obstacle.pods if is_counted else job.root.lacking(cluster.jobs.counts(job))
+        member = cluster.pod(ObjectKey(outcome.pod.key.namespace, obstacle.member)) or outcome.pod
+        if names := lost_to_faults(cluster, member, max(lacking, 1)):
+            text = faulty_nodes_text(cluster, names)
+            yield Clause(
+                [Form(Keep.CAUSE, text), Form(Keep.FIGURES, f"{text}: repair {'them' if names[1:] else 'it'}")]
+            )
 
 
 def _is_served_elsewhere(cluster: Cluster, reason: FoldedReason) -> bool:

@@ -34,9 +34,11 @@ def test_the_whole_job_starts_with_each_remedy():
     # A Job is no service. `test_rollouts.py` and `test_explain_services.py` follow those remedies.
     # Nor has it a namespace's queue, which `test_explain_queues.py` corrects.
     # These worlds have no budgets. `test_quota_waits.py` has that remedy.
+    # Nor do their nodes report faults, as those of `test_faulty_nodes.py` do.
     assert set(+seen) == set(RemedyKind) - {
         RemedyKind.ALLOW_DISRUPTION,
         RemedyKind.ALLOW_UNAVAILABLE,
         RemedyKind.BORROW,
         RemedyKind.CORRECT_NAMESPACE,
+        RemedyKind.REPAIR_NODE,
     }

@@ -238,3 +238,23 @@ def test_ready_cannot_be_listed():
     assert setting.parsed("KernelDeadlock, NotReady") == {"KernelDeadlock", "NotReady"}
     with pytest.raises(ValueError, match="other than Ready"):
         setting.parsed("KernelDeadlock,Ready")
+
+
+@pytest.mark.parametrize("entry", ["Ready=False", "AcceleratedHardwareReady", "GpuMemWatch=Unknown", "=False"])
+def test_an_entry_that_would_close_healthy_nodes_or_none_is_refused(entry):
+    (setting,) = (one for one in SCHEDULING_SETTINGS if one.field == "fault_conditions")
+
+    assert len(setting.parsed("AcceleratedHardwareReady=False,OddReady=True")) == 2
+    with pytest.raises(ValueError, match="as in AcceleratedHardwareReady=False"):
+        setting.parsed(entry)
+
+
+@pytest.mark.parametrize("listed", ["True", "False"])
+@pytest.mark.parametrize("status", ["True", "False", "Unknown"])
+def test_a_condition_is_a_fault_only_with_the_listed_status(listed, status):
+    pods = {"old": {"gpus": 2, "runs": "n0"}}
+    world = world_of(pods, fault_conditions=frozenset({f"HardwareReady={listed}"}))
+    condition(world, "n0", kind="HardwareReady", status=status)
+
+    assert world.step(60) == ["old"] * (status == listed)
+    assert all(one.endswith("HardwareReady" + "=False" * (listed == "False")) for one in world.reasons)
