@@ -47,6 +47,8 @@ class IdleJobs:
         """Our running pods with the condition, void or not."""
         self.over: set[JobKey] = set()
         """The runs that are idle for longer than they may be."""
+        self.woken_victims: set[ObjectKey] = set()
+        """The pods that were victims when they lost the condition. Their promise may end before the next `update`."""
         self.renewed_at = 0.0
         """When a proof was last renewed, which needs no `update`."""
         self.watchers: list[Callable[[Pod], object]] = []
@@ -86,6 +88,8 @@ class IdleJobs:
             self._touched.add(key)
         elif key in self.pods:
             self.pods.remove(key)
+            if pod and not pod.metadata.is_deleting and self._placements.is_victim(pod.metadata.uid):
+                self.woken_victims.add(key)
             (self._touched.add if key in self._run_of else self._touched.discard)(key)
 
     def renew(self, pod: Pod, now: float) -> bool:

@@ -9,6 +9,7 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster.idle_jobs import IdleJobs
+from dra_scheduling.cycle.events import BindRequestWrite, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
@@ -173,6 +174,19 @@ def test_a_gang_is_idle_only_if_all_its_gpus_are(names, victims):
     assert sorted(world.victims) == list(victims)
 
 
+@pytest.mark.parametrize("last", "xy")
+def test_a_gang_is_idle_since_its_last_member_is(last):
+    member = {"gpus": 2, "group": "g", "runs": "a", "started": 9 * HOUR}
+    world = world_of({"x": member, "y": member, "job": WAITS}, groups={"g": {"min": 2, "queue": "own"}})
+    idle(world, "x", "y")
+    idle(world, last, since=2 * HOUR - 60)
+    world.run()
+    world.run(50)
+    assert world.victims == []
+    world.run(12)
+    assert sorted(world.victims) == ["x", "y"]
+
+
 @pytest.mark.parametrize(
     ("pod", "goes"),
     [
@@ -234,6 +248,19 @@ def test_a_promise_ends_if_its_victim_is_no_longer_known_to_be_idle(change):
     world.run(5)
     assert not world.requests
     assert not any(one.spec.idle.has_yielded for one in world.objects if isinstance(one, EvictionRecord))
+
+
+def test_a_victim_keeps_its_rights_if_it_wakes_and_its_promise_is_dropped_before_the_next_decision():
+    world = world_of({"old": notebook("lab", RUNS), "job": WAITS})
+    idle(world, "old")
+    assert list(world.scheduler.decide(world.now).victims)
+    job = world.find(Pod, "job")
+
+    world.put(with_idle_spell(world.find(Pod, "old"), None))
+    world.scheduler.observe(BindRequestWrite(job.key, job.metadata.uid, WriteResult.DROPPED), world.now)
+    world.run(5)
+
+    assert not was_idle(world.cluster, world.find(Pod, "old"))
 
 
 def test_a_job_that_is_chosen_again_and_wakes_keeps_the_ban_of_its_earlier_eviction():

@@ -12,7 +12,7 @@ from dra_soak.plans import FIRST_MEASURED, FIRST_MIXED, SoakPlan, soak_plan
 from dra_soak.planted import PLANTED
 from dra_soak.play import play
 
-COMES, GIVES_UP = 560, 650
+COMES, GIVES_UP = 590, 650
 
 
 def plan(*outages: Outage, busy: tuple[tuple[float, float], ...] = ()) -> SoakPlan:
@@ -25,9 +25,15 @@ def plan(*outages: Outage, busy: tuple[tuple[float, float], ...] = ()) -> SoakPl
 
 
 IDLE, WOKEN, AWAY = plan(), plan(busy=((375, inf),)), plan(Outage("unreachable", 400, 700))
+# After the last of the readings that come each minute.
+JUST_WOKEN, JUST_AWAY = plan(busy=((565, inf),)), plan(Outage("unreachable", 565, 700))
 
 
-@pytest.mark.parametrize(("case", "evicted"), [(IDLE, 1), (WOKEN, 0), (AWAY, 0)], ids=["idle", "woken", "away"])
+@pytest.mark.parametrize(
+    ("case", "evicted"),
+    [(IDLE, 1), (WOKEN, 0), (AWAY, 0), (JUST_WOKEN, 0), (JUST_AWAY, 0)],
+    ids=["idle", "woken", "away", "just woken", "just away"],
+)
 def test_only_a_notebook_that_is_proven_idle_gives_way(case: SoakPlan, evicted: int) -> None:
     outcome = play(case)
 
@@ -42,8 +48,10 @@ def test_only_a_notebook_that_is_proven_idle_gives_way(case: SoakPlan, evicted: 
         ("old-proof", AWAY, "without a proof"),
         ("unseen-use", WOKEN, "without a proof"),
         ("never-idle", IDLE, "not marked"),
+        ("unasked", JUST_WOKEN, "showed its use"),
+        ("unasked", JUST_AWAY, "could not be read"),
     ],
-    ids=["old-proof", "unseen-use", "never-idle"],
+    ids=["old-proof", "unseen-use", "never-idle", "unasked-woken", "unasked-away"],
 )
 def test_a_planted_fault_breaks_the_invariant(plant: str, case: SoakPlan, text: str) -> None:
     with PLANTED[plant].patched():

@@ -79,6 +79,10 @@ def _nothing(*_, **__) -> None:
     return None
 
 
+async def _confirm_unasked(*_: object) -> bool:
+    return True
+
+
 def _ignore_failed_readings(writer, reading) -> None:
     if reading.problem is None:
         _TAKE_READING(writer, reading)
@@ -321,6 +325,9 @@ PLANTED = {
         "a proof of idleness outlasts a failed reading",
         {f"{_IDLE_WRITER}._take": _ignore_failed_readings},
         FIRST_MEASURED,
+    ),
+    "unasked": Plant(
+        "the last reading is enough for an eviction", {f"{_IDLE_WRITER}.confirms": _confirm_unasked}, FIRST_MEASURED
     ),
     "unseen-use": Plant("no use counts", {"dra_access.gpu_use.idle_spells.BUSY_PERCENT": inf}, FIRST_MEASURED),
     "never-idle": Plant("no pod is marked idle", {f"{_IDLE_WRITER}._enqueue": _nothing}, FIRST_MEASURED),

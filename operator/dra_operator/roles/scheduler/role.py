@@ -200,6 +200,7 @@ class SchedulerRole:
             is_listed=self._is_listed,
             may_write=term.is_leading,
         )
+        self._idle = IdleConditionWriter(settings, api, cache, self._show_again, may_write=term.has_taken_over)
         self._requests = BindRequestWriter(
             api,
             cache,
@@ -208,6 +209,7 @@ class SchedulerRole:
             backoff_limit=settings.backoff_limit,
             term=self._takeover.term,
             gone=self._bind_request_gone,
+            are_idle=self._idle.confirms,
             may_write=term.is_leading,
         )
         orders = Reports(ended=self._node_claim_written, refused=self._order_refused)
@@ -229,7 +231,6 @@ class SchedulerRole:
         self._days = DailyUsageWriter(api, days=settings.usage_days, may_write=term.has_taken_over, record=record)
         self._templates = FractionTemplateWriter(settings, api, cache, report, may_write=term.is_leading)
         self._resizes = DeferredResizes(settings.scheduler_name, report, may_write=term.is_leading)
-        self._idle = IdleConditionWriter(settings, api, cache, self._show_again, may_write=term.has_taken_over)
         self._writers: tuple[Writer, ...] = (
             self._status,
             self._evictions,

@@ -83,6 +83,7 @@ class OverrunJobs(LoopPart):
                 self._warn(pod, idle, now)
         if self._woken:
             self._pardon(now)
+        self._cluster.idle_jobs.woken_victims.clear()
         return is_any_over
 
     def _warn(self, pod: Pod, idle: Idleness, now: float) -> None:
@@ -100,7 +101,10 @@ class OverrunJobs(LoopPart):
     def _pardon(self, now: float) -> None:
         """Give their rights back to the victims that woke before any pod of their job was evicted."""
         cluster, at = self._cluster, self._cluster.placements
-        victims = {record_key(cluster, pod): pod for pod in self._woken if at.is_victim(pod.metadata.uid)}
+        chosen = (
+            pod for pod in self._woken if at.is_victim(pod.metadata.uid) or pod.key in cluster.idle_jobs.woken_victims
+        )
+        victims = {record_key(cluster, pod): pod for pod in chosen}
         self._woken.clear()
         for key, pod in sorted(victims.items()):
             known, members = idleness_of(cluster, pod), cluster.jobs.members(cluster.jobs.job_of(pod))

@@ -72,10 +72,14 @@ class IdleJudge:
         limit = world.books.max_idle_time(world.books.pods[event.pod].gang.workload) - SCRAPE_SECONDS
         moments = range(int(self._trouble.oldest_view(world.now)) - NOTICE_SECONDS, int(world.now) + 1)
         idle = [at for at in moments if not any(meets(one.busy, at - limit, at) for one in tracks)]
+        # The operator asks once more before it evicts, so here it gets no time to notice.
+        answers = [at for at in moments[NOTICE_SECONDS:] if not meets(self._outages, at, at)]
         if not idle:
             self._broken("idle", f"{event.pod} is evicted as idle, though it has used a GPU")
-        elif all(meets(self._outages, at, at) for at in idle):
+        elif not answers or all(meets(self._outages, at, at) for at in idle):
             self._broken("idle", f"{event.pod} is evicted as idle, though Prometheus could not be read")
+        elif all(any(self._prometheus.shows_use(one, at - limit, at) for one in tracks) for at in answers):
+            self._broken("idle", f"{event.pod} is evicted as idle, though Prometheus showed its use")
 
     def faults(self) -> Iterator[tuple[str, str]]:
         """Yield the conditions that are missing or outdated, outside faults."""

@@ -60,6 +60,13 @@ class VirtualPrometheus:
         found = (GpuSeries(one.labels, self._values(one, range(first, last + 1, step), now)) for one in self.tracks)
         return [one for one in found if one.values]
 
+    def shows_use(self, track: GpuTrack, begin: float, end: float) -> bool:
+        """Whether a sample of this time has the GPU in use."""
+        lost, first = [*track.blind, *self.down], ceil(max(begin, track.begin) / SCRAPE_SECONDS) * SCRAPE_SECONDS
+        return any(
+            meets(track.busy, at, at) and not meets(lost, at, at) for at in range(first, int(end), SCRAPE_SECONDS)
+        )
+
     def _values(self, track: GpuTrack, times: range, now: float) -> list[tuple[float, str]]:
         window, lost, peaks = 2 * times.step, [*track.blind, *self.down], {}
         begin, end = max(track.begin, times[0] - EPOCH - window), min(track.end, now, times[-1] - EPOCH)

@@ -11,6 +11,7 @@ for that.
   promise or a failed request, a withdrawn request will do.
 - A condition that cannot be written gets a warning, and is tried until the pod no longer waits.
 - If the server refuses the request of one member of a gang, the others are deleted and the gang is tried again.
+- A promise that evicts pods as idle is dropped unless a new reading shows that they still are.
 
 These cases stay open. A withdrawn promise that cannot be written looks like one that stands, and can evict until it
 expires. The room of a failed or replaced request is free before somebody deletes it, so a second copy of its creation
@@ -19,7 +20,7 @@ shows its term.
 """
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import KW_ONLY, dataclass, field
 from functools import partial
@@ -41,7 +42,7 @@ from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
-from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
+from dra_scheduling.model.crds.bindrequests import FAILED, IDLE, SUCCEEDED, BindRequest, Victim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import with_grant
 from dra_scheduling.model.metadata.kept_queue import with_kept_queue
@@ -93,6 +94,7 @@ class BindRequestWriter(QueuedWriter, OldBindRequestWriter):
     term: Callable[[], TermStart | None] = lambda: None
     gone: Callable[[BindRequest], None] = lambda _: None
     """Is called with a removed request once its room may go to another pod."""
+    are_idle: Callable[[Sequence[Victim]], Awaitable[bool]] | None = None
 
     def __post_init__(self) -> None:
         super().__init__()
@@ -103,6 +105,8 @@ class BindRequestWriter(QueuedWriter, OldBindRequestWriter):
         self._writing: dict[ObjectKey, StoredRequest] = {}
         self._unrevoked: dict[ObjectKey, Pod] = {}
         self._removed: dict[ObjectKey, BindRequest] = {}
+        self._measuring: set[ObjectKey] = set()
+        """The pods whose promises wait for `are_idle`, and have not been withdrawn or replaced meanwhile."""
         # Apart from the writers: pods whose status cannot be written must not hold them up.
         self._revocations: WorkQueue[ObjectKey] = WorkQueue("bindrequests")
 
@@ -113,10 +117,12 @@ class BindRequestWriter(QueuedWriter, OldBindRequestWriter):
         ended = ended or self._unless_superseded(group.members, self.reports.ended)
         writes = _GroupWrites(len(group.members), ended, is_in_term)
         for member in group.members:
+            self._measuring.discard(member.pod.key)
             self._waiting.put_nowait(partial(self._write_member, member, writes))
 
     def withdraw(self, promised: Assignment) -> None:
         """Delete the pod's BindRequest soon, if it still holds the promise."""
+        self._measuring.discard(promised.pod.key)
         self._waiting.put_nowait(partial(self._withdraw, promised))
 
     def revoke(self, pod: Pod) -> None:
@@ -203,7 +209,7 @@ class BindRequestWriter(QueuedWriter, OldBindRequestWriter):
                 writes.ended(one.pod, WriteResult.UNSETTLED)
 
         async with self._turn(pod.key, stored) as slot:
-            if writes.is_incomplete:
+            if not await self._may_evict(assignment, slot) or writes.is_incomplete:
                 return WriteResult.DROPPED
             wanted = bind_request(assignment, self.backoff_limit, writes.gang_id, self.gpu)
             wanted = with_grant(with_run_limit(wanted, assignment.run_limit), assignment.grant)
@@ -229,6 +235,23 @@ class BindRequestWriter(QueuedWriter, OldBindRequestWriter):
         if result is WriteResult.DONE:
             line.info("decided", claims=[str(key) for key in assignment.claim_keys], extended=_devices(assignment))
         return result
+
+    async def _may_evict(self, assignment: Assignment, slot: Slot) -> bool:
+        """Whether the victims that were chosen for their idleness, if any, are idle at this moment."""
+        promise, key = assignment.promise, assignment.pod.key
+        idle = [one for one in promise.victims if promise.reason_for(one) == IDLE] if promise else ()
+        if not idle or self.are_idle is None:
+            return True
+        self._measuring.add(key)
+        async with slot.released():
+            are_idle = await self.are_idle(idle)
+        if not are_idle:
+            _log.info(
+                "the victims are no longer known to be idle", pod=str(key), victims=[str(one.key) for one in idle]
+            )
+        is_current = key in self._measuring
+        self._measuring.discard(key)
+        return are_idle and is_current
 
     async def _end_doubt(
         self, pod: Pod, wanted: BindRequest, stored: StoredRequest, is_wanted: Callable[[], bool]

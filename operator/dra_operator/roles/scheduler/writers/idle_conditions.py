@@ -4,12 +4,13 @@ It is `True` while each reading proves it. A pod that wakes loses it. Without da
 times, so that any later leader can continue the spell if the samples in between show no use.
 
 Writes can fail or lag, and a new leader finds conditions that are minutes old. The loop is therefore shown a condition
-only while this process's last reading bears it out.
+only while this process's last reading bears it out. That may be a minute old, so a promise that evicts a pod as idle
+waits for one more.
 """
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
 from dra_access.gpu_use.held_gpus import gpu_holders
@@ -28,7 +29,9 @@ from dra_operator.watch.workqueue import WorkQueue
 from dra_operator.watch.writer import Writer
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.gpu_setting import gpu_named
+from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import Victim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.gpu_idle import PROOF_SECONDS, IdleSpell, idle_condition, idle_spell, with_idle_spell
 from dra_scheduling.model.pods import GPU_IDLE, Pod
@@ -64,7 +67,9 @@ class IdleConditionWriter(Writer):
         self._asked: set[str] = set()
         """The pods that it was about. One that has come from another shard since keeps its condition until the next."""
         self._has_read, self._problem = False, ""
-        self._new_term = asyncio.Event()
+        self._is_new_term, self._read_now = False, asyncio.Event()
+        self._awaiting: list[asyncio.Future[Mapping[str, IdleSpell]]] = []
+        """Each gets what the next reading to begin proves."""
         # Ends do not wait behind renewals.
         self._marks, self._ends = WorkQueue[ObjectKey]("idle"), WorkQueue[ObjectKey]("idle")
 
@@ -82,7 +87,8 @@ class IdleConditionWriter(Writer):
     def on_leadership(self, *, has_taken_over: bool) -> None:
         """Read at once in a new term, and rely on nothing from an earlier one."""
         if has_taken_over:
-            self._new_term.set()
+            self._is_new_term = True
+            self._read_now.set()
         elif self._has_read:
             self._has_read = False
             GPU_USE_PODS.clear()
@@ -95,9 +101,20 @@ class IdleConditionWriter(Writer):
         self._enqueue(pod)
         return pod if self._is_borne_out(pod) else with_idle_spell(pod, None)
 
+    async def confirms(self, victims: Iterable[Victim]) -> bool:
+        """Read once more, and return whether these pods are still in their spells. Without an answer, they are not."""
+        found = ((one.uid, self._cache.get(Pod, one.key)) for one in victims)
+        running = (pod for uid, pod in found if pod and pod.metadata.uid == uid and not pod.metadata.is_deleting)
+        pods = [pod for pod in running if not (pod.is_finished or is_cpu_pod(pod))]
+        if not pods or self._server is None:
+            return not pods
+        self._awaiting.append(answer := asyncio.get_running_loop().create_future())
+        self._read_now.set()
+        proven = await answer
+        return all(_bears_out(proven, pod) for pod in pods)
+
     def _is_borne_out(self, pod: Pod) -> bool:
-        stored, proven = idle_spell(pod), self._proven.get(pod.metadata.uid)
-        return stored is not None and proven is not None and proven.since <= stored.since
+        return _bears_out(self._proven, pod)
 
     def _is_ours(self, pod: Pod) -> bool:
         # A shard sees the pods of the others under another scheduler's name.
@@ -108,17 +125,21 @@ class IdleConditionWriter(Writer):
 
     async def _keep_reading(self, source: SeriesSource, lacks_series: str) -> None:
         while True:
-            self._new_term.clear()
-            due = monotonic() + self._step
+            self._read_now.clear()
+            awaiting, self._awaiting, self._is_new_term = self._awaiting, [], False
+            due, proven = monotonic() + self._step, dict[str, IdleSpell]()
             if self._may_write():
-                asked = {pod.metadata.uid for pod in self._own_pods()}
-                reading = await self._read(source, lacks_series)
-                if self._may_write() and not self._new_term.is_set():
-                    self._asked = asked
+                reading = await self._read(source, pods := list(self._own_pods()), lacks_series)
+                if self._may_write() and not self._is_new_term:
+                    self._asked = {one.metadata.uid for one in pods}
                     self._take(reading)
-            await wait_at_most(self._new_term.wait(), max(due - monotonic(), 0))
+                    proven = self._proven
+            for one in awaiting:
+                if not one.done():
+                    one.set_result(proven)
+            await wait_at_most(self._read_now.wait(), max(due - monotonic(), 0))
 
-    async def _read(self, source: SeriesSource, lacks_series: str) -> GpuUseReading:
+    async def _read(self, source: SeriesSource, pods: Sequence[Pod], lacks_series: str) -> GpuUseReading:
         """Return the reading, which has no pods if it has failed."""
         deadline = monotonic() + READ_SECONDS
 
@@ -130,7 +151,7 @@ class IdleConditionWriter(Writer):
                 raise PrometheusError("slow", f"Prometheus did not answer within {READ_SECONDS:g} s") from None
 
         try:
-            pods, cache = list(self._own_pods()), self._cache
+            cache = self._cache
             holders = gpu_holders(pods, partial(cache.get, ResourceClaim), cache.of_kind(ResourceSlice), self._gpu)
             known = {**dict(_stored_spells(pods)), **self._proven}
             return await read_use(
@@ -217,6 +238,11 @@ class IdleConditionWriter(Writer):
             else:
                 await patch_status(self._api, pod, {"conditions": [change]})
                 return
+
+
+def _bears_out(proven: Mapping[str, IdleSpell], pod: Pod) -> bool:
+    stored, spell = idle_spell(pod), proven.get(pod.metadata.uid)
+    return stored is not None and spell is not None and spell.since <= stored.since
 
 
 def _condition(status: str, reason: str, message: str, since: str | None, proved: str | None) -> Json:

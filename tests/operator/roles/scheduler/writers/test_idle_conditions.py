@@ -246,3 +246,35 @@ def test_a_stored_proof_evicts_nobody_unless_the_leader_has_borne_it_out(trouble
         assert "deletionTimestamp" in site.notebook["metadata"]
 
     MeasuredSite().run(story)
+
+
+async def just_after_a_reading(site: MeasuredSite) -> None:
+    """Let the notebook pass its `maxIdleTime`, and return with the next reading almost a minute away."""
+    site.server.put(queue_object(QueueSet(DEFAULT_QUEUE, 2, max_idle_time=60)))
+    await sleep(400)
+    asked = site.prometheus.requests.total()
+    await wait_until(lambda: site.prometheus.requests.total() > asked, 61, 0.5)
+    await sleep(1)
+
+
+@pytest.mark.parametrize("change", ["none", "wakes", "unreachable", "slow"])
+def test_prometheus_is_asked_once_more_before_an_eviction(change: str) -> None:
+    async def story(site: MeasuredSite) -> None:
+        await just_after_a_reading(site)
+        if change == "wakes":
+            site.gpu.busy.append(site.during(inf))
+        elif change != "none":
+            site.prometheus.outages.append(Outage(change, *site.during(inf)))
+        await sleep(31)
+        asked = site.prometheus.requests.total()
+        site.add_pod("job", 2)
+        await sleep(1)
+        site.add_pod("other", 0)
+        await sleep(2)
+        assert (site.prometheus.requests.total() - asked, "other" in site.bound()) == (1, True)
+        await sleep(40)
+        records = site.server.objects("evictionrecords").values()
+        has_yielded = any(one["spec"].get("idle", {}).get("hasYielded") for one in records)
+        assert ("deletionTimestamp" in site.notebook["metadata"], has_yielded) == (change == "none",) * 2
+
+    MeasuredSite().run(story)
