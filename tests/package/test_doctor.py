@@ -181,11 +181,59 @@ def test_a_user_who_may_read_nothing_is_told_what_was_not_checked(plane) -> None
         "devices",
         "fields",
         "maintenance",
+        "node-faults",
+        "admission",
         "webhooks",
         "competitors",
         "descheduler",
         "karpenter",
     }
+
+
+def admission_policy(kind, **spec):
+    common = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": "of-the-cloud"}}
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}
+    actions = {"validationActions": ["Deny"]} if kind == "Validating" else {}
+    return (
+        common | {"kind": f"{kind}AdmissionPolicy", "spec": {"matchConstraints": {"resourceRules": [rule]}, **spec}},
+        common | {"kind": f"{kind}AdmissionPolicyBinding", "spec": {"policyName": "of-the-cloud", **actions}},
+    )
+
+
+ONLY_DEFAULT = admission_policy(
+    "Validating", validations=[{"expression": "object.spec.schedulerName == 'default-scheduler'", "message": "no way"}]
+)
+NO_POD = admission_policy("Validating", validations=[{"expression": "false", "message": "no way"}])
+RENAME = "[JSONPatch{op: 'replace', path: '/spec/schedulerName', value: 'theirs'}]"
+RENAMING = admission_policy(
+    "Mutating", reinvocationPolicy="Never", mutations=[{"patchType": "JSONPatch", "jsonPatch": {"expression": RENAME}}]
+)
+
+
+@pytest.mark.parametrize(
+    ("policy", "said"),
+    [
+        (ONLY_DEFAULT, ("admission error", "refuses a pod with schedulerName dra-scheduler", "no way")),
+        (RENAMING, ("admission error", "in namespace default to theirs")),
+        (NO_POD, ("admission unknown", "refused for any scheduler", "no way")),
+    ],
+    ids=["other schedulers", "renaming", "every pod"],
+)
+def test_admission_that_keeps_pods_from_the_scheduler_is_found_by_a_dry_run(plane, policy, said) -> None:
+    api = plane.client()
+    # Opting in must not make the pod for kube-scheduler one of ours.
+    labels = {"dra-scheduler.dev/opt-in": "true", "pod-security.kubernetes.io/enforce": "restricted"}
+    with edited(plane, "v1/namespaces", "default", lambda one: one["metadata"]["labels"].update(labels)):
+        for one in policy:
+            api.create(one)
+        eventually(plane, *said)
+        assert has(doctor(plane.kubeconfig, "--pre")[1], *said)
+        for plural in ("policies", "policybindings"):
+            prefix = policy[0]["kind"].lower().removesuffix("policy")
+            api.delete(f"admissionregistration.k8s.io/v1/{prefix}{plural}", "of-the-cloud")
+        eventually(plane, "admission ok")
+
+    assert not api.items("v1/pods", namespace="default")
 
 
 def test_a_right_that_a_role_lacks_is_named(plane) -> None:

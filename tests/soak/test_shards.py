@@ -14,6 +14,7 @@ from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABE
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import NO_LEADER, WRITER_LABEL
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.settings.published import PUBLISHED_SETTINGS, published_variables
 from dra_soak.cluster_objects import instance_type, node_pool
 from dra_soak.network import FaultRates
 from dra_soak.replica import Replica
@@ -96,6 +97,8 @@ def test_each_shard_places_its_pods_on_its_nodes_and_keeps_nothing_of_the_others
         # The audit of quiet watches misses nothing.
         assert not [line for one in site.replicas.values() for line in one.log if "missed" in line]
         assert {name for _, name in site.server.objects("deviceusages")} == {"default", "shard-a", "shard-b"}
+        notes = (one["metadata"]["annotations"] for one in site.server.objects("deviceusages").values())
+        assert {published_variables(one[PUBLISHED_SETTINGS])["DRA_SHARD"] for one in notes} == {"default", "a", "b"}
 
     site_of().run(story)
 

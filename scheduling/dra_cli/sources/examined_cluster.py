@@ -54,6 +54,11 @@ class ExaminedCluster:
         answer: Json = await self._answer(method, path, body)
         return answer
 
+    async def try_creating(self, path: str, body: Json) -> Json:
+        """Return the object as admission leaves it. This is a dry run, which stores nothing."""
+        answer: Json = await self._answer("POST", path, body, dryRun="All")
+        return answer
+
     async def find(self, path: str) -> Json | None:
         """Return the object, None if there is none."""
         return await or_none(self.request("GET", path))

@@ -9,7 +9,7 @@ from dra_builders.foreign_jobs import COSCHEDULING_API, VOLCANO_API, in_group, o
 from dra_builders.shorthand import merged
 from dra_cases.command import as_list, dra
 from dra_cases.foreign_site import ForeignSite
-from dra_cli.commands.doctor.field_checks import check_fields
+from dra_cli.commands.doctor.crd_checks import check_fields
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_histories.checker.events import QueueSet

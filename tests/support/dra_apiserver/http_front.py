@@ -129,11 +129,13 @@ class HttpFront:
     def serve(self, handler: "_Handler") -> None:
         """Answer a request."""
         self.asked.append((handler.command, handler.path))
-        cuts = self._cuts
+        cuts, body = self._cuts, handler.rfile.read(int(handler.headers.get("Content-Length", 0)))
         if self.is_down:
             handler.close_connection = True
         elif handler.headers["Authorization"] != f"Bearer {self.token}":
             handler.answer(401, {"message": "Unauthorized"})
+        elif "dryRun=" in handler.path:
+            handler.answer(201, orjson.loads(body))
         elif answer := self.answer(handler.path):
             handler.answer(*answer)
         else:

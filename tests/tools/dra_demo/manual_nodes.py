@@ -23,8 +23,8 @@ def cluster() -> list[Json]:
 
 
 def _classes() -> Iterator[Json]:
-    # The tutorial gives it the name of an extended resource.
-    yield manifests.device_class(EXAMPLE_DRIVER, f"device.driver == '{EXAMPLE_DRIVER}'")
+    # As the driver's chart makes it, with the value that the README gives.
+    yield manifests.device_class(EXAMPLE_DRIVER, f"device.driver == '{EXAMPLE_DRIVER}'", extended="example.com/gpu")
     yield objects.gpu_class()
     is_partition = f"device.driver == '{DRIVER}' && device.attributes['{DRIVER}'].type == 'mig'"
     yield manifests.device_class("mig.nvidia.com", is_partition)

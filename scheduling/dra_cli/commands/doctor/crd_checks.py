@@ -1,4 +1,4 @@
-"""The kinds that the operator watches: whether they are served, and with all fields of this release."""
+"""The watched kinds: whether they are served, with all fields of this release, and with none unknown."""
 
 from collections.abc import Iterator, Mapping, Sequence
 
@@ -13,9 +13,21 @@ from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import in_unknown_versions, missing_kinds, optional
 from dra_operator.api_resources import BIND_REQUESTS
+from dra_operator.settings import Role
 from dra_scheduling.basics.refusals import in_short
-from dra_scheduling.model.crds.podgroups import GroupObject
-from dra_scheduling.model.kinds import KIND_OF, ApiKind
+from dra_scheduling.basics.unknown_fields import field_text, is_preference, unknown_fields_in
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.crds.other_podgroups import CoschedulingPodGroup, VolcanoPodGroup
+from dra_scheduling.model.crds.podgroups import GroupObject, PodGroup
+from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.kinds import KIND_NAMES, KIND_OF, ApiKind
+from dra_scheduling.model.kubernetes_groups import CompositePodGroup, KubernetesPodGroup
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.wire import key_of
+
+_OF_DEVICES = (DeviceClass, ResourceSlice, DeviceTaintRule, ResourceClaimTemplate, ResourceClaim)
+_GROUPS = (PodGroup, KubernetesPodGroup, CompositePodGroup, VolcanoPodGroup, CoschedulingPodGroup)
 
 
 async def check_crds(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
@@ -106,3 +118,19 @@ def _pruned(schema: Json, wanted: Json, path: str) -> Iterator[str]:
             yield from _pruned(schema["properties"][name], below, f"{path}.{name}")
         elif not keeps_all and (path or name not in {"apiVersion", "kind", "metadata"}):
             yield f"{path}.{name}".removeprefix(".")
+
+
+async def check_fields(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+    """Return each unknown field once, with the objects that have it."""
+    features = installation.settings_of(Role.SCHEDULER).feature_gates
+    holders: dict[str, list[str]] = {}
+    for value in cluster.objects(*_OF_DEVICES, *_GROUPS, Pod):
+        for field in unknown_fields_in(value, features):
+            holders.setdefault(field, []).append(f"{KIND_NAMES[type(value)]} {key_of(value)}")
+    return [_of_field(field, names) for field, names in sorted(holders.items())]
+
+
+def _of_field(field: str, names: list[str]) -> Diagnosis:
+    subject = f"{names[0]} (and {len(names) - 1} more)" if names[1:] else names[0]
+    message, _, remedy = field_text(subject, field).partition("; ")
+    return Diagnosis(Health.NOTE if is_preference(field) else Health.WARNING, message, remedy, tuple(names))

@@ -9,7 +9,11 @@ from dra_cli.sources.prometheus_flags import add_prometheus
 
 
 def _add_doctor(doctor: argparse.ArgumentParser) -> None:
-    doctor.add_argument("--pre", action="store_true", help="before installing: what is not installed yet is no error")
+    doctor.add_argument(
+        "--pre",
+        action="store_true",
+        help="before installing or upgrading: what is missing is no error; name what an upgrade changes",
+    )
     add_namespace(doctor, "the operator's namespace (default: that of its Deployments, or dra-scheduler-system)")
     add_output(doctor)
     add_prometheus(doctor)
@@ -18,7 +22,7 @@ def _add_doctor(doctor: argparse.ArgumentParser) -> None:
 DOCTOR = Command(
     name="doctor",
     summary="check a cluster before and after installing",
-    description="Checks server version, feature gates, CRDs, rights, drivers, leaders, queues and other schedulers.\n"
+    description="Checks server version, gates, CRDs, rights, admission, drivers, leaders, queues and schedulers.\n"
     "Each finding names its remedy. Nothing is changed.",
     examples=(
         ("can the scheduler be installed here?", "dra doctor --pre"),

@@ -46,7 +46,7 @@ async def check_queues(cluster: ExaminedCluster, installation: Installation) -> 
         return []
     shards = await shards_of(cluster, installation)
     names, shard = _names(installation), next(iter(shards), None)
-    state = cluster.derived(_live_state, names)
+    state = cluster.derived(live_state, names)
     state.use_remainder(is_on=installation.settings_of(Role.SCHEDULER).quota_remainder)
     return queue_findings(cluster.objects(Queue, DeviceClass, *JOB_KINDS), names, shard, state)
 
@@ -154,7 +154,7 @@ async def check_gangs(cluster: ExaminedCluster, installation: Installation) -> l
     if not installation.is_expected or not cluster.objects(BatchJob):
         return []
     names = _names(installation)
-    return gang_findings(cluster.objects(*JOB_KINDS), names, cluster.derived(_live_state, names))
+    return gang_findings(cluster.objects(*JOB_KINDS), names, cluster.derived(live_state, names))
 
 
 def gang_findings(
@@ -171,7 +171,8 @@ def gang_findings(
     return [Diagnosis(Health.WARNING, first._replace(job=str(key)).cause + more, first.remedy, details)]
 
 
-def _live_state(cluster: ExaminedCluster, names: frozenset[str]) -> Cluster:
+def live_state(cluster: ExaminedCluster, names: frozenset[str]) -> Cluster:
+    """Return the Queues, and the jobs of the scheduler with these names."""
     return _state_of(cluster.objects(Queue, *JOB_KINDS), names)
 
 

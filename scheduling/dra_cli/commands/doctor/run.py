@@ -11,15 +11,14 @@ from http import HTTPStatus
 
 import msgspec
 
-from dra_cli.commands.doctor.admission_checks import check_tenants, check_webhooks
+from dra_cli.commands.doctor.admission_checks import check_admission, check_tenants, check_webhooks
 from dra_cli.commands.doctor.capacity_checks import check_capacity
 from dra_cli.commands.doctor.cluster_api_checks import check_cluster_api
 from dra_cli.commands.doctor.competitor_checks import check_rivals
-from dra_cli.commands.doctor.crd_checks import check_crds
+from dra_cli.commands.doctor.crd_checks import check_crds, check_fields
 from dra_cli.commands.doctor.descheduler_checks import check_descheduler
 from dra_cli.commands.doctor.device_checks import check_devices
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.field_checks import check_fields
 from dra_cli.commands.doctor.fraction_checks import check_fractions
 from dra_cli.commands.doctor.gpu_use_checks import check_gpu_use
 from dra_cli.commands.doctor.job_checks import check_gangs, check_queues, check_quotas, check_resources
@@ -33,6 +32,7 @@ from dra_cli.commands.doctor.rights_checks import check_rights
 from dra_cli.commands.doctor.server_checks import check_gates, check_version
 from dra_cli.commands.doctor.shard_checks import check_shards
 from dra_cli.commands.doctor.stranded_checks import check_stranded
+from dra_cli.commands.doctor.upgrade_checks import check_upgrade
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, installation_in
 from dra_cli.sources.live_cluster import LiveCluster
@@ -54,6 +54,7 @@ CHECKS: Mapping[str, Check] = {
     "gates": check_gates,
     "crds": check_crds,
     "operator": check_operator,
+    "upgrade": check_upgrade,
     "rights": check_rights,
     "leaders": check_leaders,
     "stranded": check_stranded,
@@ -70,6 +71,7 @@ CHECKS: Mapping[str, Check] = {
     "gangs": check_gangs,
     "fractions": check_fractions,
     "opt-in": check_opt_in,
+    "admission": check_admission,
     "webhooks": check_webhooks,
     "competitors": check_rivals,
     "descheduler": check_descheduler,

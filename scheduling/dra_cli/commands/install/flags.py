@@ -140,7 +140,7 @@ INSTALL = Command(
         ("enough for dra-operator outside the cluster", "dra install --no-operator | kubectl apply -f -"),
         ("beside Karpenter", "dra install --set DRA_NODECLAIMS=gate | kubectl apply -f -"),
         ("into a file, for any cluster", "dra install --offline --without kai --without karpenter > install.yaml"),
-        ("a first GPU pod", "dra install --sample device-class --sample extended-resource | kubectl apply -f -"),
+        ("a first GPU pod", "dra install --sample extended-resource | kubectl apply -f -"),
         ("remove the operator, and keep Queues and NodeClaims", "dra install --no-crds | kubectl delete -f -"),
     ),
     notes="The Helm chart has more options: replicas, resources, monitoring.",

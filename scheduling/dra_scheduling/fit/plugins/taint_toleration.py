@@ -10,7 +10,7 @@ from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.fit.scoring.profiles import Normalization, RuleScore
 from dra_scheduling.fit.scoring.terms import FeasibleNode
-from dra_scheduling.model.node_faults import CONDITION_TAINT, mark_text
+from dra_scheduling.model.node_faults import CONDITION_TAINT
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint, Toleration
 from dra_scheduling.model.pods import Node, Pod
 
@@ -48,7 +48,7 @@ class TaintToleration(Rule[PodTolerations]):
         if taint is None:
             return None
         if taint.key == CONDITION_TAINT:
-            return refused("NodeFaulty", f"faulty by the {mark_text(taint)}")
+            return refused("NodeFaulty", f"faulty by the condition {taint.value}")
         hint = f" (feature {COMPARISON_OPERATORS} is off)" if is_tolerated(taint, prepared.written) else ""
         return Refusal(
             reason="UntoleratedTaint",
