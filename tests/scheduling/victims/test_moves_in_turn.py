@@ -89,6 +89,18 @@ def test_the_later_replica_stays_if_the_job_is_deleted(restart: str) -> None:
     assert not world.scheduler.state.moves
 
 
+@pytest.mark.parametrize(("first", "victims"), [({}, ["r0"]), ({"runs": "b"}, [])], ids=["waits", "runs"])
+def test_no_turns_begin_while_a_member_of_a_gang_without_devices_would_idle(
+    restart: str, first: Json, victims: list[str]
+) -> None:
+    pods = {f"r{number}": REPLICA | {"runs": "a", "cpu": 2} for number in range(2)}
+    pods["first"] = {"cpu": 1, "group": "g", **first}
+    pods["h"] = {"cpu": 3, "count": 4, "selector": {"kubernetes.io/hostname": "a"}, "group": "g"}
+    nodes = {"a": {"cpu": 12, "gpus": 2}, "b": {"cpu": 5, "gpus": 2}}
+
+    assert world_of(restart, nodes=nodes, pods=pods, groups={"g": {"min": 5, "queue": "q"}}).victims == victims
+
+
 def borrowed_node() -> Json:
     return {"nodes": {"c": {"gpus": 4}}, "pods": {"x": {"runs": "c", "gpus": 4, "queue": "other"}}}
 
