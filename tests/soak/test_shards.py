@@ -467,14 +467,39 @@ def test_a_gang_whose_replacement_runs_in_another_shard_than_its_queue_is_not_ev
     site_of().run(story)
 
 
-def test_pods_without_a_queue_stay_in_their_shard_beside_the_default_queue_of_another() -> None:
+@pytest.mark.parametrize("restart", [False, True])
+@pytest.mark.parametrize("label", ["a", "b", "nobody"])
+def test_pods_without_a_queue_stay_in_their_shard_whatever_their_label_says_later(label, restart) -> None:
     async def story(site):
         add_queue(site, "default-queue", "default", 0)
         add_queue(site, "team", "a", 2)
         await sleep(1)
         site.add_pod("borrows", "a", gpus=2, **LOW)
         await sleep(3)
+        site.move(f"{PODS}/borrows", label)
+        await sleep(3)
+        if restart:
+            site.replicas["a"].kill()
+            site.replicas["a"].start()
+            await sleep(60)
         site.add_pod("owner", "a", gpus=2, meta={"labels": {QUEUE_LABEL: "team"}})
+        await sleep(60)
+        assert site.places().get("borrows", "evicted") == "evicted"
+
+    site_of().run(story)
+
+
+def test_a_pod_without_a_queue_can_be_reclaimed_in_the_shard_that_its_node_moves_to() -> None:
+    async def story(site):
+        add_queue(site, "first", "a", 0)
+        add_queue(site, "team", "b", 4)
+        await sleep(1)
+        site.add_pod("borrows", "a", gpus=2, **LOW)
+        await sleep(3)
+        site.move(NODE_A, "b")
+        await sleep(10)
+        for name in ("one", "two"):
+            site.add_pod(name, "b", gpus=2, meta={"labels": {QUEUE_LABEL: "team"}})
         await sleep(60)
         assert site.places().get("borrows", "evicted") == "evicted"
 

@@ -30,6 +30,7 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import kept_queue
@@ -71,6 +72,8 @@ class ShardIntake(Intake):
         self._nodes, self._pools, self._members = InvertedIndex[str](), InvertedIndex[str](), InvertedIndex[str]()
         """The shard's nodes and slices by place, withheld or not, and its pods by group, controller and node."""
         self._queues = InvertedIndex[str]()
+        self._by_node = InvertedIndex[str]()
+        """The bound pods of the default queue, whichever shard they are shown in."""
         self._needs = ShardNeeds(scope, cache, self._has_place)
         self._withheld: dict[Named, KubernetesObject] = {}
         self._unseen: dict[Named, str] = {}
@@ -235,6 +238,8 @@ class ShardIntake(Intake):
         indexes = {Node: self._nodes, ResourceSlice: self._pools, Queue: self._queues, Pod: self._members}
         if kind in indexes:
             indexes[kind].set(key, ())
+        if kind is Pod:
+            self._by_node.set(key, ())
         if kind is Node and self._has_pods_on(key.name):
             self._absent.add(key.name)
         elif isinstance(known, Pod) and not self._has_pods_on(known.spec.node_name):
@@ -260,6 +265,9 @@ class ShardIntake(Intake):
             if isinstance(value, Queue):
                 keys += (pod.key for pod in self._cache.of_kind(Pod) if kept_queue(pod) == name)
                 continue
+            if isinstance(value, Node):
+                keys += self._by_node.keys_with(name)
+                continue
             keys += self._members.keys_with(name)
             shard = self._scope.named_by(name)
             if shard in {"", self._scope.shard.name} or self._needs.is_leaderless(shard):
@@ -274,6 +282,7 @@ class ShardIntake(Intake):
         if isinstance(value, Pod):
             places = [shard_needs.node_place(node)] if (node := self._node_of(value)) else []
             self._members.set(value.key, (*speakers_of(value), *places))
+            self._by_node.set(value.key, (value.spec.node_name,) if kept_queue(value) == DEFAULT_QUEUE else ())
             special = value.status.extended_resource_claim_status
             names = [ObjectKey(value.key.namespace, special.resource_claim_name)] if special is not None else []
             companions = [(ResourceClaim, key) for key in (*claim_keys(value).values(), *names)]

@@ -33,13 +33,13 @@ class ShardFilter:
         if isinstance(value, Pod):
             for name in filter(None, (*speakers_of(value), kept_queue(value), value.spec.node_name)):
                 self._dependents.setdefault(name, set()).add(key)
-        changed = self._follow_node(key.name, value) if kind is Node else self._follow(kind, key, value)
+        changed = self._follow(kind, key, value) | (self._follow_node(key.name, value) if kind is Node else set())
         names = {name for one in changed for name in self._dependents.get(one, ())}
         yield from [(Pod, name, self.scope.seen(pods[name])) for name in sorted(names) if name in pods]
 
     def _follow(self, kind: Kind, key: ObjectKey, value: KubernetesObject | None) -> set[str]:
         last = value or self._followed.pop((kind, key), None)
-        if not isinstance(last, Queue | SpeakingObject):
+        if not isinstance(last, Queue | Node | SpeakingObject):
             return set()
         if value is not None:
             self._followed[kind, key] = value

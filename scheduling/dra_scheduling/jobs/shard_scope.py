@@ -75,14 +75,19 @@ class ShardScope(OldShardScope):
         self._other_queues: dict[str, str] = {}
         self._own_queues: dict[str, str] = {}
         """Both have the shard of each Queue."""
+        self._nodes: dict[str, str] = {}
+        """The shard of each node that it is told of."""
         self.nodes_elsewhere: set[str] = set()
         """The nodes outside the shard that may exist. The source of the objects keeps this up to date."""
         for value in objects:
             self.follow(value)
 
     def follow(self, value: KubernetesObject, *, is_gone: bool = False) -> set[str]:
-        """Take note of an object; return the queue or the `speakers_of` the pods that are to be judged again."""
+        """Take note of an object; return the queue, node or `speakers_of` the pods that are to be judged again."""
         labels = value.metadata.labels
+        if isinstance(value, Node):
+            shard = None if is_gone else self.shard.named_in(labels)
+            return set() if exchange(self._nodes, value.name, shard) == shard else {value.name}
         changed = self._owners.follow(value, is_gone=is_gone) if isinstance(value, OwnerObject | PodGroup) else set()
         if isinstance(value, Queue):
             own = self.shard.name if self.shard.has(labels) and not is_gone else None
@@ -122,8 +127,12 @@ class ShardScope(OldShardScope):
         return self.shard_by(pod.metadata.labels, speakers_of(pod))
 
     def owner_of(self, pod: Pod) -> str:
-        """Return the shard that the pod belongs to. Once it is bound, that is the shard of its Queue."""
-        return self._shard_of_queue(pod) or self.shard_of(pod)
+        """Return the shard that the pod belongs to. Once it is bound, that of its Queue, or else of its node."""
+        return self._shard_of_queue(pod) or self._shard_of_node(pod) or self.shard_of(pod)
+
+    def _shard_of_node(self, pod: Pod) -> str:
+        """Return the shard whose remainder a pod uses. Each has a default queue, and no label may end the charge."""
+        return self._nodes.get(pod.spec.node_name, "") if kept_queue(pod) == DEFAULT_QUEUE else ""
 
     def _shard_of_queue(self, pod: Pod) -> str:
         if not pod.spec.node_name or (queue := kept_queue(pod)) == DEFAULT_QUEUE:
@@ -151,7 +160,10 @@ class ShardScope(OldShardScope):
         if name not in self._names:
             return pod
         labelled = self.shard_of(pod)
-        is_own = (owner := self._shard_of_queue(pod) or labelled) == self.shard.name
+        # A shard's scheduler does not see the nodes of the others, so it leaves no pod to them for its node.
+        is_here = self._shard_of_node(pod) == self.shard.name
+        owner = self.shard.name if is_here else self._shard_of_queue(pod) or labelled
+        is_own = owner == self.shard.name
         pod = _marked_if(pod, NODE_ELSEWHERE, applies=is_own and pod.spec.node_name in self.nodes_elsewhere)
         pod = _marked_if(pod, LABELLED_ELSEWHERE, applies=is_own and labelled != owner)
         shown = name if is_own else f"{name}{OF_SHARD}{owner}"

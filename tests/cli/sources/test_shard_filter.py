@@ -153,6 +153,21 @@ def test_the_dump_of_a_shard_tells_a_node_of_another_from_a_deleted_one(order, t
     assert [one["name"] for one in found if NODE_ELSEWHERE in one.get("annotations", ())] == ["nb"]
 
 
+@pytest.mark.parametrize("order", [1, -1])
+@pytest.mark.parametrize("where", ["pod", "owner"])
+def test_no_label_takes_a_running_pod_of_the_default_queue_from_the_shard_of_its_node(where, order, tmp_path, capsys):
+    running = on("na", with_kept_queue(of("c" if where == "pod" else "a", pod("x"), JOB), "default-queue"))
+    path, objects = tmp_path / "cluster.json", [*WHOLE, of("c" if where == "owner" else None, TRAIN), running]
+    path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": [*map(write, objects[::order])]}))
+
+    main(["dump", "--shard", "a", "-f", str(path), "-o", "json"])
+    (shown,) = (one for one in json.loads(capsys.readouterr().out)["items"] if one["metadata"]["name"] == "x")
+    main(["explain", "pod/x", "-f", str(path), "-o", "wide"])
+
+    assert shown["spec"]["schedulerName"] == "dra-scheduler"
+    assert "Shard a has 1 of 3 nodes" in capsys.readouterr().out
+
+
 def test_explain_repeats_that_a_shard_has_no_leader(tmp_path, capsys) -> None:
     told = write(of("a", pod("x")))
     told["status"] = {"conditions": [{"type": "PodScheduled", "status": "False", "reason": NO_LEADER}]}
