@@ -19,6 +19,7 @@ from dra_histories.stage import FAULTS, settings_of
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.jobs.owners.owner_kinds import FAMILIES
 from dra_scheduling.model.crds import holds
+from dra_scheduling.victims.occupants import Occupant
 from dra_scheduling.victims.settings import EvictionSettings
 
 SAMPLE = range(30)
@@ -71,6 +72,16 @@ def test_a_campaign_finds_a_scheduler_that_moves_nobody(monkeypatch):
     scattered = (seed for seed in range(1000) if "scattered pods" in kinds_of(seed))
 
     assert any(one.invariant == "unmoved" for seed in scattered for one in judge(world_of(seed))[1])
+
+
+def test_a_campaign_finds_a_scheduler_whose_gangs_are_shielded_by_an_added_member(monkeypatch):
+    seeds = (seed for seed in range(2000) if "a tenant's added members" in kinds_of(seed))
+    plans = (plan for plan in map(world_of, seeds) if any(one.added_member for one in plan.wishes))
+    with monkeypatch.context() as planted:
+        planted.setattr(Occupant, "stays_behind", False)
+        plan = next(plan for plan in plans if any(one.invariant == "late" for one in judge(plan)[1]))
+
+    assert judge(plan)[1] == []
 
 
 @pytest.mark.usefixtures("without_evictions")

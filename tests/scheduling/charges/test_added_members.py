@@ -34,7 +34,7 @@ WORLD = {
     "pods": {"w0": WORKER, "w1": WORKER},
 }
 NEW = {"new": {"gpus": 7, "queue": "b", "priority": 0}}
-RECLAIMS = {"pods": NEW, "reason": "Reclaim", "binds": "new@n1", "seconds": 40}
+RECLAIMS = {"pods": NEW, "reason": "Reclaim", "binds": "new@n1", "seconds": 90}
 AGENT = owned_by("DaemonSet", "apps/v1")
 BINDERS = {"another scheduler": {"scheduler": "other"}, "its owner": {}, "us": notes({QUEUE: "a"})}
 STAYING = {

@@ -8,6 +8,7 @@ from dra_histories.checker.events import DEFAULT_QUEUE, HOLD, UNLIMITED, QueueSe
 from dra_histories.idle_plans import with_idleness
 from dra_histories.maintenance_plans import ANNOUNCE
 from dra_histories.plans import GUEST, PLACEHOLDER, RIVAL, TRAIN, Plan, Rival, Wish
+from dra_histories.tenant_plans import with_added_members
 
 Make = Callable[[Draft, str, int], Wish]
 """Returns a workload of this queue, with at most so many GPUs if it can."""
@@ -274,6 +275,7 @@ KINDS = {
     "a reservation that may not evict": Kind(after=_never_evicts),
     "a restart": Kind(after=lambda it: it.act(it.dice.choice([FILL, LAST, CLAIM, CLAIM]), "restart")),
     "idle GPUs": Kind(added=with_idleness),
+    "a tenant's added members": Kind(added=with_added_members),
 }
 NOT_DRAWN = {
     "Argo": "its pods are lone pods that do not come back, like those among the plain Jobs",

@@ -99,6 +99,8 @@ class Wish(NamedTuple):
     """Of each pod, in GiB."""
     places: tuple[tuple[str, int], ...] = ()
     """Its first pods start here without the scheduler: each on a node, and from the GPU of this index on."""
+    added_member: str = ""
+    """Its PodGroup also counts on a pod without GPUs: this one of `ADDED_MEMBERS`."""
 
 
 class Step(NamedTuple):

@@ -37,6 +37,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.waiting import pending_members
+from dra_scheduling.victims.occupants import is_bystander
 
 CHECK_SECONDS = 1.0
 """A gang is counted at most this often, however many of its members change."""
@@ -225,6 +226,8 @@ class StaleGangs(GangTimers):
         held_back = {part: held_back.get(part, changed) for part in losses.held_back(self.now)}
         awaited = self._awaited(key, losses, before, held_back)
         awaited |= self._awaiting_fields(job, losses.parts.keys() - awaited)
+        # A node's agent would only be created again.
+        awaited |= {part for part, pods in losses.parts.items() if pods and all(is_bystander(cluster, x) for x in pods)}
         since = {part: before.get(part, changed) for part in losses.parts if part not in awaited}
         if not since:
             return

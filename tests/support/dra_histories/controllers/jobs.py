@@ -1,11 +1,13 @@
 """Indexed Jobs, after `pkg/controller/job` of Kubernetes 1.37, alone and as gangs."""
 
 from collections import Counter
+from itertools import repeat
 
 from dra_histories.checker import events as ev
 from dra_histories.controllers.workload import Workload
 from dra_histories.manifests import GROUPS, RACK, VALUES
-from dra_histories.plans import COSCHEDULING, KUBERNETES, VOLCANO
+from dra_histories.plans import COSCHEDULING, KUBERNETES, RIVAL, VOLCANO, Wish
+from dra_histories.tenant_plans import ADDED_MEMBERS
 from dra_histories.world import LivePod
 
 FIRST_BACKOFF, LONGEST_BACKOFF = 10, 600
@@ -127,12 +129,30 @@ class Job:
         self.pods.append(workload.create(made, template, self.raw, index)[0])
 
 
+class AddedMember(Workload):
+    """The pod that a tenant keeps in a gang. To the judge it is another scheduler's, and no member."""
+
+    def __init__(self, gang: Workload) -> None:
+        super().__init__(gang.world, Wish(f"{gang.name}x", "Pod", priority=gang.wish.priority, gpus=0, source=RIVAL))
+        self._gang, self._places = gang, repeat((min(gang.world.racks), 0))
+
+    def sync(self) -> None:
+        if not (self.pods or self._gang.has_ended):
+            scheduler, notes, owner = ADDED_MEMBERS[self._gang.wish.added_member]
+            template = self.template(0, "Never", {}, notes | {"pod-group-name": self._gang.name})
+            template["spec"]["schedulerName"] = scheduler
+            # By this name it is the oldest member, like a launcher.
+            self.create(ev.Created(f"{self._gang.name}-{next(self.serial)}", self.name, self.name, 0), template, owner)
+
+
 class BatchJob(Workload):
     """A plain Job, or a gang by annotation or by a PodGroup of the user's."""
 
     def __init__(self, world, wish) -> None:
         super().__init__(world, wish)
         self._job = Job(self, self.name, "", wish.gpus)
+        if wish.added_member:
+            AddedMember(self).sync()
 
     def sync(self) -> None:
         wish, labels, annotations, metadata = self.wish, {}, {}, {}
@@ -155,7 +175,7 @@ class BatchJob(Workload):
             elif wish.source == KUBERNETES:
                 self.save(GROUPS, "PodGroup", self.name, None, stale, spec=self._kubernetes_group(minimum))
             elif wish.has_pod_group:
-                self.save_pod_group(minimum)
+                self.save_pod_group(minimum + bool(wish.added_member))
                 annotations = {"pod-group-name": self.name}
             elif not self.kueue:
                 metadata = {"annotations": {"kai.scheduler/batch-min-member": str(minimum)}}

@@ -1,0 +1,27 @@
+"""Tenants who add a member without GPUs to their gangs, with marks that would shield it. The judge ignores these."""
+
+from random import Random
+
+from dra_histories.plans import Plan
+
+GRANT = {"dra-scheduler.dev/granted": "non-preemptible serves"}
+AGENT = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "agent", "uid": "agent"}}
+ADDED_MEMBERS = {
+    "granted": ("default-scheduler", GRANT, None),
+    "agent": ("dra-scheduler", {}, AGENT),
+    "mirror": ("dra-scheduler", {"kubernetes.io/config.mirror": "x"}, None),
+}
+"""The scheduler that such a pod names, its annotations and its owner. It is created on a node."""
+
+
+def with_added_members(plan: Plan, seed: int) -> Plan:
+    """Return the plan in which each plain gang has such a member, by dice of their own."""
+    dice = Random(f"added members {seed}")
+    return plan._replace(
+        wishes=tuple(
+            one._replace(has_pod_group=True, added_member=dice.choice([*ADDED_MEMBERS]))
+            if one.kind == "Gang" and not one.source
+            else one
+            for one in plan.wishes
+        )
+    )
