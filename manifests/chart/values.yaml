@@ -171,6 +171,8 @@ tenants:
   namespaceLabel: dra-scheduler.dev/queue
   # Queues that all tenants may use. Without default-queue here, every pod must name its queue.
   sharedQueues: [default-queue]
+  # For so long at most, a pod that is evicted or deleted may keep its devices.
+  maxGracePeriodSeconds: 3600
 
 # Groups whose members may read Queues and Topologies, such as system:authenticated.
 queueReaders: []

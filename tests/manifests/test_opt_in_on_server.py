@@ -28,6 +28,7 @@ ADMISSION = "admissionregistration.k8s.io/v1"
 OWNER = {"apiVersion": "apps/v1", "name": "owner", "uid": "1"}
 MIRROR = {"kubernetes.io/config.mirror": "x"}
 EXEMPT = {"metadata": {"labels": {EXEMPT_LABEL: "true"}}}
+OF_OPERATOR = {"metadata": {"labels": {"app.kubernetes.io/part-of": "dra-scheduler"}}}
 TAKEN = (
     {"metadata": {"labels": {EXEMPT_LABEL: "false"}}},
     {},
@@ -42,7 +43,6 @@ LEFT = (
     {"spec": {"nodeName": "n"}},
     {"metadata": {"annotations": MIRROR}, "spec": {"nodeName": "n"}},
     {"metadata": {"ownerReferences": [OWNER | {"kind": "DaemonSet", "controller": True}]}},
-    {"metadata": {"labels": {"app.kubernetes.io/part-of": "dra-scheduler"}}},
     EXEMPT,
 )
 
@@ -65,7 +65,7 @@ def test_server_and_library_agree(api, namespace):
     rule = OptIn(labelled, DEFAULT_SCHEDULER_NAMES)
     try:
         with opt_in_policy(api, namespace):
-            assert [patch for patch in (*TAKEN, *LEFT) if is_taken(namespace, patch)] == list(TAKEN)
+            assert [patch for patch in (*TAKEN, *LEFT, OF_OPERATOR) if is_taken(namespace, patch)] == list(TAKEN)
             assert not is_taken("kube-system", {})
             assert not is_taken("default", {})
     finally:
@@ -90,9 +90,12 @@ WITH_DEVICES = (
     {"spec": {"resourceClaims": [{"name": "nic", "resourceClaimTemplateName": "nic"}]}},
     merged(GPU, {"spec": {"nodeSelector": {"example.com/pool": "other"}, "tolerations": [TOLERATION]}}),
     merged(GPU, {"spec": {"nodeSelector": {"zone": "a"}, "tolerations": [{"operator": "Exists"}]}}),
+    merged(GPU, OF_OPERATOR),
 )
 OTHERS = (
     {},
+    OF_OPERATOR,
+    merged(OF_OPERATOR, {"spec": {"schedulerName": "dra-scheduler"}}),
     *map(asking, ("cpu", "vpc.amazonaws.com/pod-eni", "amd-com/x")),
     asking("nvidia.com/gpu", "0"),
     {"metadata": {"labels": {"kai.scheduler/queue": "team"}}},

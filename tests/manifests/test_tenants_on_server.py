@@ -21,6 +21,7 @@ from dra_controlplane.installation import ROOT, apply_crds, await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import OPERATOR_NAMESPACE, Administrator, documented
+from dra_scheduling.settings.tenant_inputs import TENANT_INPUTS, Check, Place, TenantInput
 
 pytestmark = pytest.mark.controlplane
 
@@ -130,6 +131,163 @@ def test_a_tenant_cannot_leave_its_queue_as_a_guest(tenant: ApiClient) -> None:
     assert "cannot be guests" in refusal(tenant, guest)
 
 
+CHECKS = {
+    Check.OWN: (True, True),
+    Check.ADMISSION: (True, True),
+    Check.QUEUE: (True, True),
+    Check.FIXED: (False, True),
+    Check.FIXED_ONCE_BOUND: (False, True),
+    Check.SCHEDULER: (False, False),
+}
+"""Whether a label or an annotation is refused on a new pod, and on one that runs."""
+GPU = {"spec": {"containers": [manifests.container("main", limits={"nvidia.com/gpu": "1"})]}}
+CLAIM = {"spec": {"resourceClaims": [{"name": "gpu", "resourceClaimName": "gpu"}]}}
+DENIED = "'dra-scheduler-tenants'"
+
+
+def keys_at(*places: Place) -> dict[str, TenantInput]:
+    return {key: one for one in TENANT_INPUTS if one.place in places for key in one.keys.split()}
+
+
+def edit_refusal(client: ApiClient, body: Json, patch: Json, below: str = "") -> str:
+    """Return why a dry run of the patch is refused."""
+    kind = f"{body['apiVersion']}/{body['kind'].lower()}s"
+    path = path_of(kind, body["metadata"]["name"], namespace=body["metadata"].get("namespace")) + below
+    try:
+        client.patch(f"{path}?dryRun=All", patch)
+    except ApiError as error:
+        return str(error)
+    return ""
+
+
+def running(admin: Administrator, tenant: ApiClient, more: Json) -> Json:
+    pod = tenant.create(merged(new("Pod", {}), more))
+    binding = {"apiVersion": "v1", "kind": "Binding", "metadata": {"name": pod["metadata"]["name"]}}
+    binding["metadata"]["annotations"] = {"dra-scheduler.dev/granted": "preemptible", "dra-scheduler.dev/queue": "own"}
+    path = path_of("v1/pods", pod["metadata"]["name"], namespace="default")
+    admin.api.request("POST", f"{path}/binding", binding | {"target": {"kind": "Node", "name": "absent"}})
+    return pod
+
+
+@pytest.fixture
+def without_pods(admin: Administrator) -> Iterator[None]:
+    """No kubelet ends the pods that a test has bound."""
+    yield
+    admin.api.request("DELETE", path_of("v1/pods", namespace="default") + "?gracePeriodSeconds=0")
+
+
+@pytest.mark.usefixtures("without_pods")
+def test_each_label_and_annotation_is_checked_as_the_table_says(admin: Administrator, tenant: ApiClient) -> None:
+    pod, found, expected = running(admin, tenant, GPU), {}, {}
+    for key, row in keys_at(Place.LABEL, Place.ANNOTATION).items():
+        mark = {"metadata": {"labels" if row.place is Place.LABEL else "annotations": {key: "true"}}}
+        refusals = refusal(tenant, merged(merged(new("Pod", {}), GPU), mark)), edit_refusal(tenant, pod, mark)
+        found[key], expected[key] = tuple(DENIED in one for one in refusals), CHECKS[row.check]
+        # Kubernetes keeps a mirror's mark to pods that are created on a node, and a fraction has to be a number.
+        assert all(DENIED in one or not one for one in refusals) or re.search("mirror$|^gpu-", key), (key, refusals)
+
+    assert found == expected
+    for key in ("granted", "queue"):
+        assert DENIED in edit_refusal(tenant, pod, {"metadata": {"annotations": {f"dra-scheduler.dev/{key}": None}}})
+    own_queue = {"metadata": {"annotations": {"dra-scheduler.dev/queue": "default-queue"}}}
+    assert "only the scheduler writes" in refusal(tenant, merged(new("Pod", {}), own_queue))
+    assert not refusal(admin.api, merged(new("Pod", {}), own_queue))
+    waiting = tenant.create(new("Pod", {}))
+    assert not edit_refusal(tenant, waiting, {"metadata": {"labels": {"kueue.x-k8s.io/podset": "main"}}})
+
+
+@pytest.mark.usefixtures("without_pods")
+@pytest.mark.parametrize("kind", keys_at(Place.OWNER))
+def test_each_owner_is_checked_as_the_table_says(admin: Administrator, tenant: ApiClient, kind: str) -> None:
+    # The garbage collector leaves an owner of an unknown version alone.
+    owner = {"apiVersion": "example.com/v1", "kind": kind, "name": "x", "uid": "x", "controller": True}
+    owned, is_limited = {"metadata": {"ownerReferences": [owner]}}, keys_at(Place.OWNER)[kind].check is Check.LIMITED
+
+    assert ("cannot belong" in refusal(tenant, merged(merged(new("Pod", {}), GPU), owned))) == is_limited
+    assert ("cannot belong" in edit_refusal(tenant, running(admin, tenant, GPU), owned)) == is_limited
+    assert not refusal(tenant, merged(new("Pod", {}), owned))
+
+
+POD_FIELDS = {"schedulerName": "default-scheduler", "nodeName": "absent", "terminationGracePeriodSeconds": 3601}
+
+
+@pytest.mark.usefixtures("without_pods")
+@pytest.mark.parametrize("devices", [GPU, CLAIM], ids=["resource", "claim"])
+@pytest.mark.parametrize("field", POD_FIELDS)
+def test_a_pod_with_devices_cannot_have_the_fields_that_keep_them(tenant: ApiClient, field: str, devices: Json) -> None:
+    change = {"spec": {field: POD_FIELDS[field]}}
+
+    assert field in refusal(tenant, merged(merged(new("Pod", {}), devices), change))
+    assert "422" in edit_refusal(tenant, tenant.create(merged(new("Pod", {}), devices)), change)
+    assert not refusal(tenant, merged(new("Pod", {}), change))
+
+
+@pytest.mark.usefixtures("without_pods")
+def test_an_exempt_namespace_keeps_its_other_scheduler(admin: Administrator, tenant: ApiClient) -> None:
+    def is_refused() -> bool:
+        return bool(refusal(tenant, merged(merged(new("Pod", {}), GPU), {"spec": {"schedulerName": "volcano"}})))
+
+    admin.run("kubectl label namespace default dra-scheduler.dev/exempt=true")
+    wait_until(lambda: not is_refused(), "the label to count")
+    admin.run("kubectl label namespace default dra-scheduler.dev/exempt-")
+    wait_until(is_refused, "its removal to count")
+
+
+@pytest.mark.usefixtures("without_pods")
+@pytest.mark.parametrize("verb", ["delete", "evict"])
+def test_a_tenant_cannot_give_its_pod_a_long_time_to_end(admin: Administrator, tenant: ApiClient, verb: str) -> None:
+    def ends(client: ApiClient, seconds: int | None) -> bool:
+        options = {"apiVersion": "v1", "kind": "DeleteOptions", "dryRun": ["All"], "gracePeriodSeconds": seconds}
+        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}, "deleteOptions": options}
+        try:
+            client.request(*("DELETE", path, options) if verb == "delete" else ("POST", f"{path}/eviction", eviction))
+        except ApiError as error:
+            if "at most 3600 seconds" not in str(error):
+                raise
+            return False
+        return True
+
+    name = running(admin, tenant, GPU)["metadata"]["name"]
+    path = path_of("v1/pods", name, namespace="default")
+
+    wait_until(lambda: not ends(tenant, 3601), "the policy to apply")
+    assert [ends(tenant, None), ends(tenant, 0), ends(tenant, 3600), ends(admin.api, 3601)] == [True] * 4
+
+
+def test_a_claim_cannot_change_its_queue_by_its_owners(tenant: ApiClient) -> None:
+    owner = {"apiVersion": "example.com/v1", "kind": "Pod", "name": "x", "uid": "x", "controller": True}
+    owned, freed = {"metadata": {"ownerReferences": [owner]}}, {"metadata": {"ownerReferences": None}}
+
+    def claim(labels: Json, more: Json) -> Json:
+        return tenant.create(merged(new("ResourceClaim", labels), more))
+
+    assert "owners of a claim" in edit_refusal(tenant, claim({QUEUE: "default-queue"}, owned), freed)
+    assert "owners of a claim" in edit_refusal(tenant, claim({QUEUE: "default-queue"}, {}), owned)
+    assert not edit_refusal(tenant, claim({}, owned), freed)
+
+
+def test_all_limited_fields_of_the_table_are_tried_here() -> None:
+    others = {"DeleteOptions.gracePeriodSeconds", "Eviction.deleteOptions", "ResourceClaim.metadata.ownerReferences"}
+    limited = {key for key, row in keys_at(Place.FIELD).items() if row.check is Check.LIMITED}
+
+    assert limited == {f"Pod.spec.{one}" for one in POD_FIELDS} | others
+
+
+@pytest.mark.usefixtures("tenant")
+@pytest.mark.parametrize(
+    "what",
+    [
+        *("namespaces", "nodes", "pods --subresource=status", "pods --subresource=binding", "bindings"),
+        *("resourceclaims --subresource=status", "podgroups.scheduling.run.ai", "queues.scheduling.run.ai"),
+        *("bindrequests", "holdsets", "evictionrecords", "deviceusages", "priorityclasses"),
+    ],
+)
+def test_the_role_edit_cannot_write_where_the_other_keys_are(admin: Administrator, what: str) -> None:
+    asked = (f"kubectl auth can-i {verb} {what} --as=tenant -n default" for verb in ("create", "update", "patch"))
+
+    assert [admin.attempt(one).stdout.split()[0] for one in asked] == ["no"] * 3
+
+
 def test_the_policy_holds_for_those_who_may_write_pod_groups(writer: ApiClient, tenant: ApiClient) -> None:
     group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "group"}}
 
@@ -232,12 +390,13 @@ def test_the_doctor_advises_the_policy_and_dra_install_has_it() -> None:
         assert "`dra install --tenants`" in advice()[0]
 
         admin.run("""
-            dra install --no-operator --tenants | kubectl apply -f -
+            dra install --no-operator --tenants --set DRA_SCHEDULER_NAME=mine | kubectl apply -f -
             kubectl label namespace default dra-scheduler.dev/queue=own
         """)
 
         wait_until(lambda: "may not use" in refusal(api, new("Pod", {QUEUE: "other"})), "the policy to apply")
         assert not refusal(api, new("Pod", {QUEUE: "own"}))
+        assert not refusal(api, merged(merged(new("Pod", {}), GPU), {"spec": {"schedulerName": "mine"}}))
         assert advice() == ["ok "]
 
 

@@ -16,3 +16,16 @@
 {{- end -}}
 {{- toJson $terms -}}
 {{- end }}
+
+{{/* A policy's variable `hasDevices`: whether the pod has a claim, or asks for one of the variable `resources`. */}}
+{{- define "dra.deviceVariables" -}}
+- name: devices
+  expression: >-
+    '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
+- name: hasDevices
+  expression: >-
+    size(object.spec.?resourceClaims.orValue([])) > 0 ||
+    (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
+    [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
+    asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+{{- end }}

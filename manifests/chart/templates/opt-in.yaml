@@ -31,10 +31,6 @@ spec:
         - {key: dra-scheduler.dev/opt-in, operator: In, values: ["true"]}
         {{- end }}
         - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}
-    # The operator cannot schedule itself.
-    objectSelector:
-      matchExpressions:
-        - {key: app.kubernetes.io/part-of, operator: NotIn, values: [dra-scheduler]}
     resourceRules:
       - apiGroups: [""]
         apiVersions: [v1]
@@ -70,16 +66,15 @@ spec:
     - name: named
       expression: >-
         object.spec.schedulerName in {{ without $names "default-scheduler" | toJson }}
-    - name: devices
-      expression: >-
-        '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
+    {{- include "dra.deviceVariables" . | nindent 4 }}
     # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
     - name: asks
       expression: >-
-        size(object.spec.?resourceClaims.orValue([])) > 0 || has(object.spec.schedulingGroup) ||
-        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
-        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
-        asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+        variables.hasDevices || has(object.spec.schedulingGroup)
+    # The operator cannot schedule itself. Anybody can write its label, but none of its pods has devices.
+    - name: isOperator
+      expression: >-
+        object.metadata.?labels['app.kubernetes.io/part-of'].orValue('') == 'dra-scheduler' && !variables.hasDevices
     # Only HAMi serves these, and its webhook skips a pod that has a scheduler.
     - name: needsHami
       expression: >-
@@ -103,7 +98,7 @@ spec:
         object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
     - name: ours
       expression: >-
-        variables.mark != '' || variables.named && object.spec.schedulerName != 'default-scheduler'
+        !variables.isOperator && (variables.mark != '' || variables.named && object.spec.schedulerName != 'default-scheduler')
     # A guest keeps all nodes that it had with kube-scheduler.
     - name: missingLabels
       expression: >-

@@ -1,6 +1,10 @@
+{{- /* dra_scheduling/settings/tenant_inputs.py lists all that a tenant can write, and what checks it. */}}
 {{- if .Values.tenants.enabled }}
 {{- $tenants := .Values.tenants }}
 {{- $scheduler := include "dra.settings" (dict "root" $ "role" "scheduler") | fromYaml }}
+{{- $keys := .Files.Get "files/tenant-keys.json" | fromJson }}
+{{- $resources := (include "dra.optInTerms" . | fromJson).resources | default (.Files.Get "files/opt-in-defaults.json" | fromJson).resources }}
+{{- $grace := dig "maxGracePeriodSeconds" 3600 $tenants | int64 }}
 {{- $writes := "apiVersions: [\"*\"]\noperations: [CREATE, UPDATE]" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -14,9 +18,9 @@ spec:
           operator: Exists
     # Every kind that the scheduler takes a queue from.
     resourceRules:
-      {{- range $group, $resources := .Files.Get "files/queued-kinds.yaml" | fromYaml }}
+      {{- range $group, $plurals := .Files.Get "files/queued-kinds.yaml" | fromYaml }}
       - apiGroups: [{{ quote $group }}]
-        resources: [{{ join ", " $resources }}]
+        resources: [{{ join ", " $plurals }}]
         {{- $writes | nindent 8 }}
       {{- end }}
       {{- with include "dra.ownerRules" (dict "root" $ "rest" $writes) }}
@@ -47,6 +51,20 @@ spec:
     - name: isGrouper
       expression: >-
         request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:dra-podgroups'
+    - name: named
+      expression: >-
+        object.spec.schedulerName in {{ $scheduler.DRA_SCHEDULER_NAME | default "dra-scheduler" | nospace | splitList "," | compact | sortAlpha | toJson }}
+    - name: resources
+      expression: >-
+        {{ toJson $resources }}
+    {{- include "dra.deviceVariables" . | nindent 4 }}
+    - name: isPod
+      expression: >-
+        request.resource.resource == 'pods'
+    # Only an administrator can label a namespace as one whose pods keep their scheduler.
+    - name: isExempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true'
   validations:
     # Volcano fills in the queue `default`, which names none of ours.
     - message: this namespace may not use that queue
@@ -100,13 +118,47 @@ spec:
     # A guest is charged to no queue.
     - message: pods in this namespace cannot be guests (annotation dra-scheduler.dev/guest)
       expression: >-
-        request.resource.resource != 'pods' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
+        !variables.isPod || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
         (oldObject == null ? '' : oldObject.metadata.?annotations['dra-scheduler.dev/guest'].orValue(''))
+    # They come with the Binding, which is no update of the pod.
+    - message: only the scheduler writes the annotations {{ join ", " $keys.own }}
+      expression: >-
+        !variables.isPod || {{ toJson $keys.own }}.all(key,
+        object.metadata.?annotations[key] == (oldObject == null ? optional.none() : oldObject.metadata.?annotations[key])) ||
+        variables.isAdministrator
+    - message: a running pod cannot change its group ({{ join ", " $keys.fixedOnceBound }})
+      expression: >-
+        !variables.isPod || oldObject == null || !variables.named || oldObject.spec.?nodeName.orValue('') == '' ||
+        {{ toJson $keys.fixedOnceBound }}.all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key] &&
+        object.metadata.?annotations[key] == oldObject.metadata.?annotations[key]) ||
+        variables.isAdministrator
+    # Its devices would be charged to nobody, or pass the queue's quota and limit.
+    - message: >-
+        a pod with devices in this namespace needs the schedulerName of dra-scheduler and no nodeName,
+        unless the namespace has the label dra-scheduler.dev/exempt
+      expression: >-
+        !variables.isPod || oldObject != null || variables.named && object.spec.?nodeName.orValue('') == '' ||
+        !variables.hasDevices || variables.isExempt || variables.isAdministrator
+    # A node's agents pass pauses, reservations and maintenance.
+    - message: a pod with devices in this namespace cannot belong to a DaemonSet or a Node
+      expression: >-
+        !variables.isPod || oldObject != null && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences ||
+        !object.metadata.?ownerReferences.orValue([]).exists(one, one.kind in ['DaemonSet', 'Node']) ||
+        !variables.hasDevices || variables.isExempt || variables.isAdministrator
+    - message: a pod with devices in this namespace may have a terminationGracePeriodSeconds of at most {{ $grace }}
+      expression: >-
+        !variables.isPod || oldObject != null || object.spec.?terminationGracePeriodSeconds.orValue(0) <= {{ $grace }} ||
+        !variables.hasDevices || variables.isAdministrator
+    # Its label counts only while no pod or group owns it.
+    - message: the owners of a claim that names a queue cannot be changed
+      expression: >-
+        request.resource.resource != 'resourceclaims' || oldObject == null ||
+        !object.metadata.?labels['kai.scheduler/queue'].hasValue() ||
+        object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences || variables.isAdministrator
     # A label on the owner is not enough: without it, a pending pod falls to its namespace's queue, or to default-queue.
     - message: pods in this namespace need the label kai.scheduler/queue
       expression: >-
-        oldObject != null || request.resource.resource != 'pods' ||
-        !(object.spec.schedulerName in {{ $scheduler.DRA_SCHEDULER_NAME | default "dra-scheduler" | nospace | splitList "," | toJson }}) ||
+        oldObject != null || !variables.isPod || !variables.named ||
         object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' || variables.unnamed in variables.allowed
     # The role's relays have no queue, and no members.
     - message: a PodGroup in this namespace needs spec.queue
@@ -119,6 +171,43 @@ kind: ValidatingAdmissionPolicyBinding
 {{ include "dra.metadata" (dict "name" "dra-scheduler-tenants") }}
 spec:
   policyName: dra-scheduler-tenants
+  validationActions: [Deny]
+---
+# A pod that ignores SIGTERM keeps its devices for the grace period of its deletion.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+{{ include "dra.metadata" (dict "name" "dra-scheduler-tenant-deletions") }}
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: {{ $tenants.namespaceLabel }}
+          operator: Exists
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [pods]
+        operations: [DELETE]
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [pods/eviction]
+        operations: [CREATE]
+  variables:
+    - name: seconds
+      expression: >-
+        object == null ? request.options.?gracePeriodSeconds.orValue(0) : object.?deleteOptions.gracePeriodSeconds.orValue(0)
+  validations:
+    - message: a pod in this namespace may be given a grace period of at most {{ $grace }} seconds
+      expression: >-
+        variables.seconds <= {{ $grace }} ||
+        oldObject != null && variables.seconds <= oldObject.spec.?terminationGracePeriodSeconds.orValue(0) ||
+        authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+{{ include "dra.metadata" (dict "name" "dra-scheduler-tenant-deletions") }}
+spec:
+  policyName: dra-scheduler-tenant-deletions
   validationActions: [Deny]
 {{- if ne $tenants.namespaceLabel "dra-scheduler.dev/queue" }}
 ---

@@ -110,6 +110,28 @@ spec:
     - name: isGrouper
       expression: >-
         request.userInfo.username == 'system:serviceaccount:dra-scheduler-system:dra-podgroups'
+    - name: named
+      expression: >-
+        object.spec.schedulerName in ["dra-scheduler"]
+    - name: resources
+      expression: >-
+        ["*/*gpu*","nvidia.com/*","amd.com/*","gpu.intel.com/*","habana.ai/*","aws.amazon.com/neuron*","google.com/tpu","huawei.com/Ascend*"]
+    - name: devices
+      expression: >-
+        '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
+    - name: hasDevices
+      expression: >-
+        size(object.spec.?resourceClaims.orValue([])) > 0 ||
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
+        asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    - name: isPod
+      expression: >-
+        request.resource.resource == 'pods'
+    # Only an administrator can label a namespace as one whose pods keep their scheduler.
+    - name: isExempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true'
   validations:
     # Volcano fills in the queue `default`, which names none of ours.
     - message: this namespace may not use that queue
@@ -163,19 +185,86 @@ spec:
     # A guest is charged to no queue.
     - message: pods in this namespace cannot be guests (annotation dra-scheduler.dev/guest)
       expression: >-
-        request.resource.resource != 'pods' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
+        !variables.isPod || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
         (oldObject == null ? '' : oldObject.metadata.?annotations['dra-scheduler.dev/guest'].orValue(''))
+    # They come with the Binding, which is no update of the pod.
+    - message: only the scheduler writes the annotations dra-scheduler.dev/granted, dra-scheduler.dev/queue, dra-scheduler.dev/max-run-time, dra-scheduler.dev/labelled-elsewhere, dra-scheduler.dev/node-elsewhere
+      expression: >-
+        !variables.isPod || ["dra-scheduler.dev/granted","dra-scheduler.dev/queue","dra-scheduler.dev/max-run-time","dra-scheduler.dev/labelled-elsewhere","dra-scheduler.dev/node-elsewhere"].all(key,
+        object.metadata.?annotations[key] == (oldObject == null ? optional.none() : oldObject.metadata.?annotations[key])) ||
+        variables.isAdministrator
+    - message: a running pod cannot change its group (pod-group-name, scheduling.k8s.io/group-name, scheduling.x-k8s.io/pod-group, kueue.x-k8s.io/podset)
+      expression: >-
+        !variables.isPod || oldObject == null || !variables.named || oldObject.spec.?nodeName.orValue('') == '' ||
+        ["pod-group-name","scheduling.k8s.io/group-name","scheduling.x-k8s.io/pod-group","kueue.x-k8s.io/podset"].all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key] &&
+        object.metadata.?annotations[key] == oldObject.metadata.?annotations[key]) ||
+        variables.isAdministrator
+    # Its devices would be charged to nobody, or pass the queue's quota and limit.
+    - message: >-
+        a pod with devices in this namespace needs the schedulerName of dra-scheduler and no nodeName,
+        unless the namespace has the label dra-scheduler.dev/exempt
+      expression: >-
+        !variables.isPod || oldObject != null || variables.named && object.spec.?nodeName.orValue('') == '' ||
+        !variables.hasDevices || variables.isExempt || variables.isAdministrator
+    # A node's agents pass pauses, reservations and maintenance.
+    - message: a pod with devices in this namespace cannot belong to a DaemonSet or a Node
+      expression: >-
+        !variables.isPod || oldObject != null && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences ||
+        !object.metadata.?ownerReferences.orValue([]).exists(one, one.kind in ['DaemonSet', 'Node']) ||
+        !variables.hasDevices || variables.isExempt || variables.isAdministrator
+    - message: a pod with devices in this namespace may have a terminationGracePeriodSeconds of at most 3600
+      expression: >-
+        !variables.isPod || oldObject != null || object.spec.?terminationGracePeriodSeconds.orValue(0) <= 3600 ||
+        !variables.hasDevices || variables.isAdministrator
+    # Its label counts only while no pod or group owns it.
+    - message: the owners of a claim that names a queue cannot be changed
+      expression: >-
+        request.resource.resource != 'resourceclaims' || oldObject == null ||
+        !object.metadata.?labels['kai.scheduler/queue'].hasValue() ||
+        object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences || variables.isAdministrator
     # A label on the owner is not enough: without it, a pending pod falls to its namespace's queue, or to default-queue.
     - message: pods in this namespace need the label kai.scheduler/queue
       expression: >-
-        oldObject != null || request.resource.resource != 'pods' ||
-        !(object.spec.schedulerName in ["dra-scheduler"]) ||
+        oldObject != null || !variables.isPod || !variables.named ||
         object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' || variables.unnamed in variables.allowed
     # The role's relays have no queue, and no members.
     - message: a PodGroup in this namespace needs spec.queue
       expression: >-
         oldObject != null || request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
         object.?spec.queue.orValue('') != '' || variables.unnamed in variables.allowed
+---
+# A pod that ignores SIGTERM keeps its devices for the grace period of its deletion.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: dra-scheduler-tenant-deletions
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: dra-scheduler.dev/queue
+          operator: Exists
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [pods]
+        operations: [DELETE]
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [pods/eviction]
+        operations: [CREATE]
+  variables:
+    - name: seconds
+      expression: >-
+        object == null ? request.options.?gracePeriodSeconds.orValue(0) : object.?deleteOptions.gracePeriodSeconds.orValue(0)
+  validations:
+    - message: a pod in this namespace may be given a grace period of at most 3600 seconds
+      expression: >-
+        variables.seconds <= 3600 ||
+        oldObject != null && variables.seconds <= oldObject.spec.?terminationGracePeriodSeconds.orValue(0) ||
+        authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -185,4 +274,14 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
 spec:
   policyName: dra-scheduler-tenants
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: dra-scheduler-tenant-deletions
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  policyName: dra-scheduler-tenant-deletions
   validationActions: [Deny]

@@ -30,11 +30,16 @@ def setting_for(terms: OptInTerms) -> str:
     return compact_json({name: value for name, value in options.items() if value != DEFAULT_OPTIONS[name]})
 
 
-def set_options(policy: Json, options: Json) -> None:
-    """Give the shipped policy these options. It then also matches the namespaces without the label."""
-    for variable in policy["spec"]["variables"]:
+def set_variables(policy: Json, options: Json) -> None:
+    """Give a policy those of the options that it has a variable for."""
+    for variable in policy["spec"].get("variables", ()):
         if variable["name"] in options:
             variable["expression"] = compact_json(options[variable["name"]])
+
+
+def set_options(policy: Json, options: Json) -> None:
+    """Give the shipped policy these options. It then also matches the namespaces without the label."""
+    set_variables(policy, options)
     selector = policy["spec"]["matchConstraints"]["namespaceSelector"]
     selector["matchExpressions"] = [one for one in selector["matchExpressions"] if one["key"] != OPT_IN_LABEL]
 

@@ -43,7 +43,7 @@ class OptIn:
 
     def admitted(self, pod: Pod) -> Pod:
         """Return a new pod as the policy leaves it."""
-        if not _is_eligible(pod):
+        if not _is_eligible(pod, self.terms):
             return pod
         if pod.spec.scheduler_name not in {"", KUBE_SCHEDULER_NAME}:
             return self._on_own_nodes(pod) if pod.spec.scheduler_name in self._names else pod
@@ -133,12 +133,15 @@ def _needs_hami(pod: Pod) -> bool:
     return any(some[name].nano for some in asked for name in some.keys() & HAMI_RESOURCES)
 
 
-def _is_eligible(pod: Pod) -> bool:
-    """Whether the pod has chosen no node, and neither a node nor the operator needs it to start."""
+def _is_eligible(pod: Pod, terms: OptInTerms) -> bool:
+    """Whether the pod has chosen no node, and neither a node nor the operator needs it to start.
+
+    Anybody can write the operator's label, but no pod of the operator has devices.
+    """
     meta, owner = pod.metadata, pod.metadata.controller
     return (
         not pod.spec.node_name
         and meta.namespace != SYSTEM_NAMESPACE
-        and meta.labels.get(PART_OF) != PROJECT
+        and (meta.labels.get(PART_OF) != PROJECT or asks_for_devices(pod, terms))
         and (owner is None or owner.kind != DAEMON_SET)
     )

@@ -1,1 +1,1 @@
-"""The table of scheduling settings that the operator and `dra` share, and how a setting is declared and parsed."""
+"""What users can set: the scheduling settings that the operator and `dra` share, and what tenants can write."""

@@ -104,7 +104,12 @@ def values_schema() -> Json:
         soleScheduler=_object(enabled=FLAG, nodeName=TEXT, apiServerPort=PORT, httpPort=PORT),
         fractions=_object(enabled=FLAG),
         optIn=_opt_in(),
-        tenants=_object(enabled=FLAG, namespaceLabel={**TEXT, "pattern": r"^[\w./-]+$"}, sharedQueues=NAMES),
+        tenants=_object(
+            enabled=FLAG,
+            namespaceLabel={**TEXT, "pattern": r"^[\w./-]+$"},
+            sharedQueues=NAMES,
+            maxGracePeriodSeconds={"type": "integer", "minimum": 30},
+        ),
         queueReaders=NAMES,
         view=_object(
             enabled=FLAG,

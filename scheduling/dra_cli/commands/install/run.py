@@ -16,7 +16,7 @@ import yaml
 from dra_cli.commands.install.flags import POLICY_FLAGS
 from dra_cli.commands.install.target_cluster import MUTATING_POLICY, examine_target, unasked_target
 from dra_cli.manifests.shipped_files import FRACTIONS, OPERATOR, OWNER_NAMES, TENANTS, crd_files, owner_of, samples
-from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, compact_json, set_options
+from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, compact_json, set_options, set_variables
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import Json
@@ -60,7 +60,9 @@ def run_install(arguments: argparse.Namespace) -> int:
         objects = operator_objects(arguments.image, arguments.namespace, dict(arguments.settings))
         objects = with_shards(_with_options(objects, arguments.policy_options), arguments.shards)
     if arguments.tenants:
-        objects += _tenants_policy(arguments.namespace or DEFAULT_NAMESPACE)
+        objects += _tenants_policy(
+            arguments.namespace or DEFAULT_NAMESPACE, dict(arguments.settings), arguments.policy_options
+        )
     if arguments.no_operator:
         # With its label, the namespace of the Leases is found by `dra uninstall`.
         objects = [one for one in objects if one["kind"] == "Namespace" or "AdmissionPolicy" in one["kind"]]
@@ -86,10 +88,14 @@ def run_install(arguments: argparse.Namespace) -> int:
     return 0
 
 
-def _tenants_policy(namespace: str) -> list[Json]:
-    """Return the policy and its binding, for an operator whose service accounts are in this namespace."""
+def _tenants_policy(namespace: str, settings: Mapping[str, str], options: Json) -> list[Json]:
+    """Return the policies and their bindings, for an operator with this namespace, settings and opt-in options."""
     text = TENANTS.read_text(encoding="utf-8").replace(f":{DEFAULT_NAMESPACE}:", f":{namespace}:")
-    return list(yaml.load_all(text, yaml.CSafeLoader))
+    objects = list(yaml.load_all(text, yaml.CSafeLoader))
+    for one in objects:
+        set_scheduler_names(one, Settings.from_environment(settings).scheduler_name)
+        set_variables(one, options)
+    return objects
 
 
 def _with_options(objects: list[Json], options: Json) -> list[Json]:
