@@ -1,4 +1,4 @@
-"""Partitions go to the cards of a node that are cut already, so that whole ones stay whole."""
+"""Partitions go to the cards that are cut already, so that whole ones stay whole."""
 
 import re
 
@@ -14,11 +14,11 @@ def request(name, profile):
     return manifests.request(name, nvidia.MIG_CLASS, *nvidia.partition(profile)["where"])
 
 
-def held(card, profile, start):
+def held(card, profile, start, node="n1"):
     device = nvidia.PROFILES[profile].device_name(card, start)
-    result = manifests.result("r", driver=nvidia.DRIVER, pool_name="n1", device_name=device)
-    return manifests.claim(device, request("r", profile)) | {
-        "status": {"allocation": manifests.allocation("n1", result)}
+    result = manifests.result("r", driver=nvidia.DRIVER, pool_name=node, device_name=device)
+    return manifests.claim(f"{node}-{device}", request("r", profile)) | {
+        "status": {"allocation": manifests.allocation(node, result)}
     }
 
 
@@ -67,3 +67,20 @@ def test_a_constraint_comes_before_the_cut_cards():
     first, second = cards_given([(7, "4g.40gb", 0)], [["3g.40gb"] * 2], constraints=SAME_CARD)
 
     assert first == second != 7
+
+
+@pytest.mark.parametrize("other_nodes", [0, 70], ids=["two nodes", "many nodes and classes"])
+def test_the_last_whole_card_is_not_cut_while_another_node_has_room_on_a_cut_one(other_nodes):
+    objects = [*nvidia.device_classes(), *(manifests.node(f"cpu-{number}") for number in range(other_nodes))]
+    for node, profile, cards in (("n1", "7g.80gb", 7), ("n2", "4g.40gb", 8)):
+        objects += (manifests.node(node), *nvidia.partitioned(node))
+        objects += (held(card, profile, 0, node) for card in range(cards))
+    for number in range(6):
+        part = manifests.pod(f"part-{number}", manifests.from_claim("gpu", f"c{number}"))
+        part["spec"]["containers"][0]["resources"]["requests"] = {"cpu": f"{number + 1}m"}
+        objects += (manifests.claim(f"c{number}", request("r", "1g.10gb")), part)
+    objects.append(manifests.pod("whole", limits={"nvidia.com/gpu": 1}))
+
+    ended = dra("simulate", "-", "-o", "table", text=as_list(objects))
+
+    assert "7 of 7 pods placed" in ended.out

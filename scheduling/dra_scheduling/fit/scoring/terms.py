@@ -13,8 +13,10 @@ from dra_scheduling.allocation.claims.requests import Alternative
 from dra_scheduling.allocation.outcomes import Chosen
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices import PoolIndex, PoolOnNode
+from dra_scheduling.devices.bits import union
 from dra_scheduling.devices.consumable_capacity import shared_by_default, whole_rooms
 from dra_scheduling.devices.device_criteria import DeviceCriteria
+from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.node_state import NodeState
@@ -87,11 +89,14 @@ def shared_devices_joined(node: FeasibleNode) -> int:
 def joined_devices(query: ClaimQuery, chosen: Chosen, pools: Sequence[PoolOnNode], ledger: Ledger) -> int:
     """Return `FULL` for each device in use that a request could join, and the thousandths of it that are taken.
 
+    A partition of a card that is cut already counts `FULL`, too.
     It is negative, by the same measure, if requests for whole cards have to join some for lack of idle ones.
     """
     worth = 0
     whole: dict[DeviceCriteria, None] = {}
     for pool in pools:
+        if pool.profile.consumers and (free := pool.free_devices(ledger)).left:
+            worth += FULL * _on_cut_cards(query.alternatives(chosen.choice), pool, free)
         if not pool.shareable or not (free := pool.free_devices(ledger)).charged:
             continue
         for asks, number in zip(query.asks, chosen.choice, strict=True):
@@ -105,6 +110,13 @@ def joined_devices(query: ClaimQuery, chosen: Chosen, pools: Sequence[PoolOnNode
     if not whole:
         return worth
     return -sum(_crowding(criteria, query.alternatives(chosen.choice), pools, ledger) for criteria in whole) or worth
+
+
+def _on_cut_cards(asked: Sequence[Alternative], pool: PoolOnNode, free: FreeDevices) -> int:
+    """Return how many of the requested devices the cards in use could give, each request by itself."""
+    cut = pool.profile.consumers & ~pool.shareable & ~union(pool.profile.untouched(pool.pool.totals, free.left))
+    working = (one for one in asked if cut and not one.is_admin)
+    return sum(min(one.wanted, (pool.available_for(one.criteria, free) & cut).bit_count()) for one in working)
 
 
 def _crowding(
