@@ -8,6 +8,7 @@ import yaml
 from dra_builders import manifests
 from dra_builders.foreign_jobs import VOLCANO_API, kueue_queue
 from dra_cases.command import as_list, dra, findings
+from dra_cases.published import settings_record
 from dra_cases.replays import team
 
 GPU = "nvidia.com/gpu"
@@ -140,6 +141,17 @@ def test_a_quota_that_the_scheduler_would_not_count_by_default_names_its_setting
     queue = kueue_queue("ClusterQueue", "team", resourceGroups=[{"flavors": flavors}])
 
     assert (f"DRA_GPU lists {entry}" in imported(queue, flags=("--gpu", entry)).err) == is_named
+
+
+@pytest.mark.parametrize(("name", "is_named"), [("google.com/tpu", False), ("nvidia.com/gpu", True)])
+def test_an_import_knows_what_the_scheduler_counts(name, is_named):
+    flavors = [{"name": "any", "resources": [{"name": name, "nominalQuota": 2}]}]
+    queue = kueue_queue("ClusterQueue", "team", resourceGroups=[{"flavors": flavors}])
+
+    ended = imported(queue, settings_record(DRA_GPU="google.com/tpu"))
+
+    assert gpu_terms(ended)["team"] == (None, 2, 2, 1)
+    assert ("DRA_GPU lists" in ended.err) == is_named
 
 
 def test_an_existing_default_queue_is_not_printed_and_another_clash_is_named():

@@ -73,8 +73,9 @@ class QueueDraft:
 class ImportLosses:
     """What the Queues do not express, each with the objects that have it."""
 
-    def __init__(self, gpu: DeviceResource) -> None:
-        self._gpu = gpu
+    def __init__(self, gpu: DeviceResource, counted: DeviceResource = DEFAULT_GPU) -> None:
+        """`gpu` is what becomes a quota of GPUs, and `counted` what the scheduler charges as such."""
+        self._gpu, self._counted = gpu, counted
         self._subjects: dict[str, dict[str, None]] = {}
 
     def add(self, subject: str, loss: str) -> None:
@@ -87,7 +88,7 @@ class ImportLosses:
             return name
         entry = name.removeprefix(CLASS_PREFIX)
         if _counts(self._gpu, name):
-            if not _counts(DEFAULT_GPU, name):
+            if not _counts(self._counted, name):
                 self.add(subject, f"the amounts of {name} hold only if the scheduler's DRA_GPU lists {entry}, too")
             return GPU
         advice = f"; if these are your GPUs, pass --gpu {entry}" if "/" in name and CLASS_PREFIX not in entry else ""

@@ -10,8 +10,9 @@ from dra_cli.commands.command import DONE
 from dra_cli.commands.import_queues.drafts import ImportLosses, QueueDraft
 from dra_cli.commands.import_queues.kueue_queues import KueueObject, kueue_drafts
 from dra_cli.commands.import_queues.volcano_queues import VolcanoQueue, volcano_drafts
-from dra_cli.manifests.load import Manifest, load
+from dra_cli.manifests.load import Manifest, RawManifests, load
 from dra_cli.manifests.names_and_uids import metadata_of
+from dra_cli.sources.published_settings import with_dumped_settings
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
@@ -23,6 +24,7 @@ from dra_scheduling.queues.queue_spec import terms_of
 from dra_scheduling.wire import InvalidObjectError, read_as, write, write_value
 
 KUEUE, VOLCANO, OURS = "kueue.x-k8s.io", "scheduling.volcano.sh", "scheduling.run.ai"
+RECORDS = "dra-scheduler.dev"
 _PLURALS = {
     (KUEUE, "ClusterQueue"): "clusterqueues",
     (KUEUE, "Cohort"): "cohorts",
@@ -30,14 +32,19 @@ _PLURALS = {
     (KUEUE, "ResourceFlavor"): "resourceflavors",
     (VOLCANO, "Queue"): "queues",
     (OURS, "Queue"): "queues",
+    (RECORDS, "DeviceUsage"): "deviceusages",
 }
-_VERSIONS = {KUEUE: ("v1beta2", "v1beta1"), VOLCANO: ("v1beta1",), OURS: ("v2",)}
+_VERSIONS = {KUEUE: ("v1beta2", "v1beta1"), VOLCANO: ("v1beta1",), OURS: ("v2",), RECORDS: ("v1alpha1",)}
 
 
 def run_import(arguments: argparse.Namespace) -> int:
     """Print the Queues, and their losses on standard error. Raises `UnusableInputError`."""
-    losses = ImportLosses(_gpu(arguments))
-    drafts, existing = _drafts(arguments, losses)
+    loaded = load(arguments.paths) if arguments.paths else RawManifests(manifests=tuple(_of_cluster(arguments)))
+    counted = given_settings(with_dumped_settings(argparse.Namespace(), loaded)).get("gpu", DEFAULT_GPU_TEXT)
+    # The default stays, since Kueue may count by the extended resource of a class that DRA_GPU lists alone.
+    given = given_settings(arguments).get("gpu", [DEFAULT_GPU_TEXT, counted])
+    losses = ImportLosses(_gpu(given), gpu_named(counted))
+    drafts, existing = _drafts(loaded, losses)
     source = ", ".join(arguments.paths) or "cluster"
     if not drafts:
         raise UnusableInputError(InputProblem(source, "", "", "expected ClusterQueues of Kueue or Queues of Volcano"))
@@ -62,23 +69,21 @@ def run_import(arguments: argparse.Namespace) -> int:
     return DONE
 
 
-def _gpu(arguments: argparse.Namespace) -> DeviceResource:
-    """Return the resource that has the classes and names of each `--gpu`."""
-    given = given_settings(arguments).get("gpu", DEFAULT_GPU_TEXT)
+def _gpu(given: str | list[str]) -> DeviceResource:
+    """Return the resource that has the classes and names of each of these settings."""
     parts = map(gpu_named, given if isinstance(given, list) else [given])
     return gpu_named(",".join(name for one in parts for name in (*one.device_classes, *one.resource_names)))
 
 
-def _drafts(arguments: argparse.Namespace, losses: ImportLosses) -> tuple[list[QueueDraft], set[str]]:
+def _drafts(loaded: RawManifests, losses: ImportLosses) -> tuple[list[QueueDraft], set[str]]:
     """Return the drafts, and the names of our Queues that are there already."""
-    loaded = load(arguments.paths)
     problems = list(loaded.problems)
     of_kueue: list[KueueObject] = []
     of_volcano: list[VolcanoQueue] = []
     existing: set[str] = set()
-    for one in loaded.manifests if arguments.paths else _of_cluster(arguments):
+    for one in loaded.manifests:
         group = str(one.raw.get("apiVersion")).partition("/")[0]
-        if (group, str(one.raw.get("kind"))) not in _PLURALS:
+        if (group, str(one.raw.get("kind"))) not in _PLURALS or group == RECORDS:
             continue
         try:
             if group == KUEUE:
@@ -109,7 +114,7 @@ def _of_cluster(arguments: argparse.Namespace) -> Iterator[Manifest]:
             yield from (
                 Manifest(file="cluster", raw={**one, "apiVersion": api, "kind": kind}) for one in answer["items"]
             )
-        elif status != HTTPStatus.NOT_FOUND:
+        elif status != HTTPStatus.NOT_FOUND and group != RECORDS:
             why = answer.get("message") if isinstance(answer, dict) else f"HTTP {status}"
             refused.append(InputProblem("cluster", f"{plural}.{group}", "-", f"expected a list: {why}"))
     raise_if_any(refused)
