@@ -11,7 +11,7 @@ image:
 
 # `helm upgrade` upgrades the CRDs. Helm never deletes them, since their objects would go with them.
 crds:
-  # InstanceType, QueueUsage, DeviceUsage, DailyUsage, HoldSet and EvictionRecord.
+  # InstanceType, QueueUsage, DeviceUsage, DailyUsage, QueueView, HoldSet and EvictionRecord.
   own: true
   # BindRequest, Queue, PodGroup and Topology. false where KAI Scheduler's definitions are installed.
   kai: true

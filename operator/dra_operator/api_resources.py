@@ -15,6 +15,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.other_podgroups import CoschedulingPodGroup, VolcanoPodGroup
 from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.kinds import KIND_OF, REGISTRY
@@ -40,6 +41,7 @@ EVICTION_RECORDS = BY_KIND[EvictionRecord]
 QUEUE_USAGES = BY_KIND[QueueUsage]
 DEVICE_USAGES = BY_KIND[DeviceUsage]
 DAILY_USAGES = BY_KIND[DailyUsage]
+QUEUE_VIEWS = BY_KIND[QueueView]
 HOLD_SETS = BY_KIND[HoldSet]
 POD_GROUPS = BY_KIND[PodGroup]
 NODE_POOLS = BY_KIND[NodePool]

@@ -91,7 +91,8 @@ def test_gangs_and_pods_say_what_the_scheduler_wrote(tenant: Tenant) -> None:
     (gang,) = json.loads(listed.out)
     assert (gang["status"], gang["message"], gang["pending"]) == (WHY["reason"], WHY["message"], 1)
     assert (gang["position"], gang["priority"]) == (None, None)
-    assert listed.problems[0].startswith("passed over: nodes, namespaces, deviceclasses, resourceslices")
+    (line,) = listed.problems
+    assert line.startswith(f"You see namespace {tenant.namespace} only")
 
     for subject in ("pod/worker", "podgroup/train"):
         told = json.loads(tenant.dra("explain", subject).out)
@@ -115,7 +116,7 @@ def test_the_place_in_line_is_that_in_the_status_of_the_group(tenant: Tenant) ->
 def test_queues_have_the_amounts_of_their_status(tenant: Tenant) -> None:
     name = tenant.namespace
     waiting = [{"job": f"PodGroup {name}/train", "pods": 1}]
-    assert json.loads(tenant.dra("queues").out) == [{"name": name, "waiting": waiting}]
+    assert [(one["name"], one["waiting"]) for one in json.loads(tenant.dra("queues").out)] == [(name, waiting)]
     assert "dra-queue-reader" in tenant.dra("queues", "-o", "table").out
 
     status = {"allocated": {"gpu": "8"}, "requested": {"gpu": "9"}, "fairShare": {"gpu": "6"}}

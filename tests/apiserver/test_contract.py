@@ -67,6 +67,7 @@ KINDS: list[tuple[str, str, Json, Json, Json]] = [
     (OURS, "QueueUsage", {}, {"halfLife": "2h"}, {"lastUpdateTime": THEN}),
     (OURS, "DeviceUsage", {}, {}, {"since": THEN}),
     (OURS, "DailyUsage", {}, {}, {"since": THEN}),
+    (OURS, "QueueView", {}, {}, {"settings": "{}"}),
     (OURS, "HoldSet", {}, {"holds": [HOLD]}, {}),
     (OURS, "EvictionRecord", {"pauses": 1}, {"pauses": 2}, {}),
 ]

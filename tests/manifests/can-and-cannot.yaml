@@ -29,6 +29,7 @@ dra-scheduler:
     - [update, dra-scheduler.dev, deviceusages]
     - [delete, dra-scheduler.dev, dailyusages]
     - [create, dra-scheduler.dev, holdsets]
+    - [update, dra-scheduler.dev, queueviews]
     - [update, dra-scheduler.dev, evictionrecords]
   cannot:
     - [update, scheduling.run.ai, queues]

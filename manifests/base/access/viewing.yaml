@@ -11,9 +11,9 @@ rules:
   - apiGroups: [scheduling.run.ai]
     resources: [bindrequests, podgroups]
     verbs: [get, list, watch]
-  # Why a job was evicted. Whoever could delete one would end the job's back-off.
+  # Why a job was evicted, and where it waits. Whoever could delete a record would end the job's back-off.
   - apiGroups: [dra-scheduler.dev]
-    resources: [evictionrecords]
+    resources: [evictionrecords, queueviews]
     verbs: [get, list, watch]
   # Without these, `dra` could not say which job a pod belongs to.
   - apiGroups: [scheduling.x-k8s.io, scheduling.volcano.sh]

@@ -59,6 +59,7 @@ reads:
   - holdsets
   - instancetypes
   - evictionrecords
+  - queueviews
   kai.scheduler:
   - topologies
   karpenter.sh:

@@ -10,7 +10,7 @@ from dra_cli.reports.gang_states import job_state
 from dra_cli.reports.selected_devices import Selectors, claim_selectors, extended_selectors, selected_devices
 from dra_cli.reports.wait_causes import PendingCause, asked_devices, cause_of
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import written_reason
+from dra_cli.sources.written_state import published, written_reason
 from dra_scheduling.basics.mappings import exchange, grouped, move_member
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import sum_of
@@ -22,6 +22,7 @@ from dra_scheduling.jobs.job_names import WorkloadName
 from dra_scheduling.jobs.staleness import progress, stale_parts
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.conditions import Condition, condition_of
+from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
@@ -32,6 +33,7 @@ from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 WAITING, RUNNING, FINISHED, WITHOUT_PODS = PHASES = ("waiting", "running", "finished", "empty")
 MOST_INSERTED = 500
 FAULTY_DEVICE = "Faulty device"
+TOO_LARGE = PendingCause("TooLarge", "Too large for the nodes", "bad")
 
 
 class JobSummary(NamedTuple):
@@ -52,6 +54,11 @@ class JobSummary(NamedTuple):
     workload: WorkloadName | None = None
     """The service or controller of which it is one replica or pod."""
 
+    @property
+    def row(self) -> object:
+        """What the jobs of one row in a list have in common."""
+        return (self.workload, self.queue) if self.workload else self.key
+
 
 class JobTrouble(NamedTuple):
     """What is wrong with a job whose pods run."""
@@ -61,7 +68,7 @@ class JobTrouble(NamedTuple):
 
 
 class CauseTotal(NamedTuple):
-    """The jobs that wait for one cause."""
+    """The jobs that wait for one cause. The replicas of a workload count as one."""
 
     cause: PendingCause
     jobs: int
@@ -183,12 +190,15 @@ class JobSummaries:
         group = self._cluster.jobs.groups.get(key) if self._snapshot.is_partial else None
         return None if group is None else condition_of(group.status.conditions, DEVICE_FAULT)
 
-    def _note(self, kind: type, key: ObjectKey, _before: object, now: object) -> None:
+    def _note(self, kind: type, key: ObjectKey, before: object, now: object) -> None:
         if kind is Pod and (now is not None or key in self.of_pod):
             self._stale_pods.add(key)
         elif kind is Pod:
             # Pods and groups come and go while nobody asks for a page.
             self._stale_pods.discard(key)
+        elif kind is QueueView and self._snapshot.is_partial:
+            listed = (job for one in (before, now) if isinstance(one, QueueView) for job in one.status.jobs)
+            self._stale_jobs.update(JobKey(key.namespace, one.name, one.kind) for one in listed if one.too_large)
         elif (group := JobKey(*key, KIND_NAMES.get(kind, ""))) in self.by_key:
             # No watcher of the cluster reports a change of a group's conditions alone.
             self._stale_jobs.add(group)
@@ -248,6 +258,8 @@ class JobSummaries:
             reason, message = state.status, state.message
         else:
             reason, message = (written.reason or PENDING, written.message) if written else (PENDING, "")
+        if self._snapshot.is_partial and (listed := published(self._snapshot).jobs.get(key)) and listed.too_large:
+            return TOO_LARGE, listed.too_large
         asked = partial(asked_devices, self._cluster, pending[0])
         return cause_of(reason, self._cluster.jobs.named(message), lambda: self._has_devices(pending[0]), asked)
 
@@ -307,7 +319,12 @@ def cause_totals(jobs: Iterable[JobSummary]) -> list[CauseTotal]:
     """Return the waiting ones of these jobs by cause, the most frequent first."""
     by_cause = grouped((job.cause, job) for job in jobs if job.cause is not None)
     totals = (
-        CauseTotal(cause, len(some), sum(one.pending for one in some), min(some, key=lambda one: (one.since, one.key)))
+        CauseTotal(
+            cause,
+            len({one.row for one in some}),
+            sum(one.pending for one in some),
+            min(some, key=lambda one: (one.since, one.key)),
+        )
         for cause, some in by_cause.items()
     )
     return sorted(totals, key=lambda one: (-one.jobs, one.cause.title))

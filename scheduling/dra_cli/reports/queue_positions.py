@@ -1,12 +1,14 @@
 """Queue positions, expected starts and reservations in the listings of `dra`."""
 
 from collections.abc import Mapping, Sequence
+from math import inf
 from typing import Any
 
 from msgspec.structs import replace
 
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.written_state import written_position
 from dra_cli.terminal.output import counted
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import seconds_of
@@ -37,7 +39,9 @@ def positions_of(snapshot: Snapshot, steps: int = COMMAND_STEPS) -> QueuePositio
     cluster = snapshot.cluster
     if snapshot.is_partial:
         jobs = jobs_in_queue_order(cluster)
-        return QueuePositions(jobs, {key: one for key in jobs if (one := stored_position(cluster, key))}, Forecast())
+        places = {key: one for key in jobs if (one := written_position(snapshot, key))}
+        in_order = sorted(jobs, key=lambda key: places[key].position if key in places else inf)
+        return QueuePositions({key: jobs[key] for key in in_order}, places, Forecast())
     # A leader starts only with room for the pods that are created after it.
     with standing_in(cluster, cluster.pending()):
         return positions_in(cluster, snapshot.now, steps)

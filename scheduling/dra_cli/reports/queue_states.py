@@ -7,12 +7,13 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import written_figures
+from dra_cli.sources.written_state import published, written_figures
 from dra_scheduling.basics.mappings import grouped, plus
 from dra_scheduling.charges.capacity import ResourceView
 from dra_scheduling.charges.unlisted_classes import by_resource, unlisted_classes, unlisted_in
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import GUEST_QUEUE
+from dra_scheduling.model.crds.queue_views import ViewedQueue
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, NODE_RESOURCES, Amounts
@@ -47,7 +48,7 @@ class QueueAmounts(msgspec.Struct, frozen=True, kw_only=True):
         return max(self.quota - self.allocated, 0) if self.quota < INFINITE else 0
 
 
-UNSEEN_QUEUES = "You may not list Queues. An administrator allows it by binding the ClusterRole dra-queue-reader."
+UNSEEN_QUEUES = "You may not list Queues: other queues and GPU hours need the ClusterRole dra-queue-reader."
 AS_WRITTEN = "Amounts are from the status of the Queues. Only the waiting jobs that you may see are shown."
 
 
@@ -116,6 +117,17 @@ def seen_queue_states(snapshot: Snapshot, names: Collection[str]) -> tuple[Queue
         return one if stored is None else written_figures(tree, one, stored.status)
 
     return tuple(_state(tree, seen(one)) for one in _figures(cluster, names, by_resource(found)))
+
+
+def use_text(queue: ViewedQueue) -> str:
+    """Return what follows the name of a queue with figures."""
+    return f"holds {queue.allocated} {GPU} (quota {queue.quota}, fair share {queue.fair_share}, limit {queue.limit})"
+
+
+def viewed_queues(snapshot: Snapshot, namespace: str | None = None) -> dict[str, ViewedQueue]:
+    """Return the queues with figures in the QueueViews, by name."""
+    every = published(snapshot).queues.items()
+    return dict(sorted({name: one for (own, name), one in every if one.quota and namespace in {None, own}}.items()))
 
 
 def tree_lines(tree: QueueTree, named: Iterable[str], top: str | None = None) -> dict[str, str]:

@@ -20,10 +20,12 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.server_versions import ServerVersion, version_in
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.eviction_events import EVENT_SELECTOR
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import REGISTRY, ApiKind
+from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, read
 
 PAGE = 500
@@ -32,6 +34,8 @@ REQUEST_SECONDS = (10, 70)
 """To connect, and to hear nothing; the server gives up on a list after a minute."""
 WATCH_SECONDS = 60
 PAUSE_SECONDS = 1.0
+POLL_SECONDS = 15.0
+"""Between two reads of an object that the user may get, but not watch."""
 CHUNK_BYTES = 1 << 16
 MOST_FAILURES = 30
 """After so many failures in a row a watch is given up."""
@@ -49,6 +53,13 @@ class ListedCollection:
     path: str
     version: str = ""
     versions: dict[ObjectKey, str] = field(default_factory=dict)
+    is_single: bool = False
+    """Whether the path is that of one object."""
+
+    @property
+    def pause(self) -> float:
+        """The least time between two requests."""
+        return POLL_SECONDS if self.is_single else PAUSE_SECONDS
 
 
 class ListRefusedError(UnusableInputError):
@@ -123,6 +134,11 @@ class LiveCluster:
         finally:
             ended.set()
 
+    def is_confined(self) -> bool:
+        """Whether the user may list the pods of `namespace`, but not of all. Raises `UnusableInputError`."""
+        scopes = ("", f"/namespaces/{quote(self.namespace, safe='')}")
+        return [self.request("GET", f"/api/v1{one}/pods", limit=1)[0] for one in scopes] == [FORBIDDEN, HTTPStatus.OK]
+
     def server_version(self) -> ServerVersion | None:
         """Return the version that the server is or emulates, if it says so. Raises `UnusableInputError`."""
         _, answer = self.request("GET", "/version")
@@ -169,7 +185,10 @@ class LiveCluster:
     def _lists(
         self, only: tuple[type[KubernetesObject], ...], namespace: str | None, *, partial: bool
     ) -> Iterator[tuple[ListedCollection, list[Change]]]:
-        for kind in (one for one in REGISTRY if (one.model in only if only else one.roles)):
+        for kind in REGISTRY:
+            # The views come after all kinds that they stand in for.
+            if not (kind.model in only if only else kind.roles or (kind.model is QueueView and self.is_partial)):
+                continue
             try:
                 yield from self._widest(kind, namespace if kind.is_namespaced else None, partial=partial)
             except ListRefusedError as error:
@@ -185,10 +204,16 @@ class LiveCluster:
         try:
             return self._served(kind, namespace)
         except ListRefusedError as error:
-            if not (error.status == FORBIDDEN and partial and kind.is_namespaced and not namespace):
+            has_own = kind.is_namespaced or kind.model is Namespace
+            if not (error.status == FORBIDDEN and partial and has_own and not namespace):
                 raise
             refusal = error.problems[0]
-        found = self._served(kind, self.namespace)
+        if kind.is_namespaced:
+            found = self._served(kind, self.namespace)
+        else:
+            # The role `view` may get its namespace, whose label names the queue.
+            own = ListedCollection(kind, f"/api/v1/namespaces/{quote(self.namespace, safe='')}", is_single=True)
+            found = [(own, self._list(own))]
         self.narrowed[kind] = refusal
         return found
 
@@ -211,6 +236,8 @@ class LiveCluster:
         more: dict[str, str] = {}
         while True:
             status, page = self.request("GET", listed.path, limit=PAGE, **_selected(listed.kind), **more)
+            if listed.is_single and status in {HTTPStatus.OK, NOT_FOUND}:
+                status, page = HTTPStatus.OK, {"items": [page] if status == HTTPStatus.OK else []}
             if status != HTTPStatus.OK or not isinstance(page, dict):
                 raise ListRefusedError(listed.kind, status, page)
             for raw in page.get("items") or ():
@@ -251,7 +278,7 @@ class LiveCluster:
                 if is_denied or failures >= MOST_FAILURES or not isinstance(error, UnusableInputError):
                     arrived.put(error)
                     return
-            ended.wait(began + PAUSE_SECONDS - time.monotonic())
+            ended.wait(began + listed.pause - time.monotonic())
 
     def _watching(self, listed: ListedCollection) -> None:
         """Called when the server has accepted a watch."""

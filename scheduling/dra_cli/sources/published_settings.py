@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from dra_cli.sources.scheduler_flags import queues_in, stored_in, with_defaults, with_written_gpu
 from dra_scheduling.model.crds.device_usage import RECORD_NAME, DeviceUsage
+from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.settings.published import (
@@ -25,6 +26,11 @@ def published_in(objects: Iterable[object]) -> dict[str, str]:
     """Return the published texts among the objects, by the name of their record."""
     records = (one.metadata for one in objects if isinstance(one, DeviceUsage))
     return {one.name: text for one in records if (text := one.annotations.get(PUBLISHED_SETTINGS))}
+
+
+def published_in_views(objects: Iterable[object]) -> dict[str, str]:
+    """Return the same from QueueViews, for a user who may not read the records."""
+    return {one.metadata.name: text for one in objects if isinstance(one, QueueView) and (text := one.status.settings)}
 
 
 def with_dumped_settings(arguments: argparse.Namespace, loaded: "RawManifests") -> argparse.Namespace:

@@ -91,7 +91,7 @@ class ReconnectingCluster(LiveCluster):
     def _follow(self, listed: ListedCollection, arrived: Arrivals, ended: threading.Event) -> None:
         failures = 0
         while not (ended.is_set() or self.closed.is_set()):
-            began, pause = time.monotonic(), PAUSE_SECONDS
+            began, pause = time.monotonic(), listed.pause
             try:
                 if listed.path:
                     self._pass_on(listed, arrived)

@@ -17,7 +17,7 @@ from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.load import SUFFIXES, load
 from dra_cli.sources.opt_in_policy import setting_for, terms_in_force
-from dra_cli.sources.published_settings import published_in, with_published
+from dra_cli.sources.published_settings import published_in, published_in_views, with_published
 from dra_cli.sources.scheduler_flags import given_settings, queues_in, stored_in
 from dra_cli.sources.shard_filter import ShardFilter, mention_empty_shard, mention_shards, shards_among
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -25,15 +25,16 @@ from dra_kube.errors import ApiError
 from dra_scheduling.basics.server_versions import ServerVersion
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.model.crds.device_usage import DeviceUsage
+from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.wire import KubernetesObject, key_of
 
 if TYPE_CHECKING:
-    from dra_cli.sources.live_cluster import LiveCluster
+    from dra_cli.sources.live_cluster import Change, LiveCluster
 
 K = TypeVar("K", bound=KubernetesObject)
 T = TypeVar("T")
@@ -108,7 +109,7 @@ class Snapshot:
 
         After a change, `cluster` is built again, and so is all that was `kept` unless its class `is_history`.
         """
-        texts = (self._published or {}) | published_in(coming)
+        texts = (self._published or {}) | (published_in_views if DeviceUsage in self.unseen else published_in)(coming)
         if texts == self._published:
             return
         self._published, before = texts, self.settings
@@ -255,17 +256,38 @@ def snapshots(
     read = (*read, DeviceUsage) if read else ()
     snapshot.reads_nodes = not read or Node in read
     namespace = arguments.namespace if scope is ReadScope.NAMESPACE else None
-    for changes in live.follow(*read, namespace=namespace, partial=bool(optional) or scope is not ReadScope.ALL):
+    for changes in _followed(live, read, namespace, partial=bool(optional) or scope is not ReadScope.ALL):
         snapshot.unseen |= {kind.model for kind in live.unseen}
         snapshot.is_partial |= live.is_partial
+        _insist_on_hours(live, kinds)
         if scope is not ReadScope.PERMITTED or live.is_partial:
             _insist(live, kinds, everywhere=scope is ReadScope.ALL or arguments.all_namespaces)
+        if read and DeviceUsage not in (*kinds, *optional):
+            # It is read only for the scheduler's settings.
+            live.unseen.pop(KIND_OF[DeviceUsage], None)
         mention_gaps(live)
         snapshot.now = arguments.now or time_now()
         snapshot.follow_settings([value for _, _, value in changes])
         for change in changes:
             snapshot.change(*change)
         yield snapshot
+
+
+def _followed(live: "LiveCluster", kinds: Kinds, namespace: str | None, *, partial: bool) -> Iterator[list["Change"]]:
+    try:
+        yield from live.follow(*kinds, namespace=namespace, partial=partial)
+    except UnusableInputError as error:
+        raise _in_short(live, error) from None
+
+
+def _in_short(live: "LiveCluster", error: UnusableInputError) -> UnusableInputError:
+    """Return a refusal to a user of one namespace with what that user can do instead; any other error as it is."""
+    problem = error.problems[0]
+    if "at the cluster scope" not in problem.message or not live.is_confined():
+        return error
+    instead = "in your namespace, use dra jobs, queues, explain or ui"
+    message = f"this command lists {problem.object} in the whole cluster, which is forbidden to you; {instead}"
+    return UnusableInputError(InputProblem("cluster", "", "", message))
 
 
 def _with_opt_in(arguments: argparse.Namespace, live: "LiveCluster") -> argparse.Namespace:
@@ -280,12 +302,24 @@ def _insist(live: "LiveCluster", needed: Kinds, *, everywhere: bool) -> None:
     """Raise `UnusableInputError` in the words of the server if it refused a needed kind."""
     for kind, refusal in (live.unseen | live.narrowed if everywhere else live.unseen).items():
         if kind.model in needed and refusal not in live.skipped:
-            raise UnusableInputError(refusal)
+            raise _in_short(live, UnusableInputError(refusal))
+
+
+def _insist_on_hours(live: "LiveCluster", needed: Kinds) -> None:
+    """Raise `UnusableInputError` if the hours that a command is about are hidden, and would seem not to be recorded."""
+    if needed and needed[0] in {DailyUsage, DeviceUsage} and KIND_OF[needed[0]] in live.unseen:
+        message = "you may not read GPU hours; an administrator allows it by binding the ClusterRole dra-queue-reader"
+        raise UnusableInputError(InputProblem("cluster", "", "", message))
 
 
 def mention_gaps(live: "LiveCluster") -> None:
     """Report on standard error, once, what could not be read."""
     unseen = [kind.plural + kind.qualifier for kind, refusal in live.unseen.items() if refusal not in live.skipped]
+    if KIND_OF[Pod] in live.narrowed:
+        # Such a user lacks some forty kinds, and can do nothing about it.
+        sys.stderr.write(f"You see namespace {live.namespace} only, with what the scheduler has published there.\n")
+        unseen = []
+        live.narrowed.clear()
     for kinds in [", ".join(unseen)] if len(unseen) > MOST_LINES else unseen:
         sys.stderr.write(f"passed over: {kinds}, which you may not list\n")
     if live.narrowed:

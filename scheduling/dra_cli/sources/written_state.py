@@ -1,14 +1,22 @@
 """What the scheduler wrote on objects: the answer for a user who may not read all that it decided from."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE
 from dra_scheduling.cycle.status.group_status import PENDING, SCHEDULED
-from dra_scheduling.jobs.job import Job
+from dra_scheduling.cycle.status.queue_positions import stored_position
+from dra_scheduling.cycle.status.queue_views import MOST_JOBS
+from dra_scheduling.cycle.status.wait_messages import without_pointer
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.crds.queues import QueueStatus
+from dra_scheduling.model.crds.podgroups import QueuePosition
+from dra_scheduling.model.crds.queue_views import QueueView, ViewedJob, ViewedQueue
+from dra_scheduling.model.crds.queues import Queue, QueueStatus
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, Amounts
 from dra_scheduling.queues.queue_spec import guaranteed
@@ -20,14 +28,15 @@ from kube_cel.quantity import Quantity
 def written_reason(pods: Iterable[Pod]) -> PodCondition | None:
     """Return the first condition among these pods that says why one is not scheduled."""
     conditions = (one for pod in pods for one in pod.status.conditions)
-    return next((one for one in conditions if one.type == "PodScheduled" and one.status == "False"), None)
+    found = next((one for one in conditions if one.type == "PodScheduled" and one.status == "False"), None)
+    return found and replace(found, message=without_pointer(found.message))
 
 
 def written_state(cluster: Cluster, job: Job) -> Condition:
     """Return the group's condition `Scheduled`, or else that of a pod of it that waits."""
     for one in cluster.jobs.groups[job.key].status.conditions:
         if one.type.endswith(SCHEDULED) and not one.is_true:
-            return one
+            return replace(one, message=without_pointer(one.message))
     reason = written_reason(filter(cluster.is_pending, cluster.jobs.members(job)))
     if reason is None:
         return Condition(SCHEDULED, "False", PENDING, "no decision yet")
@@ -53,3 +62,55 @@ def written_figures(tree: QueueTree, computed: QueueFigures, status: QueueStatus
         # They depend on the DeviceClasses; the status has them in its condition.
         warnings=(),
     )
+
+
+class PublishedViews(NamedTuple):
+    """What the QueueViews say. `queues` are by namespace and name, since each view knows its own unlisted jobs."""
+
+    jobs: Mapping[JobKey, ViewedJob]
+    queues: Mapping[tuple[str, str], ViewedQueue]
+    gpu_resources: frozenset[str]
+
+    @property
+    def lacks_queues(self) -> bool:
+        """Whether the cluster is known to have no Queues."""
+        return bool(self.queues) and all(name == NO_QUEUE for _, name in self.queues)
+
+    def queue_of(self, job: Job) -> ViewedQueue | None:
+        """Return the job's queue, which has no name in a cluster without Queues; None if it is not published."""
+        return self.queues.get((job.key.namespace, job.queue)) or self.queues.get((job.key.namespace, NO_QUEUE))
+
+
+def published(snapshot: Snapshot) -> PublishedViews:
+    """Return what the scheduler has published in the namespaces that the user may read."""
+    return snapshot.kept(_published, QueueView)
+
+
+def _published(snapshot: Snapshot) -> PublishedViews:
+    views = [(one.metadata.namespace, one.status) for one in snapshot.of(QueueView)]
+    return PublishedViews(
+        {JobKey(namespace, one.name, one.kind): one for namespace, view in views for one in view.jobs},
+        {(namespace, one.name): one for namespace, view in views for one in view.queues},
+        frozenset(name for _, view in views for name in view.gpu_resources),
+    )
+
+
+def written_position(snapshot: Snapshot, key: JobKey) -> QueuePosition | None:
+    """Return the place of a waiting job by its QueueView, or else by its group, where it is less exact."""
+    if (one := published(snapshot).jobs.get(key)) is None:
+        return stored_position(snapshot.cluster, key)
+    return QueuePosition(one.position, one.expected_start, one.reserved_nodes)
+
+
+def has_queues(snapshot: Snapshot) -> bool:
+    """Whether jobs are in queues. That is assumed where the Queues are hidden, and nothing says otherwise."""
+    return bool(snapshot.cluster.queues) or (Queue in snapshot.unseen and not published(snapshot).lacks_queues)
+
+
+def why_no_position(snapshot: Snapshot, job: Job) -> str:
+    """Return why a waiting job has no `written_position`."""
+    if QueueView in snapshot.unseen:
+        return "its place in line needs the role dra-viewer in this namespace"
+    if (queue := published(snapshot).queue_of(job)) and queue.unlisted_from:
+        return f"position {queue.unlisted_from} or later; only a namespace's first {MOST_JOBS:,} jobs are listed"
+    return "no place in line yet; a running scheduler publishes it within a minute"

@@ -114,6 +114,14 @@ def map_values(
     return {"colours": {"by": field, "mark": marks, "names": names, "passes": passes, "idle_since": idle}}
 
 
+def idle_devices(snapshot: Snapshot, model: str) -> float:
+    """Return how many devices the idle jobs have, of one model or of all."""
+    cluster, nodes = snapshot.cluster, device_report(snapshot).nodes
+    names = {pod.spec.node_name for pod in filter(None, map(cluster.pod, cluster.idle_jobs.pods))}
+    entries = (one for name in names & nodes.keys() for one in nodes[name].entries if model in {"", one.model})
+    return sum(holder.amount for one in entries for holder in one.holders if _idle_since(snapshot, holder))
+
+
 def _idle_since(snapshot: Snapshot, holder: DeviceHolder) -> str:
     """Return since when the jobs of all the holder's pods are idle; empty if one is not."""
     cluster = snapshot.cluster

@@ -13,11 +13,13 @@ from dra_cli.reports.explain.job_rows import replica_safety
 from dra_cli.reports.explain.recorded_evictions import recorded_evictions
 from dra_cli.reports.explain.request_counts import count_cells, wording_below
 from dra_cli.reports.instance_type_tables import SERVES, price_text, reasons_text
+from dra_cli.reports.job_list.eviction_risks import eviction_risk
 from dra_cli.reports.job_list.workload_rows import queue_test
 from dra_cli.reports.job_summaries import FAULTY_DEVICE, job_summaries
 from dra_cli.reports.volume_claims import volume_rows
 from dra_cli.reports.wait_causes import reason_title
 from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.written_state import has_queues
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
@@ -103,9 +105,10 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
         "pod": pod,
         "is_pod": report.key.kind == LONE_POD,
         "membership": pod and cluster.jobs.membership(pod),
-        "has_queues": bool(cluster.queues) or snapshot.is_partial,
+        "has_queues": has_queues(snapshot),
+        "risk": eviction_risk(snapshot, report.pods),
         "preemptibility": _preemptibility(snapshot, job, report.pods) if job else "",
-        "is_priority_known": not (job and job.priority_class and PriorityClass in snapshot.unseen),
+        "is_priority_known": PriorityClass not in snapshot.unseen,
         "states": {state.value: states[state] for state in MemberState if states[state]},
         "members": members,
         "rows": [_member(snapshot, report, one) for one in members.rows],
@@ -161,9 +164,8 @@ def _preemptibility(snapshot: Snapshot, job: Job, pods: Sequence[Pod]) -> str:
         found = {bool(cluster.charges.why_protected(one)) for one in pods}
     else:
         # A partial view may lack the Queues.
-        has_queues = bool(cluster.queues) or snapshot.is_partial
         found = {not cluster.charges.is_preemptible(one) for one in pods} or {not job.may_borrow_whole}
-        found = found if class_protects(job, has_queues=has_queues) else {False}
+        found = found if class_protects(job, has_queues=has_queues(snapshot)) else {False}
     return "partly preemptible" if len(found) > 1 else "not preemptible" if True in found else "preemptible"
 
 

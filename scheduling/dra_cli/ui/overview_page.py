@@ -3,6 +3,7 @@
 from dra_cli.reports.job_list.workload_rows import queue_test
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.device_filters import model_figures
+from dra_cli.ui.device_map import idle_devices
 from dra_cli.ui.job_pages import filtered_evictions
 from dra_cli.ui.page_contract import PageRequest, Rendering
 from dra_cli.ui.plots.queue_history import QueueHistory
@@ -11,9 +12,11 @@ from dra_cli.ui.queue_pages import (
     REASON_KEYS,
     SHORT_ROWS,
     degraded_jobs,
+    hidden_queues,
     top_queues,
     tree_page,
     waiting_reasons,
+    waiting_rows,
     waits_within_quota,
 )
 from dra_scheduling.charges.capacity import Capacity
@@ -29,7 +32,10 @@ def overview_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     values = {
         "figures": model_figures(snapshot, request),
         "plots": _plots(snapshot, request),
+        "idle": idle_devices(snapshot, request.model),
         "queues": queues,
+        "viewed": hidden_queues(snapshot, request),
+        "waiting_jobs": waiting_rows(snapshot, request),
         "tree": tree_page(request, queues),
         "waiting": waiting,
         "reasons": request.paged(waiting, SHORT_ROWS, "reasons", REASON_KEYS),

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from itertools import islice
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -10,8 +11,8 @@ from dra_cli.reports import queue_states
 from dra_cli.reports.device_report import device_report
 from dra_cli.reports.device_usage import DeviceHours, parts_of_gpu, recorded_usage, summed_hours
 from dra_cli.reports.explain.quota_waits import bounded_quota_waits
+from dra_cli.reports.job_list.eviction_risks import eviction_risk
 from dra_cli.reports.job_list.workload_rows import (
-    DEGRADED,
     WorkloadRow,
     devices_of,
     listed_jobs,
@@ -29,8 +30,9 @@ from dra_cli.reports.job_summaries import (
 from dra_cli.reports.jobs_of_model import jobs_of_model
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import bounded_positions
-from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, QueueAmounts, QueueSummary
+from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, QueueAmounts, QueueSummary, viewed_queues
 from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.written_state import has_queues
 from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.plots.daily_plot import daily_plot
 from dra_scheduling.basics.mappings import grouped_by
@@ -38,12 +40,15 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.crds.device_usage import DailyUsageEntry, DeviceUsageEntry
 from dra_scheduling.model.crds.podgroups import QueuePosition
+from dra_scheduling.model.crds.queue_views import ViewedQueue
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
 from dra_scheduling.queues.quota_waits import QuotaWait
 
 LINE_ROWS, SHORT_ROWS = 50, 20
 DEEPEST_INDENT = 6
+MOST_JUDGED = 20
+"""So many pods of a row are asked whether they borrow. The page of the job asks all."""
 
 
 class QueueBar(NamedTuple):
@@ -76,6 +81,7 @@ class JobLine(NamedTuple):
     wait: str = ""
     troubles: Sequence[JobTrouble] = ()
     parts: int = 1
+    borrows: bool = False
 
 
 def _amount_of(field: str) -> Callable[[TreeRow], float | None]:
@@ -111,7 +117,8 @@ def queue_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     """Return the same for one queue and those below it. Raises `PageError`."""
     name = request.path["name"]
     state = snapshot.kept(_states, object).get(name)
-    if state is None and not (Queue in snapshot.unseen and name in job_summaries(snapshot).queues):
+    named = {*job_summaries(snapshot).queues, *viewed_queues(snapshot)} if Queue in snapshot.unseen else ()
+    if state is None and name not in named:
         hint = UNSEEN_QUEUES if Queue in snapshot.unseen else "No Queue has this name, and no job names it."
         raise PageError(f"No queue {name}", hint)
     values = _queue_values(snapshot, replace(request, query={**request.query, "queue": name}))
@@ -127,9 +134,9 @@ def jobs_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
         jobs = [one for one in jobs if word in job_text(one)]
     if workload := request.query.get("of"):
         jobs = [one._replace(workload=None) for one in jobs if str(one.workload) == workload]
-    counts = Counter(one.phase for one in jobs)
-    counts[DEGRADED] = sum(one.key in summaries.troubles for one in jobs)
     rows = workload_rows(snapshot, jobs)
+    # Each figure links to as many rows.
+    counts = Counter(state for row in rows for state in {row.state, *(one.phase for one in row.parts)})
     if state := request.query.get("state"):
         rows = [one for one in rows if one.is_in(state)]
     if reason := request.query.get("reason"):
@@ -151,7 +158,7 @@ def jobs_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
         "counts": counts,
         "causes": cause_totals(jobs),
         "has_jobs": bool(summaries.by_key),
-        "has_queues": _has_queues(snapshot),
+        "has_queues": has_queues(snapshot),
         "models": _models(snapshot),
     }
     return Rendering("jobs.html", values)
@@ -167,6 +174,11 @@ def waiting_reasons(snapshot: Snapshot, request: PageRequest) -> list[CauseTotal
     return cause_totals(_filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
 
 
+def waiting_rows(snapshot: Snapshot, request: PageRequest) -> int:
+    """Return how many rows of the list of jobs wait and pass the filters."""
+    return len({one.row for one in _filtered(snapshot, request, job_summaries(snapshot).waiting.values())})
+
+
 def degraded_jobs(snapshot: Snapshot, request: PageRequest) -> list[JobSummary]:
     """Return the jobs that pass the filters and need repair or have a faulty device."""
     summaries = job_summaries(snapshot)
@@ -179,6 +191,12 @@ def waits_within_quota(snapshot: Snapshot, request: PageRequest) -> list[tuple[s
     return [(name, waits[name]) for name in sorted(waits) if not request.queue or is_wanted(name)]
 
 
+def hidden_queues(snapshot: Snapshot, request: PageRequest) -> list[ViewedQueue]:
+    """Return the queues that pass the filters as QueueViews have them, for a user who may not list the Queues."""
+    viewed = viewed_queues(snapshot, request.namespace or None) if Queue in snapshot.unseen else {}
+    return [one for name, one in viewed.items() if request.queue in {"", name}]
+
+
 def top_queues(snapshot: Snapshot, request: PageRequest, most: int = 12) -> Sequence[TreeRow]:
     """Return as many levels of the tree as fit into so many rows, or the beginning of the first one."""
     rows = _tree(snapshot, request, _filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
@@ -189,10 +207,6 @@ def top_queues(snapshot: Snapshot, request: PageRequest, most: int = 12) -> Sequ
 def tree_page(request: PageRequest, rows: Sequence[TreeRow]) -> Paged[TreeRow]:
     """Return a page of a tree, with the order that it has."""
     return replace(request.paged(rows, parameter="tree"), order=request.order(TREE_KEYS, "tree"))
-
-
-def _has_queues(snapshot: Snapshot) -> bool:
-    return bool(snapshot.cluster.queues) or Queue in snapshot.unseen
 
 
 def _models(snapshot: Snapshot) -> list[str]:
@@ -238,6 +252,7 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
     hours = sorted(summed_hours(wanted, ("queue", "namespace", "resource")), key=lambda one: -one.hours)
     return {
         "tree": tree_page(request, _tree(snapshot, request, waiting)),
+        "viewed": hidden_queues(snapshot, request),
         "within_quota": waits_within_quota(snapshot, request),
         "loans": request.paged(loans, SHORT_ROWS, "loans"),
         "line": _waiting_jobs(snapshot, request, waiting),
@@ -248,7 +263,7 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
         "most_hours": hours[0].hours if hours else 0,
         "usage": usage,
         "days": daily_plot(snapshot, is_counted),
-        "has_queues": _has_queues(snapshot),
+        "has_queues": has_queues(snapshot),
         "hidden": UNSEEN_QUEUES if Queue in snapshot.unseen else AS_WRITTEN if snapshot.is_partial else "",
         "models": _models(snapshot),
         "figure": figure,
@@ -306,7 +321,7 @@ def _scale(some: Sequence[QueueAmounts], snapshot: Snapshot) -> int:
 
 
 def _waiting_jobs(snapshot: Snapshot, request: PageRequest, waiting: Sequence[JobSummary]) -> Paged[JobLine]:
-    """Return the fronts of all queues first. Where jobs are hidden, only groups know their position."""
+    """Return the fronts of all queues first. Where jobs are hidden, the positions are the published ones."""
     places = bounded_positions(snapshot).places if waiting else {}
     place = {one.key: places.get(one.key, QueuePosition()) for one in waiting}
     order = sorted(waiting, key=lambda one: (place[one.key].position or INFINITE, one.queue, one.since, one.key))
@@ -321,7 +336,7 @@ def _waiting_jobs(snapshot: Snapshot, request: PageRequest, waiting: Sequence[Jo
     paged, troubles = request.paged(order, LINE_ROWS, keys=keys), job_summaries(snapshot).troubles
     rows = [
         _job_line(snapshot, WorkloadRow(job, (job,), troubles.get(job.key, ())))._replace(
-            place=place[job.key], wait=age_text(snapshot.now, place[job.key].expected_start)
+            place=place[job.key], wait=age_text(snapshot.now, place[job.key].expected_start, is_rounded=True)
         )
         for job in paged.rows
     ]
@@ -349,4 +364,7 @@ def _cause(job: JobSummary) -> str:
 def _job_line(snapshot: Snapshot, row: WorkloadRow) -> JobLine:
     devices = ", ".join(f"{amount} {name}" for name, amount in devices_of(snapshot, row.parts).items())
     age = age_text(row.whole.since, snapshot.now)
-    return JobLine(row.whole, age, devices, troubles=row.troubles, parts=len(row.parts))
+    running = (pod for one in row.parts if one.placed for pod in job_summaries(snapshot).pods_of(one.key))
+    risk = eviction_risk(snapshot, list(islice(running, MOST_JUDGED)))
+    borrows = bool(risk and risk.borrows)
+    return JobLine(row.whole, age, devices, troubles=row.troubles, parts=len(row.parts), borrows=borrows)

@@ -19,7 +19,7 @@ MOST_DETAILS = 20
 SHOWN_NAMESPACES = 5
 AS_WRITTEN = (
     "Other namespaces, and whatever else you may not list, are hidden. "
-    "Why a job waits is what the scheduler wrote on it."
+    "Causes and places in line are what the scheduler has published."
 )
 INCOMPLETE = "Your rights do not reach every kind that the scheduler reads, so figures may be incomplete."
 

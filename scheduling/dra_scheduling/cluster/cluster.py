@@ -77,6 +77,7 @@ from dra_scheduling.model.crds.kueue import LocalQueue
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import JobObject
+from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.events import KubernetesEvent
@@ -347,7 +348,7 @@ class Cluster:
             ),
             KubernetesEvent: _set_by(self.inventory.foreign.set_event),
             DeviceUsage: _set_by(self._set_device_usage),
-            DailyUsage | LocalQueue: _set_by(lambda _key, _value: ClusterEvent.NOTHING),
+            DailyUsage | QueueView | LocalQueue: _set_by(lambda _key, _value: ClusterEvent.NOTHING),
             HoldSet: _set_by(self.stored_holds.set_object),
             StorageObject: _set_by(partial(self._set_storage, kind)),
             SelectingObject: _set_by(partial(self._set_selecting, kind)),

@@ -71,6 +71,11 @@ class RunLimits:
         limit = self.limit_of(pod)
         return limit.start + limit.seconds if limit and limit.start else inf
 
+    def written_end(self, pod: Pod) -> float:
+        """Like `end_of_run`, by the pod's annotation alone: for a reader who does not know the Queues."""
+        limit = _annotated(pod)
+        return limit.start + limit.seconds if limit and limit.start else inf
+
     def annotation_for(self, pod: Pod) -> str:
         """Return the limit that a pending pod is bound with. A member takes over that of its gang or sweep."""
         if (longest := queue_run_times(self._jobs, pod).longest) == inf:

@@ -44,7 +44,7 @@ class EvictionCause(StrEnum):
 BY_EVICTION_API = "EvictionByEvictionAPI"
 """The reason of the condition `DisruptionTarget`, whoever has called that API."""
 MEANINGS = {
-    PREEMPT: "A job of higher priority needed the room.",
+    PREEMPT: "A job of higher priority, or a service within its quota, needed the room.",
     RECLAIM: "Its queue had borrowed, and another queue took back its share.",
     CONSOLIDATE: "It fits elsewhere, and was moved to make room.",
     EvictionCause.QUEUE_DRAINED.value: "Its queue had the stopPolicy HoldAndDrain.",
@@ -52,6 +52,9 @@ MEANINGS = {
     IDLE: "Its GPUs had been idle for longer than its queue's maxIdleTime, and another job needed the room.",
     BY_EVICTION_API: "The Eviction API was called, as for draining a node.",
 }
+BY_PRIORITY = "A job of higher priority needed the room."
+BY_SERVICE = "A service within its queue's quota needed the room, and goes first at equal priority."
+"""The two meanings of a preemption. Only the scheduler that has decided it knows which one holds."""
 
 
 def victim_annotations(pod: Pod) -> dict[str, str]:

@@ -19,6 +19,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.other_podgroups import CoschedulingPodGroup, VolcanoPodGroup
 from dra_scheduling.model.crds.podgroups import JobObject, PodGroup, PriorityClass, Topology
+from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.events import KubernetesEvent
@@ -46,6 +47,7 @@ KubernetesObject = (
     | QueueUsage
     | DeviceUsage
     | DailyUsage
+    | QueueView
     | HoldSet
     | BindRequest
     | NodePool
@@ -172,6 +174,7 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(DaemonSet, "apps/v1", "daemonsets", (SCHEDULER,), "optional namespaced"),
     _kind(PodDisruptionBudget, "policy/v1", "poddisruptionbudgets", (SCHEDULER,), "optional namespaced"),
     _kind(EvictionRecord, "dra-scheduler.dev/v1alpha1", "evictionrecords", (SCHEDULER,), "optional namespaced"),
+    _kind(QueueView, "dra-scheduler.dev/v1alpha1", "queueviews", (), "optional namespaced"),
     _kind(KubernetesEvent, "v1", "events", (), "optional namespaced"),
 )
 """All kinds, in the order in which a live cluster is read."""

@@ -66,3 +66,10 @@ def test_the_advice_to_wait_says_when_an_idle_notebook_gives_way(limit, age, is_
     said = " ".join(ended.out.split())
 
     assert ("may give way in 30m" in said, "only if it is scaled down" in said) == (is_said, not is_said), said
+
+
+@pytest.mark.parametrize("age", [0, 900])
+def test_the_overview_counts_idle_gpus(age):
+    page = site_of_objects(dump(age=age), "--now", time_of(NOW)).get("/").html
+
+    assert ('>Idle</a></dt><dd class="figure">1</dd>' in page) == (not age)

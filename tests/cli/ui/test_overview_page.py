@@ -6,8 +6,10 @@ import re
 import pytest
 
 from dra_cases.command import dra
+from dra_cases.waiting_pods import waiting_pod
 from dra_cases.web_sites import site_of_files, site_of_objects
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
+from dra_scheduling.wire import read
 
 
 @pytest.fixture(scope="module")
@@ -60,3 +62,15 @@ def test_an_empty_cluster_says_so() -> None:
 
     assert set(figures(site).values()) == {0}
     assert all(text in site.get("/").html for text in ("No devices", "No job waits", "No recent evictions"))
+
+
+def test_replicas_count_as_the_one_row_that_they_share() -> None:
+    owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "chat", "uid": "chat", "controller": True}
+    pods = [waiting_pod(f"chat-{number}") for number in range(4)]
+    site = site_of_objects([read({**one, "metadata": one["metadata"] | {"ownerReferences": [owner]}}) for one in pods])
+
+    assert '>Waiting jobs</a></dt><dd class="figure">1</dd><dd class="hint">4 pending pods' in site.get("/").html
+    assert (">1 job<" in (jobs := site.get("/jobs").html), '>Waiting</a></dt><dd class="figure">1<' in jobs) == (
+        True,
+        True,
+    )

@@ -105,7 +105,9 @@ def test_a_tenant_sees_their_jobs_why_they_wait_and_their_own_plots(example) -> 
     pod, message = next((one, each.message) for one in pods for each in one.status.conditions if each.message)
     own = sum(n for one, n in sample_of(site.snapshot).items() if (one.namespace, one.measure) == ("speech", "gpu"))
 
-    assert message in html.unescape(page(sites, tenant("speech"), f"/pods/{pod.key}"))
+    assert message.removesuffix("; see `dra explain`") in html.unescape(
+        page(sites, tenant("speech"), f"/pods/{pod.key}")
+    )
     assert f"<strong>{own:g}</strong>" in page(sites, tenant("speech"), "/").partition('id="plot-gpu"')[2]
     assert 'id="plot-gpu"' not in page(sites, tenant("speech", kinds=[Pod]), "/")
     assert "In use by you" not in page(sites, tenant("speech"), "/")
@@ -164,3 +166,18 @@ def test_only_so_many_sites_are_kept() -> None:
         sites.of(user)
 
     assert [user for user in users if sites.version(user) is None] == users[:1]
+
+
+def test_a_tenant_learns_the_queue_that_the_label_of_their_namespace_names_and_no_other_label() -> None:
+    def labelled(queue):
+        labels = {"dra-scheduler.dev/queue": queue, "cost-centre": "secret"}
+        return read({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team", "labels": labels}})
+
+    site, sites = shared(site_of_objects([labelled("first"), read(waiting_pod("mine"))]))
+    assert "first</span>" in page(sites, tenant("team"), "/jobs")
+
+    site.snapshot.add([labelled("second")])
+
+    assert "second</span>" in page(sites, tenant("team"), "/jobs")
+    assert "secret" not in str(sites.of(tenant("team")).snapshot.objects)
+    assert sites.of(tenant("other")).snapshot.objects == []

@@ -12,7 +12,7 @@ from dra_controlplane.waiting import PATIENCE, wait_until
 
 HOLD_SECONDS = 120.0
 LOOK_SECONDS = 0.02
-BESIDES = frozenset({"dailyusages", "events", "leases", "selfsubjectaccessreviews"})
+BESIDES = frozenset({"dailyusages", "events", "leases", "queueviews", "selfsubjectaccessreviews"})
 REASONS = {401: "Unauthorized", 409: "Conflict", 410: "Expired", 429: "TooManyRequests", 500: "InternalError"}
 
 

@@ -15,7 +15,7 @@ PAGES = {
     "node-fields.md": ("Fields of node kinds", ("NodePool", "InstanceType", "NodeClaim")),
     "record-fields.md": (
         "Fields of BindRequests and records",
-        ("BindRequest", "EvictionRecord", "HoldSet", "DeviceUsage", "DailyUsage"),
+        ("BindRequest", "EvictionRecord", "HoldSet", "DeviceUsage", "DailyUsage", "QueueView"),
     ),
 }
 """The title and the kinds of each page."""

@@ -61,6 +61,10 @@
 - apiGroups: [dra-scheduler.dev]
   resources: [dailyusages]
   verbs: [get, list, create, update, delete]
+# Places in line, for users of one namespace.
+- apiGroups: [dra-scheduler.dev]
+  resources: [queueviews]
+  verbs: [get, list, create, update, delete]
 # The templates of pods that ask for a fraction of a GPU.
 - apiGroups: [resource.k8s.io]
   resources: [resourceclaimtemplates]

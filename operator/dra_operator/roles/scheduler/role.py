@@ -36,6 +36,7 @@ from dra_operator.roles.scheduler.writers.default_queue import DefaultQueueWrite
 from dra_operator.roles.scheduler.writers.deferred_resizes import DeferredResizes
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageSampler, DeviceUsageWriter
 from dra_operator.roles.scheduler.writers.disruption import DisruptionWriter
+from dra_operator.roles.scheduler.writers.evicted_pods import preemption_messages
 from dra_operator.roles.scheduler.writers.eviction_history import EvictionHistoryWriter
 from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecordWriter
 from dra_operator.roles.scheduler.writers.fraction_templates import FractionTemplateWriter
@@ -46,6 +47,7 @@ from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter
 from dra_operator.roles.scheduler.writers.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
+from dra_operator.roles.scheduler.writers.queue_views import QueueViewSampler, QueueViewWriter
 from dra_operator.roles.scheduler.writers.queues import QueueWriter
 from dra_operator.roles.scheduler.writers.writer import Reports
 from dra_operator.settings import Settings
@@ -169,9 +171,12 @@ class SchedulerRole:
         self._models_in_use = loop.cluster.charges.models_in_use if settings.usage_days else None
         self._usage_sampler = DeviceUsageSampler(loop.cluster, self._deliver_usage)
         self._is_loaded = self._has_lists = False
-        positions = QueuePositionSampler(loop.cluster, settings.reservation_seconds, background=background)
+        self._positions = QueuePositionSampler(loop.cluster, settings.reservation_seconds, background=background)
+        self._view_sampler = QueueViewSampler(
+            loop.cluster, partial(self._call, self._views.submit), self._usage.settings
+        )
         deliver_groups, note = partial(self._call, self._groups.submit), partial(self._call, self._groups.note)
-        self._group_sampler = GroupSampler(loop.cluster, deliver_groups, positions, settings.own_shard, note)
+        self._group_sampler = GroupSampler(loop.cluster, deliver_groups, self._positions, settings.own_shard, note)
         self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.report))
         self._gang_jobs = GangJobSampler(loop.cluster, partial(self._call, recorder.report))
         self._thread_clock = steady_wall_clock()
@@ -229,6 +234,7 @@ class SchedulerRole:
         self._usage.on_since, self._usage.has_remainder = self._remainder_began, settings.quota_remainder
         self._usage.settings = published_text(settings, settings.shard, settings.shard_label)
         self._days = DailyUsageWriter(api, days=settings.usage_days, may_write=term.has_taken_over, record=record)
+        self._views = QueueViewWriter(api, may_write=term.has_taken_over, record=record)
         self._templates = FractionTemplateWriter(settings, api, cache, report, may_write=term.is_leading)
         self._resizes = DeferredResizes(settings.scheduler_name, report, may_write=term.is_leading)
         self._writers: tuple[Writer, ...] = (
@@ -246,6 +252,7 @@ class SchedulerRole:
             self._default_queue,
             self._usage,
             self._days,
+            self._views,
             self._templates,
             self._idle,
         )
@@ -409,6 +416,7 @@ class SchedulerRole:
             self._call(self._usage.submit, in_use, now)
             if self._models_in_use is not None:
                 self._call(self._days.submit, self._models_in_use(), now)
+            self._view_sampler.run(in_use, self._positions.lines, now)
 
     def _deliver(self, decisions: Decisions) -> None:
         """Hand decisions from the scheduling thread to the event loop."""
@@ -416,6 +424,8 @@ class SchedulerRole:
         decisions = with_short_messages(self._cluster, decisions, other_shard)
         reasons, unmarked = self._reasons(decisions), self._group_sampler.unmarked(decisions)
         ignored = unmarked.union(uid for uid, one in reasons.items() if one not in {UNSCHEDULABLE, WAITING_FOR_NODE})
+        if preemptions := dict(preemption_messages(self._cluster, decisions)):
+            self._call(self._history.preempted, preemptions)
         self._call(self._decided, decisions, unmarked | self._demand.beyond_limits(decisions, ignored), reasons)
         self._group_sampler.decided(decisions)
         self._gang_jobs.decided(decisions)

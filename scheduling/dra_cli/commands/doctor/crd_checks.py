@@ -12,7 +12,7 @@ from dra_cli.terminal.output import SHOWN, some_of
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import in_unknown_versions, missing_kinds, optional
-from dra_operator.api_resources import BIND_REQUESTS
+from dra_operator.api_resources import BIND_REQUESTS, DAILY_USAGES, OPTIONAL, QUEUE_VIEWS, WatchedKinds
 from dra_operator.settings import Role
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.unknown_fields import field_text, is_preference, unknown_fields_in
@@ -28,6 +28,7 @@ from dra_scheduling.wire import key_of
 
 _OF_DEVICES = (DeviceClass, ResourceSlice, DeviceTaintRule, ResourceClaimTemplate, ResourceClaim)
 _GROUPS = (PodGroup, KubernetesPodGroup, CompositePodGroup, VolcanoPodGroup, CoschedulingPodGroup)
+WITH_UNWATCHED = WatchedKinds(optional=(*OPTIONAL, DAILY_USAGES, QUEUE_VIEWS))
 
 
 async def check_crds(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
@@ -46,7 +47,7 @@ async def check_crds(cluster: ExaminedCluster, installation: Installation) -> li
             found.append(Diagnosis(Health.ERROR, kind.problem, advice))
         else:
             found.append(Diagnosis(Health.ERROR if installation.is_expected else Health.NOTE, kind.problem, apply))
-    served = {f"{one.plural}.{one.group}" for one in (BIND_REQUESTS, *await optional(cluster))}
+    served = {f"{one.plural}.{one.group}" for one in (BIND_REQUESTS, *await optional(cluster, WITH_UNWATCHED))}
     if absent := tuple(sorted(shipped.keys() - served - installed.keys())):
         message = f"the features of these kinds are off, since they are not installed: {some_of(absent)}"
         found.append(Diagnosis(Health.WARNING if installation.is_expected else Health.NOTE, message, apply, absent))

@@ -86,7 +86,13 @@ def run_doctor(arguments: argparse.Namespace) -> int:
     """Print every finding; 1 if one is an error. Raises `UnusableInputError` where the cluster cannot be asked."""
     checks: dict[str, Check] = {**CHECKS, "gpu-use": partial(check_gpu_use, prometheus_of(arguments))}
     cluster = ExaminedCluster(LiveCluster(arguments.context, arguments.kubeconfig))
-    found = asyncio.run(_examine(cluster, arguments.namespace, is_expected=not arguments.pre, checks=checks))
+    found: Found
+    if not arguments.pre and cluster.live.is_confined():
+        # Nearly every check would be refused.
+        message = f"not checked: your rights end at namespace {cluster.live.namespace}"
+        found = [("rights", Diagnosis(Health.UNKNOWN, message, "ask an administrator; for a job, run `dra explain`"))]
+    else:
+        found = asyncio.run(_examine(cluster, arguments.namespace, is_expected=not arguments.pre, checks=checks))
     plain = [{"check": name, **msgspec.to_builtins(one), "details": list(one.details)} for name, one in found]
     emit(plain, _blocks(found), arguments.output, sys.stdout)
     return int(any(one.status is Health.ERROR for _, one in found))

@@ -10,6 +10,7 @@ from dra_cli.sources.snapshots import Snapshot, snapshots
 from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_cli.terminal.problems import raise_if_any
 from dra_scheduling import __version__
+from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.metadata.format_versions import DUMP_VERSION, FORMAT_VERSION
 from dra_scheduling.model.pods import Pod
@@ -24,7 +25,7 @@ def run_dump(arguments: argparse.Namespace) -> int:
 
     Raises `UnusableInputError`.
     """
-    snapshot = next(snapshots(arguments, tuple(KIND_OF)))
+    snapshot = next(snapshots(arguments, [kind for kind in KIND_OF if kind is not QueueView]))
     snapshot.mention_shards()
     # Files in which nothing has a time have no present.
     when = {DUMPED_AT: snapshot.now} if snapshot.now else {}

@@ -1,7 +1,7 @@
 """`dra explain`: explains a pod or a workload of a live cluster or of files, and changes nothing."""
 
 import argparse
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from functools import partial
 from typing import NamedTuple
 
@@ -16,11 +16,12 @@ from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.manifests.names_and_uids import pod_called
 from dra_cli.reports.explain.explain_pod import Explanation, explain, explain_with_supply, most_telling, state_text
 from dra_cli.reports.explain.job_rows import replica_safety
-from dra_cli.reports.explain.position_rows import ignored_times, written_position_row
+from dra_cli.reports.explain.position_rows import ignored_times, published_position_row
 from dra_cli.reports.explain.recorded_evictions import eviction_text, history_around, history_of
 from dra_cli.reports.explain.shared_cache import explain_cache
 from dra_cli.reports.explain.wait_summary import summary_in, warnings_about, without_scheduler
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
+from dra_cli.reports.job_list.eviction_risks import eviction_risk
 from dra_cli.reports.job_list.returning_jobs import returning_jobs
 from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.shard_filter import SHOWN_SHARDS
@@ -172,7 +173,7 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     }
     table = Table(headers=("PODS", "STATE"), rows=tuple((first_of(some), state) for state, some in by_state.items()))
     if not pending:
-        keys, lines = _warnings(cluster, pods)
+        keys, lines = _threats(snapshot, pods)
         waiting = (pod for pod in pods if not (pod.spec.node_name or pod.is_finished))
         if any(pod.spec.scheduler_name not in cluster.scheduler_names for pod in waiting):
             name = min(cluster.scheduler_names)
@@ -181,14 +182,21 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     reported = (pod for pod in pending if written_reason([pod]))
     chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)
     explanation, blocks = _explained(snapshot, chosen, _Workload(f"{title}: {summary}", table, pending))
-    return _single(title, {**item, **explanation}, blocks)
+    keys, lines = _risk(snapshot, pods)
+    return _single(title, {**item, **explanation, **keys}, [*blocks, *lines])
 
 
-def _warnings(cluster: Cluster, pods: Iterable[Pod]) -> tuple[Item, list[str]]:
+def _risk(snapshot: Snapshot, pods: Sequence[Pod]) -> tuple[Item, list[str]]:
+    risk = eviction_risk(snapshot, pods)
+    return ({"evictionRisk": write_value(risk)}, [str(risk)]) if risk else ({}, [])
+
+
+def _threats(snapshot: Snapshot, pods: Sequence[Pod]) -> tuple[Item, list[str]]:
     """Return what threatens the jobs of pods that do not wait, for JSON and as lines."""
+    cluster, (keys, lines) = snapshot.cluster, _risk(snapshot, pods)
     of_jobs = {cluster.jobs.job_of(pod).key: pod for pod in pods}.values()
     texts = list(dict.fromkeys(text for pod in of_jobs for text in warnings_about(cluster, pod)))
-    return {"warnings": texts} if texts else {}, [f"Warning: {text}" for text in texts]
+    return {**keys, "warnings": texts} if texts else keys, [*lines, *(f"Warning: {text}" for text in texts)]
 
 
 def _pods_text(cluster: Cluster, pods: Sequence[Pod]) -> str:
@@ -236,14 +244,14 @@ def _as_written(snapshot: Snapshot, pod: Pod, workload: _Workload | None) -> tup
     """Return what the scheduler wrote on the pod, for a user who may not read what it decided from."""
     cluster = snapshot.cluster
     is_pending = cluster.is_pending(pod)
-    found = Explanation(pod=pod) if is_pending else replace(explain(cluster, pod), volumes=())
-    line = written_position_row(cluster, pod, snapshot.now) if is_pending else None
+    found = Explanation(pod=pod) if is_pending else replace(explain(cluster, pod), volumes=(), job=None)
+    line = published_position_row(snapshot, pod) if is_pending else None
     item, blocks = _shown(snapshot, replace(found, line=line, ignored=ignored_times(snapshot, cluster, pod)), workload)
     written = None if pod.spec.node_name else written_reason([pod])
     condition = None if written is None else {"reason": written.reason, "message": written.message}
-    if is_pending:
-        blocks.append(f"This is the condition PodScheduled. {UNSEEN}" if written else UNSEEN)
-    elif written is not None:
+    if is_pending and snapshot.arguments.output == "wide":
+        blocks.append(UNSEEN)
+    elif written is not None and not is_pending:
         blocks.append(written.message)
     return {**item, "partial": True, "condition": condition}, blocks
 
@@ -252,7 +260,7 @@ def _shown(snapshot: Snapshot, found: Explanation, workload: _Workload | None) -
     """Return the summary of a pending pod, with its tables only for `-o wide`; of any other pod the tables."""
     cluster = snapshot.cluster
     if not cluster.is_pending(found.pod):
-        keys, lines = _warnings(cluster, (found.pod,))
+        keys, lines = _threats(snapshot, (found.pod,))
         return {**explanation_as_json(found), **keys}, [*explanation_blocks(found, named=cluster.jobs.named), *lines]
     # A shard has its own copies of the pods, and not those of other shards.
     siblings = filter(None, (cluster.pod(one.key) for one in (workload.pending if workload else ())))

@@ -18,6 +18,7 @@ from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
 from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.snapshots import ReadScope, Snapshot
+from dra_cli.sources.written_state import has_queues
 from dra_cli.terminal.kind_words import Named
 from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Block, Table, chosen_format
@@ -115,11 +116,18 @@ def _gang_tables(gangs: Sequence[_Listed], snapshot: Snapshot) -> tuple[Table, T
 def _other_blocks(waiting: Sequence[_Listed], snapshot: Snapshot) -> list[Block]:
     """Return the table of waiting jobs without a PodGroup: the front of each queue, or with `-o wide` all."""
     most, now = None if snapshot.arguments.output == "wide" else SHOWN_PER_QUEUE, snapshot.now
-    by_queue = grouped_by(waiting, lambda one: one.state.queue if snapshot.cluster.queues else "")
+    by_queue = grouped_by(waiting, lambda one: one.state.queue if has_queues(snapshot) else "")
     shown = [one for queue in sorted(by_queue) for one in by_queue[queue][:most]]
     headers, places = position_columns([position_fields(one.place) for one in shown], now, is_brief=most is not None)
     rows = (
-        (pod, state.queue, str(state.priority), state.status, *place, *_more_cells(state, now)[:2])
+        (
+            pod,
+            state.queue,
+            "-" if snapshot.is_partial else str(state.priority),
+            state.status,
+            *place,
+            *_more_cells(state, now)[:2],
+        )
         for place, (state, _, pod) in zip(places, shown, strict=True)
     )
     columns = ("WAITING POD", "QUEUE", "PRIORITY", "STATUS", *headers, "AGE", "OWNER")

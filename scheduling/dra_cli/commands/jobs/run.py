@@ -3,13 +3,13 @@
 import argparse
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from itertools import tee
 
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.scheduler_absence import scheduler_absence
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.reports.explain.workload_pods import job_selection
+from dra_cli.reports.job_list.eviction_risks import BORROWS_TITLE, eviction_risk
 from dra_cli.reports.job_list.overruns import IDLE_TITLE, OVERRUN_TEXT, OVERRUN_TITLE, has_overrun, idle_text, idleness
 from dra_cli.reports.job_list.workload_rows import (
     STATES,
@@ -23,13 +23,14 @@ from dra_cli.reports.job_summaries import RUNNING, WAITING, job_summaries
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import position_fields, positions_of, start_text
 from dra_cli.sources.snapshots import ReadScope, Snapshot
+from dra_cli.sources.written_state import has_queues, why_no_position
 from dra_cli.terminal.kind_words import Named
 from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Table
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.group_status import PENDING
-from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QueuePosition
 from dra_scheduling.model.crds.queues import Queue
@@ -69,6 +70,10 @@ def _listing(snapshot: Snapshot) -> Listing:
     notes = list(other_schedulers(snapshot.cluster, snapshot.arguments.namespace))
     if is_any_pending and (absence := scheduler_absence(snapshot)):
         notes.append(f"Warning: {absence}; see `dra doctor`")
+    unplaced = (one.whole for one in rows if one.whole.pending and not any(each.key in places for each in one.parts))
+    if snapshot.is_partial and (job := next(unplaced, None)):
+        why = why_no_position(snapshot, Job(key=job.key, queue=job.queue))
+        notes.append(f"{job.kind.lower()}/{job.name}: {why}")
     return Listing(items, table_of, notes, ["No jobs.", *notes])
 
 
@@ -117,19 +122,21 @@ def _item(
 ) -> Item:
     job, own = row.whole, (places[one.key] for one in row.parts if one.key in places)
     title, message = (job.cause.title, job.message) if job.cause else row.troubles[0] if row.troubles else ("", "")
-    pods = (pod for one in row.parts for pod in job_summaries(snapshot).pods_of(one.key))
-    for_run_time, for_idleness = tee(pods)
-    is_overrun, idle = has_overrun(snapshot.cluster, for_run_time), idleness(snapshot.cluster, for_idleness)
+    pods = [pod for one in row.parts for pod in job_summaries(snapshot).pods_of(one.key)]
+    is_overrun, idle = has_overrun(snapshot.cluster, pods), idleness(snapshot.cluster, pods)
+    risk = eviction_risk(snapshot, pods)
     if idle and not title:
         title, message = IDLE_TITLE, f"it {idle_text(idle)}"
     if is_overrun and not title:
         title, message = OVERRUN_TITLE, f"it {OVERRUN_TEXT}"
+    if risk and risk.borrows and not title:
+        title, message = BORROWS_TITLE, risk.text
     return {
         "namespace": job.key.namespace,
         "kind": job.kind,
         "name": job.name,
         "state": row.state,
-        "queue": (job.queue or None) if snapshot.cluster.queues or snapshot.is_partial else None,
+        "queue": (job.queue or None) if has_queues(snapshot) else None,
         "priority": None if snapshot.is_partial or job.key.kind == "Job" else job.priority,
         "placed": job.placed,
         "pending": job.pending,
@@ -142,11 +149,13 @@ def _item(
         "message": message or None,
         "overrun": is_overrun,
         "idleSince": time_of(idle.since) if idle else None,
+        "borrows": bool(risk and risk.borrows),
     }
 
 
 def _cells(item: Item, now: str) -> tuple[str, ...]:
     start = start_text(item["expectedStart"] or "", now, is_brief=True)
+    start = start or ("unknown" if item["position"] else "")
     others = ", ".join(f"{amount} {name}" for name, amount in item["devices"].items())
     cells = (
         *(item["namespace"], f"{item['kind'].lower()}/{item['name']}", item["state"], item["queue"]),

@@ -12,8 +12,9 @@ from dra_cli.reports import queue_tables
 from dra_cli.reports.explain.quota_waits import quota_waits
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
-from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states
+from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states, viewed_queues
 from dra_cli.sources.snapshots import ReadScope, Snapshot
+from dra_cli.sources.written_state import has_queues
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.output import Block, Table
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -21,10 +22,13 @@ from dra_scheduling.cycle.status.waiting_jobs import WaitingJob
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.quota_waits import QuotaWait
+from dra_scheduling.wire import write_value
 
 NO_QUEUES = "No Queues: pods are scheduled by priority and age."
+NO_FIGURES = "its figures appear once a job of your namespace waits or holds devices there."
 
 
 def run_queues(arguments: argparse.Namespace) -> int:
@@ -84,20 +88,43 @@ def _listing(snapshot: Snapshot) -> Listing:
 
 
 def _without_queues(snapshot: Snapshot) -> Listing:
-    """Return the queues that waiting jobs name, with nothing but those jobs. Raises `UnusableInputError`."""
+    """Return the queues that the user's jobs are in, as far as QueueViews have them. Raises `UnusableInputError`."""
     if Pod in snapshot.unseen:
-        raise UnusableInputError(InputProblem("cluster", "queues", "-", f"expected a list: {UNSEEN_QUEUES}"))
+        raise UnusableInputError(InputProblem("cluster", "queues", "-", "expected the ClusterRole dra-queue-reader"))
+    if not has_queues(snapshot):
+        return Listing({}, lambda _: (), nothing=[NO_QUEUES])
     arguments = snapshot.arguments
     wanted = arguments.name and bare_name(arguments.name, "Queue")
     found = queue_tables.waiting_jobs(snapshot.cluster, arguments.namespace)
-    waiting = {name: found[name] for name in sorted(found) if name == wanted or not wanted}
-    items = {name: {"name": name, "waiting": queue_tables.waiting_records(jobs)} for name, jobs in waiting.items()}
+    viewed, line = viewed_queues(snapshot, arguments.namespace), positions_of(snapshot)
+    own = {one.queue for one in snapshot.of(Namespace) if one.queue}
+    names = [name for name in sorted({*found, *viewed, *own}) if name == wanted or not wanted]
+    lines = {name: [one for key, one in line.jobs.items() if key in found.get(name, ())] for name in names}
+    records = {key: _line_record(one, line.places.get(key), snapshot) for key, one in line.jobs.items()}
+    items = {
+        name: {
+            "name": name,
+            "waiting": queue_tables.waiting_records(found.get(name, {})),
+            "line": [records[one.job.key] for one in lines[name]],
+            **({"view": write_value(viewed[name])} if name in viewed else {}),
+        }
+        for name in names
+    }
 
     def blocks_of(names: Sequence[str]) -> list[Block]:
-        rows = ((name, queue_tables.first_of(pods), str(key)) for name in names for key, pods in waiting[name].items())
-        return [Table(headers=("QUEUE", "WAITING", "JOB"), rows=tuple(rows))]
+        most = None if arguments.output == "wide" else SHOWN_PER_QUEUE
+        shown = [one for name in names for one in lines[name][:most]]
+        known = [viewed[name] for name in names if name in viewed]
+        rows = tuple((one.name, one.quota, one.limit, one.fair_share, one.allocated, str(one.waiting)) for one in known)
+        return [
+            Table(headers=("QUEUE", "GPU QUOTA", "LIMIT", "FAIR SHARE", "CHARGED", "JOBS WAITING"), rows=rows),
+            *(f"Queue {name}: {NO_FIGURES}" for name in names if name not in viewed and not lines[name]),
+            _line_table(shown, [records[one.job.key] for one in shown], snapshot.now),
+            *not_shown(sum(len(lines[name]) for name in names) - len(shown)),
+        ]
 
-    return Listing(items, blocks_of, [UNSEEN_QUEUES], ["No job waits.", UNSEEN_QUEUES])
+    nothing = f"You have no jobs in {f'queue {wanted}' if wanted else 'any queue'}."
+    return Listing(items, blocks_of, [UNSEEN_QUEUES], [nothing, UNSEEN_QUEUES])
 
 
 def _waits_table(waits: Mapping[str, QuotaWait]) -> Table:
@@ -119,4 +146,7 @@ def _line_table(jobs: Sequence[WaitingJob], records: Sequence[Item], now: str) -
         rows.append(
             (one.job.queue, place[0], queue_tables.first_of(one.pods), priority, age, *place[1:], str(one.job.key))
         )
-    return Table(headers=("QUEUE", position, "WAITING", "PRIORITY", "AGE", *more, "JOB"), rows=tuple(rows), wide=1)
+    headers = ("QUEUE", position, "WAITING", "PRIORITY", "AGE", *more, "JOB")
+    shown = [at for at, one in enumerate(headers) if one != "PRIORITY" or any(row[at] != "-" for row in rows)]
+    cells = tuple(tuple(row[at] for at in shown) for row in rows)
+    return Table(headers=tuple(headers[at] for at in shown), rows=cells, wide=1)

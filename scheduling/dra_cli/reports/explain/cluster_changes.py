@@ -19,10 +19,11 @@ from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.attempts.stalled_rollouts import stalled_rollout
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
+from dra_scheduling.cycle.status.queue_views import excess_text
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.topology_domains import required_domains
-from dra_scheduling.jobs.job import NON_PREEMPTIBLE_PRIORITY, JobKey
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, absent_template
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.jobs.system_pods import is_system_pod
@@ -32,7 +33,7 @@ from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResource
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, Amounts, figure
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, Amounts
 from dra_scheduling.queues.queue_spec import SPEC_UNITS
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
@@ -96,15 +97,7 @@ def _allowing_all(budget: PodDisruptionBudget, pods: int) -> PodDisruptionBudget
 def own_excess(trial: JobTrial) -> str:
     """Return in words a quota or limit that is too low for the gang even in an empty queue, else nothing."""
     cluster, job = trial.cluster, trial.cluster.jobs.job_of(trial.lead)
-    if not job.is_gang or (one := cluster.limits.too_low_for(pods := trial.pods[: _needed(trial)])) is None:
-        return ""
-    demand = cluster.charges.least_demand(pods)
-    wanted, bound = (figure(one.resource, amount) for amount in (demand[one.resource], one.bound))
-    text = f"it needs {wanted} {one.resource}, but queue {one.queue} has a"
-    if one.reason == OVER_LIMIT:
-        return f"{text} limit of {bound}"
-    who = f"{job.preemptibility} job" if job.preemptibility else f"job of priority {NON_PREEMPTIBLE_PRIORITY} or more"
-    return f"{text} quota of {bound}, and a {who} cannot borrow"
+    return excess_text(cluster, job, trial.pods[: _needed(trial)]) if job.is_gang else ""
 
 
 def higher_limits(trial: JobTrial) -> Iterator[Proposal]:

@@ -12,7 +12,7 @@ from dra_cli.reports.explain.hold_rows import HoldRow, held_for
 from dra_cli.reports.explain.job_rows import promise_text
 from dra_cli.reports.explain.job_trial import PAGE_EFFORT
 from dra_cli.reports.explain.node_rows import queries_of
-from dra_cli.reports.explain.position_rows import PositionRow, ignored_times, position_row, written_position_row
+from dra_cli.reports.explain.position_rows import PositionRow, ignored_times, position_row, published_position_row
 from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
 from dra_cli.reports.explain.wait_summary import WaitSummary, summary_in
 from dra_cli.reports.fault_rows import FaultRecord, fault_records
@@ -143,7 +143,7 @@ def _with_wait(snapshot: Snapshot, report: JobReport, pending: Sequence[Pod]) ->
     reported = (pod for pod in pending if written_reason([pod]))
     pod = most_telling(kept, pending) if is_searched else next(reported, pending[0])
     if snapshot.is_partial:
-        line, explanation = written_position_row(cluster, pod, now), None
+        line, explanation = published_position_row(snapshot, pod), None
     else:
         line = position_row(cluster, pod, now, bounded_positions(snapshot))
         explanation = explain_briefly(kept, pod, now, snapshot.settings.eviction if is_searched else None)

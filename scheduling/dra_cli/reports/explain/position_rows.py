@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.queue_positions import positions_in, start_text
 from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.written_state import published, written_position
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.basics.times import time_of
@@ -25,6 +26,8 @@ from dra_scheduling.queues.users import User
 from kube_cel.quantity import NANO_PER_UNIT
 
 SHOWN_OF_OTHERS = 5
+_TOO_FAR = "no expected start: the forecast does not reach that far"
+_NO_ROOM = "no expected start: the pods with known run times do not make room for it"
 
 
 class PositionRow(Value, frozen=True, kw_only=True):
@@ -81,6 +84,16 @@ def written_position_row(cluster: Cluster, pod: Pod, now: str) -> PositionRow | 
     """Return the position in the status of the pod's group, if it has one."""
     place = stored_position(cluster, cluster.jobs.job_of(pod).key)
     return None if place is None else _row(place, place.expected_start, _expected(place.expected_start, now), "", None)
+
+
+def published_position_row(snapshot: Snapshot, pod: Pod) -> PositionRow | None:
+    """Return the position that the scheduler has published for the pod's job, if any."""
+    job = snapshot.cluster.jobs.job_of(pod)
+    listed, queue = published(snapshot).jobs.get(job.key), published(snapshot).queue_of(job)
+    if listed is None or queue is None or (place := written_position(snapshot, job.key)) is None:
+        return written_position_row(snapshot.cluster, pod, snapshot.now)
+    text = _expected(place.expected_start, snapshot.now) or (_TOO_FAR if listed.is_beyond_forecast else _NO_ROOM)
+    return _row(place, place.expected_start, text, queue.name, queue.waiting)
 
 
 @old_arguments(line="row")
@@ -158,7 +171,7 @@ def _why_unknown(cluster: Cluster, pod: Pod, positions: QueuePositions) -> str:
     if any(cluster.inventory.nominated_to(pod)):
         return "starts when its new node is ready"
     if positions.forecast.is_cut:
-        return "no expected start: the forecast does not reach that far"
+        return _TOO_FAR
     deadline = run_time_of(cluster.jobs, pod).deadline
     before = f" before its deadline at {time_of(deadline)}" if deadline < inf else ""
-    return f"no expected start: the pods with known run times do not make room for it{before}"
+    return _NO_ROOM + before

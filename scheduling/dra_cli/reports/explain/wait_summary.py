@@ -43,8 +43,10 @@ from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
 from dra_cli.reports.explain.workload_pods import ignored_keys
 from dra_cli.reports.instance_type_tables import reasons_text
 from dra_cli.reports.job_list.overruns import OVERRUN_TEXT, has_overrun, idle_text, idleness
+from dra_cli.reports.queue_states import use_text
+from dra_cli.reports.wait_causes import asked_devices, cause_of
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import written_reason
+from dra_cli.sources.written_state import has_queues, published, why_no_position, written_reason
 from dra_scheduling.allocation.claims.validation import CLASS_MISSING
 from dra_scheduling.basics.refusals import Refusal, did_you_mean, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -81,7 +83,8 @@ from dra_scheduling.model.node_faults import mark_text
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.provisioning.gangs.waiting import awaits_node_for_victims
-from dra_scheduling.queues.quota_waits import QuotaWait
+from dra_scheduling.queues.queue_tree import NO_QUEUE
+from dra_scheduling.queues.quota_waits import QuotaWait, stored_cause
 from dra_scheduling.state.assignments import Refused
 from dra_scheduling.state.gang_refusals import ObstacleKind
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings, Prefer
@@ -126,6 +129,10 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
     warnings: tuple[str, ...] = ()
     within_quota: QuotaWait | None = None
     above_quota: str = ""
+    queue: str = ""
+    """Its queue and what that holds, for a user who may not list the Queues."""
+    details: str = ""
+    """For that user, the scheduler's whole message, unless that is the `cause`."""
 
     @property
     def may_wait(self) -> bool:
@@ -140,6 +147,7 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
             yield "Quota", f"within it; {wait.detail} ({wait.cause.value}: {wait.remedy})"
         elif self.above_quota:
             yield "Quota", f"above it; {self.above_quota}"
+        yield from ((label, text) for label, text in (("Details", self.details), ("Queue", self.queue)) if text)
         yield "Start", self.start
         step, label = ("Would help", "To start sooner") if self.may_wait else ("First step", "Would help")
         if self.first_step:
@@ -160,10 +168,9 @@ def summary_in(
 
     A user who may not read what the scheduler decided from gets what it wrote.
     """
-    cluster, pod, written = snapshot.cluster, found.pod, written_reason([found.pod])
+    cluster, pod = snapshot.cluster, found.pod
     if snapshot.is_partial:
-        cause = written.message or written.reason if written else UNDECIDED
-        summary = _named(cluster, pod, WaitSummary(subject="", cause=cause, start=_start(found.line)))
+        summary = _named(cluster, pod, _as_written(snapshot, found))
     else:
         kept, eviction = explain_cache(snapshot), snapshot.settings.eviction
         summary = wait_summary(kept, found, snapshot.now, eviction, siblings=siblings, effort=effort)
@@ -178,6 +185,34 @@ def summary_in(
         key = ignored.pop(QUEUE_LABEL)
         summary = replace(summary, cause=f"{summary.cause}. The {key}", first_step=key.remedy, remedies=(), note="")
     return replace(summary, warnings=(*summary.warnings, *(f"the {one}: {one.remedy}" for one in ignored.values())))
+
+
+def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
+    cluster, line = snapshot.cluster, found.line
+    written, job = written_reason([found.pod]), cluster.jobs.job_of(found.pod)
+    message = written.message or written.reason if written else UNDECIDED
+    _, brief = cause_of(
+        written.reason if written else "", message, lambda: True, partial(asked_devices, cluster, found.pod)
+    )
+    who = EACH_POD if sum(map(cluster.is_pending, cluster.jobs.members(job))) > 1 else "it"
+    cause = f"{who} {brief}" if brief.startswith("needs ") else message
+    start, step = _start(line) if line else f"{UNKNOWN_START}; {why_no_position(snapshot, job)}", ""
+    if stored_nomination(message):
+        start = _start(line) if line and line.expected_start else ONCE_FREE
+    elif line and line.expected_start:
+        step = JUST_WAIT
+    elif (listed := published(snapshot).jobs.get(job.key)) and listed.excess:
+        cause, start, step = listed.excess, UNTIL_MENDED, "ask for less, or have an administrator raise that"
+    elif listed and listed.too_large:
+        cause, start, step = listed.too_large, NOT_ON_THESE_NODES, "ask for less, or for other hardware"
+    elif obstacle := stored_cause(message):
+        step = obstacle.remedy
+    elif written and written.reason in {*MISTAKES, NO_QUEUE}:
+        start = UNTIL_MENDED
+    name, queue = job.charged_queue if has_queues(snapshot) else "", published(snapshot).queue_of(job)
+    state = f"{name}, which {use_text(queue)}" if name and queue and queue.quota else name
+    details = "" if cause == message else cluster.jobs.named(message, job.key.namespace)
+    return WaitSummary(subject="", cause=cause, start=start, first_step=step, queue=state, details=details)
 
 
 def _until_unprotected(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:

@@ -8,15 +8,19 @@ from dra_cli.reports.job_list.returning_jobs import returning_jobs
 from dra_cli.reports.job_summaries import PHASES, WAITING, JobSummaries, JobSummary, JobTrouble, job_summaries
 from dra_cli.reports.wait_causes import PendingCause
 from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.written_state import published
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_names import WorkloadName
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob
-from dra_scheduling.queues.amounts import figure
+from dra_scheduling.queues.amounts import GPU, figure
+from kube_cel.quantity import NANO_PER_UNIT
 
 DEGRADED = "degraded"
 """Stands in a filter for the jobs that need repair or have a faulty device, in any phase."""
@@ -67,7 +71,7 @@ def _without_pods(snapshot: Snapshot, key: JobKey) -> JobSummary:
 def workload_rows(snapshot: Snapshot, jobs: Iterable[JobSummary]) -> list[WorkloadRow]:
     """Return the rows of these jobs, in the order of `STATES`."""
     troubles = job_summaries(snapshot).troubles
-    workloads = grouped_by(jobs, lambda one: (one.workload, one.queue) if one.workload else one.key)
+    workloads = grouped_by(jobs, lambda one: one.row)
     by_state = grouped_by((_row(parts, troubles) for parts in workloads.values()), lambda one: one.state)
     return [row for state in STATES for row in by_state.get(state, ())]
 
@@ -81,10 +85,19 @@ def _row(parts: Sequence[JobSummary], troubles: Mapping[JobKey, Sequence[JobTrou
     return WorkloadRow(whole, parts, next((troubles[one.key] for one in parts if one.key in troubles), ()))
 
 
-def devices_of(snapshot: Snapshot, jobs: Iterable[JobSummary]) -> dict[str, str]:
+def devices_of(snapshot: Snapshot, jobs: Sequence[JobSummary]) -> dict[str, str]:
     """Return the figures of the devices that these jobs hold and ask for, by the resources of Queues."""
     amounts = sum((snapshot.kept(JobSummaries).devices_of(one.key) for one in jobs), Counter[str]())
+    if DeviceClass in snapshot.unseen and (asked := _uncounted(snapshot, jobs)):
+        amounts[GPU] += asked * NANO_PER_UNIT
     return {name: figure(name, amounts[name]) for name in sorted(amounts)}
+
+
+def _uncounted(snapshot: Snapshot, jobs: Sequence[JobSummary]) -> int:
+    """Return the GPUs that waiting pods ask for by an extended resource whose DeviceClass is hidden."""
+    names, summaries = published(snapshot).gpu_resources, snapshot.kept(JobSummaries)
+    pods = (pod for one in jobs for pod in summaries.pods_of(one.key) if snapshot.cluster.is_pending(pod))
+    return sum(pod_requests(pod).get(name) for pod in pods for name in names)
 
 
 def queue_test(snapshot: Snapshot, top: str) -> Callable[[str], bool]:

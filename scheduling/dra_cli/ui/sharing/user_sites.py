@@ -11,13 +11,14 @@ from dra_cli.ui.plots.queue_history import WAITING_JOBS, QueueHistory, Sample, S
 from dra_cli.ui.sharing.read_rights import Kind, ReadRights, ReviewScope, Visitor
 from dra_cli.ui.source_notices import visitor_notices
 from dra_cli.ui.web_site import WebSite
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF, SCHEDULER
-from dra_scheduling.model.namespaces import Namespace
+from dra_scheduling.model.namespaces import NAMESPACE_QUEUE_LABEL, Namespace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
@@ -117,6 +118,9 @@ class UserSites:
             for key, value in whole.by_key(kind).items():
                 if rights.allows(kind, key.namespace):
                     site.snapshot.change_as_seen(kind, key, value)
+        for key, value in whole.by_key(Namespace).items():
+            if _knows_queue(rights, key):
+                site.snapshot.change_as_seen(Namespace, key, _with_queue_only(value))
         site.snapshot.kept(EvictionHistory).learn(whole.kept(EvictionHistory), rights.allows)
         site.snapshot.kept(QueueHistory).learn(whole.kept(QueueHistory), lambda some: _allowed_part(some, rights))
         room = MOST_COPIES * _size(whole) + SPARE_OBJECTS - _size(site.snapshot)
@@ -128,10 +132,14 @@ class UserSites:
 
     def _changed(self, kind: Kind, key: ObjectKey, _before: object, value: KubernetesObject | None) -> None:
         self._widen(kind, key, value)
-        for rights, kept in [item for item in self._kept.items() if item[0].allows(kind, key.namespace)]:
+        for rights, kept in list(self._kept.items()):
+            is_in_part = kind is Namespace and _knows_queue(rights, key)
+            if not (is_in_part or rights.allows(kind, key.namespace)):
+                continue
+            seen = _with_queue_only(value) if is_in_part and isinstance(value, Namespace) else value
             kept.site.snapshot.now = self._whole.snapshot.now
             try:
-                kept.site.snapshot.change_as_seen(kind, key, value)
+                kept.site.snapshot.change_as_seen(kind, key, seen)
             except Exception:  # noqa: BLE001  the others need the change; its next page builds it anew, or reports the bug
                 del self._kept[rights]
             kept.site.version += 1
@@ -152,6 +160,16 @@ class UserSites:
         if isinstance(value, Pod):
             return value.spec.scheduler_name in self._whole.snapshot.scheduler_names
         return isinstance(value, ResourceClaim | PodGroup | KubernetesEvent | EvictionRecord)
+
+
+def _knows_queue(rights: ReadRights, namespace: ObjectKey) -> bool:
+    """Whether a user who may not list Namespaces learns the queue of this one, as its running pods name it too."""
+    return Namespace not in rights.everywhere and rights.allows(Pod, namespace.name)
+
+
+def _with_queue_only(namespace: Namespace) -> Namespace:
+    labels = {NAMESPACE_QUEUE_LABEL: namespace.queue} if namespace.queue else {}
+    return Namespace(ObjectMeta(name=namespace.metadata.name, labels=labels))
 
 
 def _size(snapshot: Snapshot) -> int:

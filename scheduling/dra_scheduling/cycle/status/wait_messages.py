@@ -162,6 +162,11 @@ def wait_message(
     return fitted(_with_room_for_the_end(clauses), LONGEST_MESSAGE)
 
 
+def without_pointer(message: str) -> str:
+    """Return a pod's message without its advice to ask `dra explain`, for `dra` itself."""
+    return "; ".join(one for one in message.split("; ") if one not in {form.text for form in _POINTER})
+
+
 def without_counts(message: str) -> frozenset[str]:
     """Return what a message says apart from the figures that every start and end changes, and from their order."""
     return frozenset(_PARTS.split(_COUNTS.sub("#", message)))

@@ -68,6 +68,8 @@ class GroupSampler:
                 self._changed.add(membership.job)
                 if not isinstance(outcome, Assignment):
                     self._refusals.setdefault(membership.job, {})[outcome.pod.key] = outcome
+        if self.line is not None:
+            self.line.refused(one.pod for one in decisions.conditions)
         for pod in filter(None, (self.cluster.pod(one.key) for one in decisions.victims)):
             if (job := jobs.group_of(pod)) is not None and job.disruption is DisruptionMode.ALL:
                 self._victims[job.key] = pod.metadata.uid

@@ -1,7 +1,7 @@
-"""Works out the places of the waiting groups, and passes on those that are worth a write."""
+"""Works out the places of the waiting jobs, and passes on those that are worth a write."""
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from functools import partial
 
@@ -11,8 +11,10 @@ from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS, CopyBack
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.queue_positions import find_positions, is_outdated, stored_position
+from dra_scheduling.cycle.status.queue_views import NamespaceLine, is_line_outdated, namespace_lines
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import QueuePosition
+from dra_scheduling.model.pods import Pod
 
 FIRST_SECONDS = 5.0
 """A group that starts sooner gets no position."""
@@ -24,13 +26,13 @@ MOST_REPORTED = 100
 FEW_PODS = 100
 """With more pods, or after a long round, the round is run in the background."""
 POLL_SECONDS, LONGEST_WAIT = 1.0, 300.0
-_Round = tuple[dict[JobKey, QueuePosition], float]
-"""The places that are worth a write, and the CPU seconds."""
+_Round = tuple[dict[JobKey, QueuePosition], dict[str, NamespaceLine | None], float]
+"""The places of groups and the lines of namespaces that are worth a write, and the CPU seconds."""
 
 
 @dataclass(eq=False)
 class QueuePositionSampler:
-    """The sampler of queue positions. It runs only while a group waits, and after a change.
+    """The sampler of queue positions. It runs only while a job waits, and after a change.
 
     `reserve_after` is the loop's setting.
     """
@@ -47,6 +49,10 @@ class QueuePositionSampler:
         self._took, self._tried_since = 0.0, math.inf
         self.reported: dict[JobKey, QueuePosition | None] = {}
         """For each waiting group, the place that its status is to show; None until the first round."""
+        self.lines: Mapping[str, NamespaceLine] = {}
+        """By namespace, what its QueueView is to show. It is replaced, and never changed."""
+        self._listed: set[JobKey] = set()
+        self._has_newcomer = self._awaits_round = self._has_changed = False
         self._due, self._rest_until = math.inf, 0.0
         self._seen: object = None
         for watchers in (self.cluster.jobs.watchers, self.cluster.jobs.time_watchers):
@@ -55,7 +61,23 @@ class QueuePositionSampler:
     @property
     def due(self) -> float:
         """When the next round is."""
-        return max(self._due, self._rest_until) if self.reported else math.inf
+        if self._has_newcomer:
+            return 0.0
+        return max(self._due, self._rest_until) if self._is_active else math.inf
+
+    @property
+    def _is_active(self) -> bool:
+        return bool(self.reported or self.lines or self._awaits_round)
+
+    def refused(self, pods: Iterable[Pod]) -> None:
+        """Take note of pods that wait, with or without a group."""
+        if not (self._has_newcomer or self._awaits_round):
+            self._has_newcomer = any(self.cluster.jobs.job_of(pod).key not in self._listed for pod in pods)
+
+    def _want_round(self, now: float, seconds: float = FIRST_SECONDS) -> None:
+        if not self._is_active:
+            self._ended, self._tried_since, self._due, seconds = None, math.inf, math.inf, FIRST_SECONDS
+        self._due, self._seen = min(self._due, now + seconds), None
 
     def note(self, key: JobKey, now: float, *, is_waiting: bool) -> QueuePosition | None:
         """Follow whether a group waits, and return its place."""
@@ -63,20 +85,24 @@ class QueuePositionSampler:
             if self.reported.pop(key, None):
                 self._seen = None
         elif key not in self.reported:
-            if not self.reported:
-                self._ended, self._tried_since = None, math.inf
-            self._due = min(self._due if self.reported else math.inf, now + FIRST_SECONDS)
-            self._seen = None
+            self._want_round(now)
             # What an earlier leader wrote may still hold.
             self.reported[key] = stored_position(self.cluster, key)
         return self.reported.get(key)
 
     def run(self, now: float) -> list[JobKey]:
         """Have a round if one is due, and return the groups whose place has changed. No statement may be open."""
+        if self._has_newcomer:
+            # In a large cluster some pod is always new.
+            self._want_round(now, ROUND_SECONDS if self._is_long() else FIRST_SECONDS)
+            self._has_newcomer, self._awaits_round = False, True
         if now < self.due:
             return []
         if self._tried_since == math.inf and not self._has_news(now):
             self._due = now + ROUND_SECONDS
+            return []
+        if not self.lines and not self.reported and not self.cluster.pending():
+            self._awaits_round = False
             return []
         if self._is_long() and self._in_background(now):
             self._due = now + POLL_SECONDS
@@ -84,9 +110,13 @@ class QueuePositionSampler:
         ended, self._ended = self._ended, None
         self._due, self._tried_since = now + ROUND_SECONDS, math.inf
         try:
-            places, self._took = ended or self._round(now)
+            places, lines, self._took = ended or self._round(now)
         finally:
             self._rest_until = now + self._took / TIME_SHARE
+        self._awaits_round = False
+        if lines:
+            self.lines = {name: line for name, line in {**self.lines, **lines}.items() if line}
+            self._listed = {JobKey(name, one.name, one.kind) for name, line in self.lines.items() for one in line.jobs}
         changed = {key: place for key, place in places.items() if key in self.reported}
         self.reported |= changed
         if len(places) >= MOST_REPORTED:
@@ -96,8 +126,10 @@ class QueuePositionSampler:
     def _has_news(self, now: float) -> bool:
         """Whether the cluster has changed since the last round began, or an expected start has been missed."""
         before, self._seen = self._seen, self._revisions()
-        starts = (seconds_of(one.expected_start) for one in self.reported.values() if one and one.expected_start)
-        return self._seen != before or any(start < now for start in starts)
+        self._has_changed = self._seen != before
+        listed = (one.expected_start for line in self.lines.values() for one in line.jobs)
+        starts = (*(one.expected_start for one in self.reported.values() if one), *listed)
+        return self._has_changed or any(seconds_of(start) < now for start in starts if start)
 
     def _revisions(self) -> object:
         cluster, waiting = self.cluster, len(self.cluster.placements.unbound)
@@ -109,7 +141,8 @@ class QueuePositionSampler:
     def _round(self, now: float) -> _Round:
         began = self.cpu_seconds()
         try:
-            places = find_positions(self.cluster, now, self.reserve_after).places
+            found = find_positions(self.cluster, now, self.reserve_after)
+            places, lines = found.places, self._outdated_lines(namespace_lines(self.cluster, found))
         finally:
             self._took = self.cpu_seconds() - began
         # The forecast's trial has left the cluster as it was, but not its revisions.
@@ -118,7 +151,14 @@ class QueuePositionSampler:
             key for key, shown in self.reported.items() if key in places and is_outdated(shown, places[key], now)
         )
         changed = sorted(outdated, key=lambda key: places[key].position)[:MOST_REPORTED]
-        return {key: places[key] for key in changed}, self._took
+        return {key: places[key] for key in changed}, lines, self._took
+
+    def _outdated_lines(self, lines: Mapping[str, NamespaceLine]) -> dict[str, NamespaceLine | None]:
+        return dict.fromkeys(self.lines.keys() - lines.keys()) | {
+            name: line
+            for name, line in lines.items()
+            if is_line_outdated(self.lines.get(name, NamespaceLine()), line, has_changed=self._has_changed)
+        }
 
     def _is_long(self) -> bool:
         return len(self.cluster.placements.pods) > FEW_PODS or self._took > FOREGROUND_SECONDS

@@ -4,17 +4,18 @@ The pod's condition `DisruptionTarget` shows that it happened. A promise or a de
 either, its node and the condition do. A pod that is evicted and gone while no replica runs is missed.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from dra_operator.host import wall_time
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.cycle.decisions import EvictionRequest
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
 from dra_scheduling.cycle.evictions.past_evictions import LONGEST_MESSAGE, PodEvicted, workload_of
 from dra_scheduling.jobs.members.tenures import started_at
 from dra_scheduling.model import eviction_events as events
-from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.crds.bindrequests import FAILED, PREEMPT, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictedPod, PastEviction
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod, PodCondition
@@ -37,6 +38,16 @@ class _Intent(NamedTuple):
     may_delete: bool = False
 
 
+def preemption_messages(cluster: Cluster, decisions: Decisions) -> Iterator[tuple[str, str]]:
+    """Yield the UID of each preempted pod, and what outranks it. Call it on the scheduling thread."""
+    for member in (one for group in decisions.promises for one in group.members):
+        promise = member.promise
+        for victim in promise.victims if promise else ():
+            if promise and promise.reason_for(victim) == PREEMPT and (pod := cluster.pod(victim.key)):
+                is_lower = cluster.jobs.job_of(pod).priority < cluster.jobs.job_of(member.pod).priority
+                yield victim.uid, events.BY_PRIORITY if is_lower else events.BY_SERVICE
+
+
 class EvictedPods:
     """The scheduler's intents by the UIDs of their victims, and the evictions that have been noticed."""
 
@@ -44,6 +55,7 @@ class EvictedPods:
         self._cache = cache
         self._intents: dict[str, _Intent] = {}
         self._promised: dict[ObjectKey, tuple[str, ...]] = {}
+        self._preemptions: dict[str, str] = {}
         self._ending: set[str] = set()
         """The pods that have been judged. One that has ended by itself is not evicted by a later drain."""
 
@@ -52,6 +64,10 @@ class EvictedPods:
         for gang in gangs:
             intent = _Intent(str(gang.cause), gang.message, gang.preemptor, wall_time() + DECIDED_SECONDS)
             self._intents |= {pod.metadata.uid: intent for pod in gang.pods}
+
+    def preempted(self, messages: Mapping[str, str]) -> None:
+        """Take note of some `preemption_messages`."""
+        self._preemptions |= messages
 
     def promised(self, request: BindRequest, *, is_gone: bool = False) -> None:
         """Take note of the victims that the binder is to evict, or is to evict no longer."""
@@ -65,18 +81,20 @@ class EvictedPods:
         self._promised[request.key] = tuple(one.uid for one in promise.victims)
         for one in promise.victims:
             reason = promise.reason_for(one)
-            message = events.MEANINGS.get(reason, "")
+            message = (reason == PREEMPT and self._preemptions.get(one.uid)) or events.MEANINGS.get(reason, "")
             self._intents[one.uid] = _Intent(reason, message, preemptor, float("inf"), one.violates_budget)
 
     def removed(self, pod: Pod) -> None:
         """Forget a pod."""
         self._ending.discard(pod.metadata.uid)
         self._intents.pop(pod.metadata.uid, None)
+        self._preemptions.pop(pod.metadata.uid, None)
 
     def forget_lapsed(self) -> None:
         """Forget the intents that came to nothing."""
         now = wall_time()
         self._intents = {uid: one for uid, one in self._intents.items() if now <= one.until}
+        self._preemptions = {uid: one for uid, one in self._preemptions.items() if uid in self._intents}
 
     def eviction_of(self, pod: Pod, *, is_fresh: bool) -> PodEvicted | None:
         """Return the eviction of a pod that ends, only once. Unless that `is_fresh`, it began a while ago."""

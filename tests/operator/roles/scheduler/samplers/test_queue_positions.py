@@ -79,7 +79,9 @@ def test_a_group_is_told_after_a_moment_and_no_more_once_it_has_started() -> Non
     line.cluster.apply(replace(pod, spec=replace(pod.spec, node_name="n")))
     line.run(10)
     status = line.group("g000").status
-    assert (status.line, [one.type for one in status.conditions], line.next) == (None, ["Scheduled"], math.inf)
+    assert (status.line, [one.type for one in status.conditions]) == (None, ["Scheduled"])
+    # One more round takes it off its namespace's line.
+    assert (line.run(line.next), line.sampler.line.lines, line.next) == ([], {}, math.inf)
 
 
 def test_a_long_line_is_told_from_its_front_and_a_start_rewrites_few_places() -> None:

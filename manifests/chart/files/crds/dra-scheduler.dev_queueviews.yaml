@@ -1,0 +1,120 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: queueviews.dra-scheduler.dev
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  group: dra-scheduler.dev
+  scope: Namespaced
+  names:
+    kind: QueueView
+    listKind: QueueViewList
+    plural: queueviews
+    singular: queueview
+    categories: [dra-scheduler]
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - {name: First Queue, type: string, jsonPath: ".status.queues[0].name"}
+        - {name: Quota, type: string, jsonPath: ".status.queues[0].quota"}
+        - {name: Allocated, type: string, jsonPath: ".status.queues[0].allocated"}
+        - {name: Waiting, type: integer, jsonPath: ".status.queues[0].waiting"}
+      schema:
+        openAPIV3Schema:
+          description: >-
+            The queues of one namespace and the places of its waiting jobs, for users who may read nothing else. The
+            scheduler of each shard keeps one wherever jobs wait or hold devices, and decides nothing by it.
+          type: object
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            status:
+              description: What the scheduler last found.
+              type: object
+              properties:
+                settings:
+                  description: The settings that decisions depend on, as a JSON object of variables.
+                  type: string
+                gpuResources:
+                  description: The extended resources that count as GPUs only by the DeviceClass that serves them.
+                  type: array
+                  items: {type: string}
+                queues:
+                  description: The queues that the namespace uses. Their figures count all namespaces.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name:
+                        description: The queue's name, empty in a cluster without Queues.
+                        type: string
+                      quota:
+                        description: Its quota of GPUs.
+                        type: string
+                      limit:
+                        description: Its limit of GPUs.
+                        type: string
+                      fairShare:
+                        description: Its fair share of GPUs.
+                        type: string
+                      allocated:
+                        description: The GPUs that it holds.
+                        type: string
+                      borrowing:
+                        description: What it or an ancestor holds above a quota, if others can reclaim that from it.
+                        type: string
+                      reclaimMinRuntime:
+                        description: For how many seconds after its start a job is safe from all other queues.
+                        type: integer
+                      preemptMinRuntime:
+                        description: For how many seconds after its start a job is safe from its own queue.
+                        type: integer
+                      maxIdleTime:
+                        description: After how many seconds a job with idle GPUs gives way.
+                        type: integer
+                      waiting:
+                        description: How many jobs wait in it.
+                        type: integer
+                      unlistedFrom:
+                        description: The position of the namespace's first job that is not among the listed ones.
+                        type: integer
+                jobs:
+                  description: The namespace's first 1,000 waiting jobs.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required: [kind, name, position]
+                    properties:
+                      kind:
+                        description: Pod, or the kind of a group.
+                        type: string
+                      name:
+                        description: The name of the pod or group.
+                        type: string
+                      position:
+                        description: Its place in its queue, from 1.
+                        type: integer
+                      expectedStart:
+                        description: By when it starts, if the run times tell.
+                        type: string
+                        format: date-time
+                      reservedNodes:
+                        description: The first five nodes on which it has reserved room.
+                        type: array
+                        items: {type: string}
+                      isBeyondForecast:
+                        description: Whether the forecast ended before it had a start.
+                        type: boolean
+                      tooLarge:
+                        description: Why it would not fit even on empty nodes. Only the first 100 jobs are checked.
+                        type: string
+                      excess:
+                        description: The quota or limit that it exceeds by itself. The same jobs are checked.
+                        type: string

@@ -1,0 +1,54 @@
+"""What the users of one namespace may know of their queues, and cannot work out from the objects that they may read."""
+
+from dra_scheduling.model.base import NamespacedObject, Value
+
+
+class ViewedQueue(Value, frozen=True, kw_only=True):
+    """A queue in which the namespace has devices or waiting jobs. The figures are GPUs, of all namespaces."""
+
+    name: str
+    quota: str = ""
+    limit: str = ""
+    fair_share: str = ""
+    allocated: str = ""
+    borrowing: str = ""
+    """What it holds above a quota, in words; empty if nothing."""
+    reclaim_min_runtime: int = 0
+    preempt_min_runtime: int = 0
+    max_idle_time: int = 0
+    """These three are seconds."""
+    waiting: int = 0
+    unlisted_from: int = 0
+    """The position of the namespace's first job that the view has no room for."""
+
+
+class ViewedJob(Value, frozen=True, kw_only=True):
+    """The place of a waiting group or lone pod."""
+
+    kind: str
+    name: str
+    position: int
+    expected_start: str = ""
+    reserved_nodes: tuple[str, ...] = ()
+    is_beyond_forecast: bool = False
+    too_large: str = ""
+    """Why it would not even fit on empty nodes, in words."""
+    excess: str = ""
+    """The quota or limit that it exceeds by itself, in words."""
+
+
+class QueueViewStatus(Value, frozen=True, kw_only=True):
+    """Without Queues in the cluster, all jobs wait in one queue without a name."""
+
+    queues: tuple[ViewedQueue, ...] = ()
+    jobs: tuple[ViewedJob, ...] = ()
+    gpu_resources: tuple[str, ...] = ()
+    """The extended resources that count as GPUs only by the DeviceClass that serves them."""
+    settings: str = ""
+    """The text that the scheduler publishes on its DeviceUsage."""
+
+
+class QueueView(NamespacedObject, frozen=True):
+    """A QueueView (dra-scheduler.dev/v1alpha1), named as its shard's DeviceUsage. No decision reads it."""
+
+    status: QueueViewStatus = QueueViewStatus()

@@ -1,0 +1,72 @@
+"""Whether a running job may be evicted, and what a user of one namespace reads from a QueueView."""
+
+import pytest
+
+from dra_builders.gpu_worlds import NOW
+from dra_builders.timed_worlds import HOUR, timed
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.web_sites import site_of_objects
+from dra_cli.reports.job_list.eviction_risks import eviction_risk
+from dra_operator.roles.scheduler.writers.queue_views import QueueViewSampler
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.status.queue_positions import find_positions
+from dra_scheduling.cycle.status.queue_views import namespace_lines
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.queue_views import QueueView
+from dra_scheduling.model.kinds import KIND_OF
+from dra_scheduling.model.pods import Pod
+
+RUNS = {"gpus": 2, "queue": "a", "runs": "n"}
+
+
+def sites(quotas, pods, *words):
+    """The administrator's, and that of a user of the namespace."""
+    objects = objects_of(timed({"nodes": {"n": {"gpus": 4}}, "pods": pods, "quotas": quotas}))
+    whole = site_of_objects(objects, "--now", time_of(NOW), *words)
+    cluster, views = whole.snapshot.cluster, {}
+    lines = namespace_lines(cluster, find_positions(cluster, NOW, -1))
+    QueueViewSampler(cluster, views.update, "").run(cluster.charges.in_use(), lines, NOW)
+    seen = [one for one in objects if KIND_OF[type(one)].is_namespaced]
+    seen.append(QueueView(ObjectMeta(name="default", namespace="default"), views["default"]))
+    own = site_of_objects(seen, "--now", time_of(NOW), *words)
+    own.snapshot.is_partial = True
+    own.snapshot.unseen = frozenset(kind for kind, api in KIND_OF.items() if not api.is_namespaced)
+    return whole, own
+
+
+def below(quota):
+    return {"quota": quota, "spec": {"parentQueue": "top"}}
+
+
+@pytest.mark.parametrize(
+    ("quotas", "pod", "borrows", "said"),
+    [
+        ({"a": 1}, {}, True, "Runs in queue a; borrows, and may be evicted for another queue (queue a holds 2 gpu"),
+        ({"a": 2}, {}, False, "no other queue reclaims it while its own stays within quota"),
+        ({"a": 2}, {"is": "non-preemptible"}, False, "safe from other jobs, since it is not preemptible"),
+        ({}, {}, False, "Runs; may be moved, or evicted for any job of higher priority"),
+        ({"top": 1, "a": below(2)}, {}, True, "queue top holds 2 gpu with a quota of 1"),
+        ({"a": {"quota": 1, "spec": {"reclaimMinRuntime": "1h"}}}, {}, True, f"queues until {time_of(NOW + HOUR)}"),
+        ({"a": {"quota": 2, "spec": {"maxIdleTime": "2h"}}}, {"is": "non-preemptible"}, False, "been idle for 2h"),
+    ],
+)
+def test_both_kinds_of_user_read_the_same_risk(quotas, pod, borrows, said):
+    whole, own = (eviction_risk(one.snapshot, one.snapshot.of(Pod)) for one in sites(quotas, {"p": RUNS | pod}))
+
+    assert (whole.borrows, said in str(whole), own) == (borrows, True, whole)
+
+
+def test_nothing_is_at_risk_while_evictions_are_only_reported():
+    snapshot = sites({"a": 1}, {"p": RUNS}, "--eviction", "report")[0].snapshot
+
+    assert not eviction_risk(snapshot, snapshot.of(Pod)).preemptible
+
+
+def test_the_line_has_rounded_starts_and_gpus_that_only_a_hidden_class_names():
+    waits = {"queue": "a", "spec": {"containers": [{"name": "c", "resources": {"limits": {"nvidia.com/gpu": "3"}}}]}}
+    pods = {"p": RUNS | {"hours": 3 - 1 / 60}, "next": waits}
+
+    for site in sites({"a": 4}, pods, "--gpu", "gpu.nvidia.com"):
+        line = site.get("/queues").html.partition('id="line"')[2]
+        assert (">in 3h<" in line, ">3 gpu<" in line) == (True, True)
+        assert ">in 3h<" in site.get("/pods/default/next").html
