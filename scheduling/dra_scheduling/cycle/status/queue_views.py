@@ -88,15 +88,17 @@ def gpu_resources(cluster: Cluster) -> tuple[str, ...]:
     return tuple(sorted(name for name in names if not counts_for(gpu, name)))
 
 
-def is_line_outdated(shown: NamespaceLine, line: NamespaceLine, *, has_changed: bool) -> bool:
-    """Whether a line is worth a write. Unless the cluster `has_changed`, a start that moves with the clock is not."""
+def is_line_outdated(shown: NamespaceLine, line: NamespaceLine, now: float, *, has_changed: bool) -> bool:
+    """Whether a line is worth a write. Unless the cluster `has_changed`, a start that is still ahead may move."""
     if (shown.lengths, shown.unlisted, len(shown.jobs)) != (line.lengths, line.unlisted, len(line.jobs)):
         return True
 
     def differs(old: ViewedJob, new: ViewedJob) -> bool:
         if not (old.expected_start and new.expected_start) or old != replace(new, expected_start=old.expected_start):
             return old != new
-        return has_changed and abs(seconds_of(new.expected_start) - seconds_of(old.expected_start)) > LEAST_SHIFT
+        before, start = seconds_of(old.expected_start), seconds_of(new.expected_start)
+        # A start that has passed reads as "now", and stays right while the job is about to start.
+        return (has_changed or before < now) and abs(max(start, now) - max(before, now)) > LEAST_SHIFT
 
     return any(map(differs, shown.jobs, line.jobs))
 

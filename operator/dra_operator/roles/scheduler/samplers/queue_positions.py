@@ -10,7 +10,7 @@ from dra_operator.host import cpu_seconds
 from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS, CopyBackground
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.status.queue_positions import find_positions, is_outdated, stored_position
+from dra_scheduling.cycle.status.queue_positions import LEAST_SHIFT, find_positions, is_outdated, stored_position
 from dra_scheduling.cycle.status.queue_views import NamespaceLine, is_line_outdated, namespace_lines
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import QueuePosition
@@ -54,6 +54,8 @@ class QueuePositionSampler:
         self._listed: set[JobKey] = set()
         self._has_newcomer = self._awaits_round = self._has_changed = False
         self._due, self._rest_until = math.inf, 0.0
+        self._missed_at = math.inf
+        """When a start in the `lines` that has been missed is worth a round."""
         self._seen: object = None
         for watchers in (self.cluster.jobs.watchers, self.cluster.jobs.time_watchers):
             watchers.append(self._job_changed)
@@ -117,6 +119,10 @@ class QueuePositionSampler:
         if lines:
             self.lines = {name: line for name, line in {**self.lines, **lines}.items() if line}
             self._listed = {JobKey(name, one.name, one.kind) for name, line in self.lines.items() for one in line.jobs}
+        starts = (
+            seconds_of(start) for line in self.lines.values() for one in line.jobs if (start := one.expected_start)
+        )
+        self._missed_at = max(min(starts, default=math.inf), now + LEAST_SHIFT)
         changed = {key: place for key, place in places.items() if key in self.reported}
         self.reported |= changed
         if len(places) >= MOST_REPORTED:
@@ -127,9 +133,8 @@ class QueuePositionSampler:
         """Whether the cluster has changed since the last round began, or an expected start has been missed."""
         before, self._seen = self._seen, self._revisions()
         self._has_changed = self._seen != before
-        listed = (one.expected_start for line in self.lines.values() for one in line.jobs)
-        starts = (*(one.expected_start for one in self.reported.values() if one), *listed)
-        return self._has_changed or any(seconds_of(start) < now for start in starts if start)
+        starts = (seconds_of(one.expected_start) for one in self.reported.values() if one and one.expected_start)
+        return self._has_changed or self._missed_at < now or any(start < now for start in starts)
 
     def _revisions(self) -> object:
         cluster, waiting = self.cluster, len(self.cluster.placements.unbound)
@@ -142,7 +147,7 @@ class QueuePositionSampler:
         began = self.cpu_seconds()
         try:
             found = find_positions(self.cluster, now, self.reserve_after)
-            places, lines = found.places, self._outdated_lines(namespace_lines(self.cluster, found))
+            places, lines = found.places, self._outdated_lines(namespace_lines(self.cluster, found), now)
         finally:
             self._took = self.cpu_seconds() - began
         # The forecast's trial has left the cluster as it was, but not its revisions.
@@ -153,11 +158,11 @@ class QueuePositionSampler:
         changed = sorted(outdated, key=lambda key: places[key].position)[:MOST_REPORTED]
         return {key: places[key] for key in changed}, lines, self._took
 
-    def _outdated_lines(self, lines: Mapping[str, NamespaceLine]) -> dict[str, NamespaceLine | None]:
+    def _outdated_lines(self, lines: Mapping[str, NamespaceLine], now: float) -> dict[str, NamespaceLine | None]:
         return dict.fromkeys(self.lines.keys() - lines.keys()) | {
             name: line
             for name, line in lines.items()
-            if is_line_outdated(self.lines.get(name, NamespaceLine()), line, has_changed=self._has_changed)
+            if is_line_outdated(self.lines.get(name, NamespaceLine()), line, now, has_changed=self._has_changed)
         }
 
     def _is_long(self) -> bool:
