@@ -22,13 +22,14 @@ RUNS = {"gpus": 2, "queue": "a", "runs": "n"}
 def sites(quotas, pods, *words):
     """The administrator's, and that of a user of the namespace."""
     objects = objects_of(timed({"nodes": {"n": {"gpus": 4}}, "pods": pods, "quotas": quotas}))
-    whole = site_of_objects(objects, "--now", time_of(NOW), *words)
+    words = ("--now", time_of(NOW), "--gpu", "a,gpu.nvidia.com", *words)
+    whole = site_of_objects(objects, *words)
     cluster, views = whole.snapshot.cluster, {}
     lines = namespace_lines(cluster, find_positions(cluster, NOW, -1))
     QueueViewSampler(cluster, views.update, "").run(cluster.charges.in_use(), lines, NOW)
     seen = [one for one in objects if KIND_OF[type(one)].is_namespaced]
     seen.append(QueueView(ObjectMeta(name="default", namespace="default"), views["default"]))
-    own = site_of_objects(seen, "--now", time_of(NOW), *words)
+    own = site_of_objects(seen, *words)
     own.snapshot.is_partial = True
     own.snapshot.unseen = frozenset(kind for kind, api in KIND_OF.items() if not api.is_namespaced)
     return whole, own
@@ -66,7 +67,7 @@ def test_the_line_has_rounded_starts_and_gpus_that_only_a_hidden_class_names():
     waits = {"queue": "a", "spec": {"containers": [{"name": "c", "resources": {"limits": {"nvidia.com/gpu": "3"}}}]}}
     pods = {"p": RUNS | {"hours": 3 - 1 / 60}, "next": waits}
 
-    for site in sites({"a": 4}, pods, "--gpu", "gpu.nvidia.com"):
+    for site in sites({"a": 4}, pods):
         line = site.get("/queues").html.partition('id="line"')[2]
         assert (">in 3h<" in line, ">3 gpu<" in line) == (True, True)
         assert ">in 3h<" in site.get("/pods/default/next").html
