@@ -15,6 +15,7 @@ import pytest
 
 from dra_bench import backlog_rows, growth
 from dra_bench.instructions import TOOL
+from dra_histories.checker.rest import REACH_SECONDS
 from dra_operator.roles.scheduler.scheduling_thread import SchedulingThread
 from dra_scheduling.cycle.scheduler import Scheduler
 
@@ -168,6 +169,8 @@ def test_the_memory_for_a_lone_pod_grows_with_the_cluster_only_by_a_planted_copy
 @needs_monitoring
 def test_the_turns_of_a_full_cluster_at_rest_read_all_pods_only_if_that_is_planted(monkeypatch):
     loop = backlog_rows.at_rest().site.loop
+    # Until then a reservation's review may start the safety net again, and its attempts are no turns at rest.
+    loop.advance(REACH_SECONDS - backlog_rows.SETTLE_SECONDS)
 
     def reads() -> set[str]:
         with whole_reads(monkeypatch, backlog_rows.SMALL.nodes, (SchedulingThread, "turn")) as found:
