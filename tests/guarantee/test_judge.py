@@ -103,6 +103,12 @@ def paying_a_surplus(count):
     return [A._replace(quota=1), B._replace(quota=1), *pods, *waiting("new", "a", 1), *evicting("old1")]
 
 
+def beside_own_pod(priority):
+    """Return how a gang goes for a job that fills its quota, beside a pod of the job's queue."""
+    pods = *running("own", "a", 1, on="m", priority=priority), *running("old", "b", 4, 3, minimum=2)[:-2]
+    return [*FOUR, *pods, ev.Bound("old1", "m", is_ready=True), 10, *WHOLE, *evicting("old0", "old1")]
+
+
 def stopping(**terms):
     """Return how a service above its fair share stops, beside a job that borrows within its own."""
     pods = *running("chat", "c", 3, serves=True), *running("old", "b", 1, **terms)
@@ -161,6 +167,7 @@ PLANTED = {
         [B._replace(quota=0), *running("old", "b", 1, cpus=1, memory=200), *waiting("new", "a", 1, cpus=1, memory=99)],
     ),
     "a service bears the loss of a node alone": ("late", [*DRAINED, *waiting("new", "a", 2, serves=True)]),
+    "a gang goes for a job that its queue's own work puts above quota": ("even", beside_own_pod(0)),
     "a gang goes for one borrowed GPU": ("even", [*SHARED, *running("old", "b", 4), *ONE_MORE, *evicting("old0")]),
     "a queue within its fair share pays a borrower": (
         "fair",
@@ -279,6 +286,7 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "a placeholder puts no job of its queue above quota": beside_own_pod(-10),
     "a placeholder has no fair share": [
         *SHARED,
         *running("old", "b", 2, priority=-10),

@@ -122,6 +122,8 @@ def _is_within_quota(books: Books, branch: list[ev.QueueSet], staying: list[Memb
     # A gang that starts is within a quota only with all of its minimum.
     promised = sorted(one.made.gpus for one in pod.gang.members if one.is_nominated and not one.node)
     amount = max(pod.made.gpus, 0 if pod.gang.running or account else sum(promised[: sum(pod.gang.floor.values())]))
+    # Placeholders use up no quota.
+    staying = [one for one in staying if one.gang.workload.priority >= min(pod.gang.workload.priority, 0)]
     fits = [gpus(books.below(one, staying, account)) + amount <= books.quota(one, account) for one in branch]
     given = {one: sum(books.quota(child, account) for child in books.children(one.name)) for one in branch[1:]}
     return fits[-1] or (fits[0] and all(amount <= books.quota(one, account) for one, amount in given.items()))
