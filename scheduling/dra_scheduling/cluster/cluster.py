@@ -191,7 +191,7 @@ class Cluster:
         self.clock = ClusterClock()
         self.maintenance = PlannedMaintenance(self.jobs, self.clock)
         self.jobs.run_time_rules = lambda: self.queues.run_times
-        self.run_limits = RunLimits(self.jobs, self.placements)
+        self.run_limits = RunLimits(self.jobs, self.placements, opt_in)
         self.idle_jobs = IdleJobs(self.jobs, self.placements, self.queues)
         self.faults = FaultyPods(self.pools, self.ledger, self.claims, self.placements, self.jobs)
         self._images = NodeImages(self.changes)

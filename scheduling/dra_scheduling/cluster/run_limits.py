@@ -13,8 +13,9 @@ from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of, written_duration
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod, is_foreign_launcher
+from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher, with_devices
 from dra_scheduling.jobs.members.membership import has_completed
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.run_times import overlong_seconds, queue_run_times, too_long_refusal
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.run_limit import SINCE, run_limit
@@ -33,8 +34,8 @@ class RunLimit(NamedTuple):
 class RunLimits:
     """The runs that are over their limit, as of the last `update`. Only pods with the annotation are followed."""
 
-    def __init__(self, jobs: JobIndex, placements: Commitments) -> None:
-        self._jobs, self._placements = jobs, placements
+    def __init__(self, jobs: JobIndex, placements: Commitments, terms: OptInTerms = BY_LABEL_ONLY) -> None:
+        self._jobs, self._placements, self._terms = jobs, placements, terms
         self._rules: Mapping[str, QueueRunTimes] = {}
         self.pods: set[ObjectKey] = set()
         """The running pods with the annotation."""
@@ -141,7 +142,7 @@ class RunLimits:
 
     def _read_gang(self, key: JobKey) -> list[Pod]:
         members = self._members(Job(key=key))
-        running = list(filter(_runs, _deciding(members)))
+        running = list(filter(_runs, self._deciding(members)))
         late = [pod for pod in running if pod.key in self._late]
         is_over = len(late) == len(running) if late else None
         was_over = exchange(self._late_gangs, key, is_over)
@@ -179,8 +180,13 @@ class RunLimits:
     def _members(self, job: Job) -> list[Pod]:
         return [pod for pod in self._jobs.members(job) if not is_foreign_launcher(self._jobs, pod)]
 
+    def _deciding(self, members: list[Pod]) -> list[Pod]:
+        """Return the members whose limits are the run's. Once one with devices runs, none without prolongs it."""
+        working = with_devices(members, self._terms)
+        return working if any(map(_runs, working)) else members
+
     def _of_members(self, job: Job) -> str | None:
-        members = _deciding([pod for pod in self._members(job) if not self._jobs.is_left_over(pod)])
+        members = self._deciding([pod for pod in self._members(job) if not self._jobs.is_left_over(pod)])
         if not all(_annotated(pod) for pod in members if _runs(pod) or has_completed(pod)):
             return ""
         if not (limits := list(filter(None, map(_annotated, filter(_runs, members))))):
@@ -196,12 +202,6 @@ class RunLimits:
         self._inherited.pop(key, None)
         if self._rules:
             self._touched_gangs.add(key)
-
-
-def _deciding(members: list[Pod]) -> list[Pod]:
-    """Return the members whose limits are the run's. Once one with devices runs, none without prolongs it."""
-    with_devices = [pod for pod in members if not is_cpu_pod(pod)]
-    return with_devices if any(map(_runs, with_devices)) else members
 
 
 def _annotated(pod: Pod) -> RunLimit | None:

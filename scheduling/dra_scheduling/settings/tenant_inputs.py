@@ -78,6 +78,8 @@ TENANT_INPUTS = (
                 "Pod.spec.terminationGracePeriodSeconds DeleteOptions.gracePeriodSeconds Eviction.deleteOptions",
                 "devices long after an eviction"),
     TenantInput(Place.FIELD, Check.LIMITED, "ResourceClaim.metadata.ownerReferences", "a charge to another queue"),
+    TenantInput(Place.FIELD, Check.SCHEDULER, "Container.resources",
+                "a gang that is shielded by a member with an extended resource which the policy takes for no device"),
     TenantInput(Place.OWNER, Check.LIMITED, "DaemonSet Node",
                 "kube-scheduler, no eviction, and a way past pauses, reservations and maintenance"),
     TenantInput(Place.OWNER, Check.SCHEDULER, "Job ReplicaSet StatefulSet", "the terms of another workload"),

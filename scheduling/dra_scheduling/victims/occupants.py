@@ -23,7 +23,8 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.foreign_members import is_foreign_member
 from dra_scheduling.gangs.node_counts import DEVICES, DRA_GONE, PLUGIN_GONE, WAY_PER_DEVICE
 from dra_scheduling.jobs.job import GUEST_QUEUE, LONE_POD, NON_PREEMPTIBLE_PRIORITY, DisruptionMode, Job, JobKey
-from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
+from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod, with_devices
+from dra_scheduling.jobs.opt_in import asks_for_devices
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.priority_classes import names_priority
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
@@ -186,7 +187,8 @@ class Occupant:
     def stays_behind(self) -> bool:
         """Whether its gang goes without it: the same as `is_bystander`, by its attributes."""
         known = self.attributes
-        return known.is_cpu_pod and (known.state is OccupantState.FOREIGN or known.is_infrastructure)
+        is_fixed = known.state is OccupantState.FOREIGN or known.is_infrastructure
+        return is_fixed and (known.is_cpu_pod or _lacks_devices(self._cluster, self.pod))
 
     @property
     def title(self) -> str:
@@ -611,9 +613,17 @@ def _used(tables: dict[Hashable, Table], key: Hashable, new: Callable[[], Table]
 
 def is_bystander(cluster: Cluster, pod: Pod) -> bool:
     """Whether a member has no devices and is no victim for what it is. It stays, and shields no other member."""
-    if not is_cpu_pod(pod):
+    is_fixed = is_foreign_member(cluster, pod) or MIRROR in pod.metadata.annotations or is_infrastructure(pod)
+    return is_fixed and _lacks_devices(cluster, pod)
+
+
+def _lacks_devices(cluster: Cluster, pod: Pod) -> bool:
+    if is_cpu_pod(pod):
+        return True
+    jobs, terms = cluster.jobs, cluster.opt_in.terms
+    if asks_for_devices(pod, terms) or (job := jobs.group_of(pod)) is None:
         return False
-    return is_foreign_member(cluster, pod) or MIRROR in pod.metadata.annotations or is_infrastructure(pod)
+    return all(one.key != pod.key for one in with_devices(jobs.members(job), terms))
 
 
 def _harm(cluster: Cluster, pod: Pod, job: Job) -> Harm:

@@ -36,6 +36,7 @@ WORLD = {
 NEW = {"new": {"gpus": 7, "queue": "b", "priority": 0}}
 RECLAIMS = {"pods": NEW, "reason": "Reclaim", "binds": "new@n1", "seconds": 90}
 AGENT = owned_by("DaemonSet", "apps/v1")
+NIC = {"asks": {"rdma/hca": 1}}
 BINDERS = {"another scheduler": {"scheduler": "other"}, "its owner": {}, "us": notes({QUEUE: "a"})}
 STAYING = {
     "a DaemonSet": AGENT,
@@ -66,6 +67,22 @@ def test_a_member_without_devices_shields_nobody(mark, binder):
 
     # All three are its minimum, so that an evictable member goes with the others.
     play({"groups": {"g": {"min": 3}}, "pods": {"extra": extra}}, evicts="w0, w1" + ", extra" * goes, **RECLAIMS)
+
+
+@pytest.mark.parametrize("mark", [{"scheduler": "other"}, STAYING["a mirror"]], ids=["foreign", "mirror"])
+@pytest.mark.parametrize("of_workers", [{}, NIC])
+def test_nor_does_one_whose_extended_resource_the_policy_lets_pass(mark, of_workers):
+    pods = {"w0": of_workers, "w1": of_workers, "extra": merged(EXTRA | NIC, mark)}
+
+    play({"groups": {"g": {"min": 3}}, "pods": pods}, evicts="w0, w1", **RECLAIMS | {"seconds": 40})
+
+
+def test_a_gang_that_has_only_unknown_devices_stays_with_another_schedulers_worker():
+    worker = {"gpus": 0, "cpu": 2, "asks": {"example.com/chip": 1}}
+    pods = {"w0": worker, "w1": worker | {"scheduler": "other"}}
+    urgent = {"gpus": 0, "cpu": 2, "queue": "a", "priority": 50}
+
+    play({"nodes": {"n1": {"cpu": 4}}, "pods": pods}, pods={"new": urgent}, waits={"new": "other schedulers"})
 
 
 def test_nor_does_a_guest_without_devices():
@@ -102,9 +119,10 @@ def test_a_service_within_quota_that_joins_the_gang_does_not_lend_it_its_terms()
 
 @pytest.mark.parametrize("binder", ["its owner", "us"])
 @pytest.mark.parametrize("limit", [{}, {LIMIT: "900h"}])
-def test_a_member_without_devices_does_not_prolong_a_run(binder, limit):
+@pytest.mark.parametrize("asks", [{}, NIC])
+def test_a_member_without_devices_does_not_prolong_a_run(binder, limit, asks):
     late = merged(bound("non-preemptible"), notes({LIMIT: "10m"}))
-    extra = merged(merged(EXTRA, BINDERS[binder]), notes(limit))
+    extra = merged(merged(EXTRA | asks, BINDERS[binder]), notes(limit))
     world = {"groups": {"g": {"min": 3}}, "pods": {"w0": late, "w1": late, "extra": extra}}
     world["quotas"] = {"a": {"quota": 8, "spec": {"maxRunTime": "10m"}}}
 

@@ -86,7 +86,9 @@ def test_a_new_key_is_found_however_it_is_read(line):
 GRANTED = {"annotations": {"dra-scheduler.dev/granted": "preemptible", "dra-scheduler.dev/queue": "a"}}
 WORKER = {"runs": "n1", "gpus": 4, "group": "g", "queue": "a", "priority": 0, "metadata": GRANTED}
 VALUES = ("true", "false", "9", "head", "driver")
-PASSING = [(one.place, key) for one in TENANT_INPUTS if one.check is Check.SCHEDULER for key in one.keys.split()]
+ROWS = [one for one in TENANT_INPUTS if one.check is Check.SCHEDULER and one.place is not Place.FIELD]
+"""`test_added_members.py` has the field."""
+PASSING = [(one.place, key) for one in ROWS for key in one.keys.split()]
 
 
 def marks(place, key):
