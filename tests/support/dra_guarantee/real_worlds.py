@@ -10,6 +10,7 @@ from dra_guarantee.draft import REST_SECONDS
 from dra_histories.checker.events import NODE_CPUS, NODE_GIB, ModelTerms, NodeSet, QueueSet
 from dra_histories.checker.promise.late import PATIENCE_SECONDS
 from dra_histories.plans import INFERENCE, PLACEHOLDER, TRAIN, Plan, Step, Wish
+from dra_histories.tenant_plans import with_added_members
 
 FEATURES = {
     "racks": 0.35,
@@ -30,6 +31,8 @@ FEATURES = {
     "a large job that has waited": 0.08,
 }
 """Each with the share of the worlds that draw it."""
+TENANTS = "a tenant's added members"
+"""Every tenth world has them, by a last digit that leaves the kept and known worlds as they are."""
 NOT_WITH_MODELS = {"MIG", "a NodePool", "missing nodes"}
 NODE_COUNTS = (12, 12, 12, 14, 16, 16, 16, 20, 20, 24, 24, 32, 40, 60)
 FIRST_RACK = 10
@@ -43,12 +46,13 @@ MOST_REPLICAS = 6
 
 def kinds_of(seed: int) -> list[str]:
     dice = Random(f"real kinds {seed}")
-    drawn = [name for name, share in FEATURES.items() if dice.random() < share]
+    drawn = [name for name, share in FEATURES.items() if dice.random() < share] + [TENANTS] * (seed % 10 == 7)
     return [one for one in drawn if "models" not in drawn or one not in NOT_WITH_MODELS]
 
 
 def world_of(seed: int) -> Plan:
-    return _Draft(Random(f"real world {seed}"), kinds_of(seed)).plan()
+    plan = _Draft(Random(f"real world {seed}"), kinds := kinds_of(seed)).plan()
+    return with_added_members(plan, seed) if TENANTS in kinds else plan
 
 
 class _Draft:

@@ -138,9 +138,10 @@ class AddedMember(Workload):
 
     def sync(self) -> None:
         if not (self.pods or self._gang.has_ended):
-            scheduler, notes, owner = ADDED_MEMBERS[self._gang.wish.added_member]
+            scheduler, notes, owner, asks = ADDED_MEMBERS[self._gang.wish.added_member]
             template = self.template(0, "Never", {}, notes | {"pod-group-name": self._gang.name})
             template["spec"]["schedulerName"] = scheduler
+            template["spec"]["containers"][0]["resources"]["limits"].update(asks)
             # By this name it is the oldest member, like a launcher.
             self.create(ev.Created(f"{self._gang.name}-{next(self.serial)}", self.name, self.name, 0), template, owner)
 
