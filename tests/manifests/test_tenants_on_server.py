@@ -21,7 +21,7 @@ from dra_controlplane.installation import ROOT, apply_crds, await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import OPERATOR_NAMESPACE, Administrator, documented
-from dra_scheduling.settings.tenant_inputs import TENANT_INPUTS, Check, Place, TenantInput
+from dra_scheduling.settings.tenant_inputs import TENANT_INPUTS, Guard, TenantInput, Where
 
 pytestmark = pytest.mark.controlplane
 
@@ -132,12 +132,12 @@ def test_a_tenant_cannot_leave_its_queue_as_a_guest(tenant: ApiClient) -> None:
 
 
 CHECKS = {
-    Check.OWN: (True, True),
-    Check.ADMISSION: (True, True),
-    Check.QUEUE: (True, True),
-    Check.FIXED: (False, True),
-    Check.FIXED_ONCE_BOUND: (False, True),
-    Check.SCHEDULER: (False, False),
+    Guard.OWN: (True, True),
+    Guard.ADMISSION: (True, True),
+    Guard.QUEUE: (True, True),
+    Guard.FIXED: (False, True),
+    Guard.FIXED_ONCE_BOUND: (False, True),
+    Guard.SCHEDULER: (False, False),
 }
 """Whether a label or an annotation is refused on a new pod, and on one that runs."""
 GPU = {"spec": {"containers": [manifests.container("main", limits={"nvidia.com/gpu": "1"})]}}
@@ -145,7 +145,7 @@ CLAIM = {"spec": {"resourceClaims": [{"name": "gpu", "resourceClaimName": "gpu"}
 DENIED = "'dra-scheduler-tenants'"
 
 
-def keys_at(*places: Place) -> dict[str, TenantInput]:
+def keys_at(*places: Where) -> dict[str, TenantInput]:
     return {key: one for one in TENANT_INPUTS if one.place in places for key in one.keys.split()}
 
 
@@ -179,8 +179,8 @@ def without_pods(admin: Administrator) -> Iterator[None]:
 @pytest.mark.usefixtures("without_pods")
 def test_each_label_and_annotation_is_checked_as_the_table_says(admin: Administrator, tenant: ApiClient) -> None:
     pod, found, expected = running(admin, tenant, GPU), {}, {}
-    for key, row in keys_at(Place.LABEL, Place.ANNOTATION).items():
-        mark = {"metadata": {"labels" if row.place is Place.LABEL else "annotations": {key: "true"}}}
+    for key, row in keys_at(Where.LABEL, Where.ANNOTATION).items():
+        mark = {"metadata": {"labels" if row.place is Where.LABEL else "annotations": {key: "true"}}}
         refusals = refusal(tenant, merged(merged(new("Pod", {}), GPU), mark)), edit_refusal(tenant, pod, mark)
         found[key], expected[key] = tuple(DENIED in one for one in refusals), CHECKS[row.check]
         # Kubernetes keeps a mirror's mark to pods that are created on a node, and a fraction has to be a number.
@@ -197,11 +197,11 @@ def test_each_label_and_annotation_is_checked_as_the_table_says(admin: Administr
 
 
 @pytest.mark.usefixtures("without_pods")
-@pytest.mark.parametrize("kind", keys_at(Place.OWNER))
+@pytest.mark.parametrize("kind", keys_at(Where.OWNER))
 def test_each_owner_is_checked_as_the_table_says(admin: Administrator, tenant: ApiClient, kind: str) -> None:
     # The garbage collector leaves an owner of an unknown version alone.
     owner = {"apiVersion": "example.com/v1", "kind": kind, "name": "x", "uid": "x", "controller": True}
-    owned, is_limited = {"metadata": {"ownerReferences": [owner]}}, keys_at(Place.OWNER)[kind].check is Check.LIMITED
+    owned, is_limited = {"metadata": {"ownerReferences": [owner]}}, keys_at(Where.OWNER)[kind].check is Guard.LIMITED
 
     assert ("cannot belong" in refusal(tenant, merged(merged(new("Pod", {}), GPU), owned))) == is_limited
     assert ("cannot belong" in edit_refusal(tenant, running(admin, tenant, GPU), owned)) == is_limited
@@ -268,7 +268,7 @@ def test_a_claim_cannot_change_its_queue_by_its_owners(tenant: ApiClient) -> Non
 
 def test_all_limited_fields_of_the_table_are_tried_here() -> None:
     others = {"DeleteOptions.gracePeriodSeconds", "Eviction.deleteOptions", "ResourceClaim.metadata.ownerReferences"}
-    limited = {key for key, row in keys_at(Place.FIELD).items() if row.check is Check.LIMITED}
+    limited = {key for key, row in keys_at(Where.FIELD).items() if row.check is Guard.LIMITED}
 
     assert limited == {f"Pod.spec.{one}" for one in POD_FIELDS} | others
 

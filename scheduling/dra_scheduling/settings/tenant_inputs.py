@@ -8,7 +8,7 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 
-class Place(Enum):
+class Where(Enum):
     """Where a key is read."""
 
     LABEL = auto()
@@ -23,7 +23,7 @@ class Place(Enum):
     """On a namespace, a node, a Queue or an object of the operator, or in a status."""
 
 
-class Check(Enum):
+class Guard(Enum):
     """Who may write a key, and what sees to that. The policy lets administrators pass, except for a guest's mark."""
 
     OWN = auto()
@@ -49,48 +49,48 @@ class Check(Enum):
 class TenantInput(NamedTuple):
     """Keys, separated by spaces, and what they would gain a tenant if nothing checked them."""
 
-    place: Place
-    check: Check
+    place: Where
+    check: Guard
     keys: str
     gain: str
 
 
-_L, _A = Place.LABEL, Place.ANNOTATION
+_L, _A = Where.LABEL, Where.ANNOTATION
 NOTHING = "nothing"
 # fmt: off
 TENANT_INPUTS = (
-    TenantInput(_A, Check.OWN, "dra-scheduler.dev/granted", "protection without quota"),
-    TenantInput(_A, Check.OWN, "dra-scheduler.dev/queue", "a charge to another queue"),
-    TenantInput(_A, Check.OWN, "dra-scheduler.dev/max-run-time", "a longer run than the queue allows"),
-    TenantInput(_A, Check.OWN, "dra-scheduler.dev/labelled-elsewhere dra-scheduler.dev/node-elsewhere",
+    TenantInput(_A, Guard.OWN, "dra-scheduler.dev/granted", "protection without quota"),
+    TenantInput(_A, Guard.OWN, "dra-scheduler.dev/queue", "a charge to another queue"),
+    TenantInput(_A, Guard.OWN, "dra-scheduler.dev/max-run-time", "a longer run than the queue allows"),
+    TenantInput(_A, Guard.OWN, "dra-scheduler.dev/labelled-elsewhere dra-scheduler.dev/node-elsewhere",
                 "a broken gang that is never evicted"),
-    TenantInput(_A, Check.ADMISSION, "dra-scheduler.dev/guest", "no queue"),
-    TenantInput(_L, Check.QUEUE, "kai.scheduler/queue project", "another team's quota"),
-    TenantInput(_L, Check.FIXED,
+    TenantInput(_A, Guard.ADMISSION, "dra-scheduler.dev/guest", "no queue"),
+    TenantInput(_L, Guard.QUEUE, "kai.scheduler/queue project", "another team's quota"),
+    TenantInput(_L, Guard.FIXED,
                 "kai.scheduler/preemptibility priorityClassName ray.io/priority-class-name dra-scheduler.dev/serves",
                 "protection for what began as borrowed"),
-    TenantInput(_A, Check.FIXED_ONCE_BOUND, "pod-group-name scheduling.k8s.io/group-name", "another group's queue"),
-    TenantInput(_L, Check.FIXED_ONCE_BOUND, "scheduling.x-k8s.io/pod-group", "another group's queue"),
-    TenantInput(_L, Check.FIXED_ONCE_BOUND, "kueue.x-k8s.io/podset", "no queue and no eviction, as a job of Kueue"),
-    TenantInput(Place.FIELD, Check.LIMITED, "Pod.spec.schedulerName", "no queue and no eviction"),
-    TenantInput(Place.FIELD, Check.LIMITED, "Pod.spec.nodeName", "a start beyond the quota and the limit"),
-    TenantInput(Place.FIELD, Check.LIMITED,
+    TenantInput(_A, Guard.FIXED_ONCE_BOUND, "pod-group-name scheduling.k8s.io/group-name", "another group's queue"),
+    TenantInput(_L, Guard.FIXED_ONCE_BOUND, "scheduling.x-k8s.io/pod-group", "another group's queue"),
+    TenantInput(_L, Guard.FIXED_ONCE_BOUND, "kueue.x-k8s.io/podset", "no queue and no eviction, as a job of Kueue"),
+    TenantInput(Where.FIELD, Guard.LIMITED, "Pod.spec.schedulerName", "no queue and no eviction"),
+    TenantInput(Where.FIELD, Guard.LIMITED, "Pod.spec.nodeName", "a start beyond the quota and the limit"),
+    TenantInput(Where.FIELD, Guard.LIMITED,
                 "Pod.spec.terminationGracePeriodSeconds DeleteOptions.gracePeriodSeconds Eviction.deleteOptions",
                 "devices long after an eviction"),
-    TenantInput(Place.FIELD, Check.LIMITED, "ResourceClaim.metadata.ownerReferences", "a charge to another queue"),
-    TenantInput(Place.FIELD, Check.SCHEDULER, "Container.resources",
+    TenantInput(Where.FIELD, Guard.LIMITED, "ResourceClaim.metadata.ownerReferences", "a charge to another queue"),
+    TenantInput(Where.FIELD, Guard.SCHEDULER, "Container.resources",
                 "a gang that is shielded by a member with an extended resource which the policy takes for no device"),
-    TenantInput(Place.OWNER, Check.LIMITED, "DaemonSet Node",
+    TenantInput(Where.OWNER, Guard.LIMITED, "DaemonSet Node",
                 "kube-scheduler, no eviction, and a way past pauses, reservations and maintenance"),
-    TenantInput(Place.OWNER, Check.SCHEDULER, "Job ReplicaSet StatefulSet", "the terms of another workload"),
-    TenantInput(_A, Check.SCHEDULER, "kubernetes.io/config.mirror", "no eviction; it needs a nodeName"),
-    TenantInput(_L, Check.SCHEDULER, "app.kubernetes.io/part-of dra-scheduler.dev/exempt", "kube-scheduler"),
-    TenantInput(_L, Check.SCHEDULER, "kai.scheduler/node-pool", "a shard that does not charge the pod"),
-    TenantInput(_A, Check.SCHEDULER, "karpenter.sh/do-not-disrupt kai.scheduler/safe-to-disrupt", "no move"),
-    TenantInput(_A, Check.SCHEDULER,
+    TenantInput(Where.OWNER, Guard.SCHEDULER, "Job ReplicaSet StatefulSet", "the terms of another workload"),
+    TenantInput(_A, Guard.SCHEDULER, "kubernetes.io/config.mirror", "no eviction; it needs a nodeName"),
+    TenantInput(_L, Guard.SCHEDULER, "app.kubernetes.io/part-of dra-scheduler.dev/exempt", "kube-scheduler"),
+    TenantInput(_L, Guard.SCHEDULER, "kai.scheduler/node-pool", "a shard that does not charge the pod"),
+    TenantInput(_A, Guard.SCHEDULER, "karpenter.sh/do-not-disrupt kai.scheduler/safe-to-disrupt", "no move"),
+    TenantInput(_A, Guard.SCHEDULER,
                 "kai.scheduler/batch-min-member autoscaling.knative.dev/min-scale autoscaling.knative.dev/minScale",
                 "a larger protected minimum"),
-    TenantInput(_L, Check.SCHEDULER, """
+    TenantInput(_L, Guard.SCHEDULER, """
         kai.scheduler/skip-podgrouper kai.scheduler/subgroup-name kai.scheduler/task-priority volcano.sh/task-spec
         app.kubernetes.io/component component notebook-name pod-template-hash controller-revision-hash
         batch.kubernetes.io/job-completion-index dask.org/cluster-name dask.org/component
@@ -105,17 +105,17 @@ TENANT_INPUTS = (
         training.kubeflow.org/job-role training.kubeflow.org/replica-index training.kubeflow.org/replica-type
         kueue.x-k8s.io/managed kueue.x-k8s.io/pod-group-name kueue.x-k8s.io/queue-name
     """, "a place in a workload whose other members are protected"),
-    TenantInput(_A, Check.SCHEDULER, """
+    TenantInput(_A, Guard.SCHEDULER, """
         kueue.x-k8s.io/workload kueue.x-k8s.io/workload-slice-name leaderworkerset.sigs.k8s.io/size
         deployment.kubernetes.io/revision
     """, "the same"),
-    TenantInput(_A, Check.SCHEDULER, """
+    TenantInput(_A, Guard.SCHEDULER, """
         dra-scheduler.dev/expected-run-time kai.scheduler/expected-runtime dra-scheduler.dev/last-checkpoint
         dra-scheduler.dev/workload-run-time dra-scheduler.dev/workload-checkpoint dra-scheduler.dev/workload-deadline
         batch.kubernetes.io/job-index-failure-count batch.kubernetes.io/job-index-ignored-failure-count
         kai.scheduler/staleness-grace-period
     """, "a later turn among the victims"),
-    TenantInput(_A, Check.SCHEDULER, """
+    TenantInput(_A, Guard.SCHEDULER, """
         dra-scheduler.dev/opted-in kai.scheduler/preemption-delay resource.kubernetes.io/extended-resource-claim
         gpu-fraction gpu-memory gpu-fraction-num-devices gpu-fraction-container-name
         kai.scheduler/topology kai.scheduler/topology-preferred-placement kai.scheduler/topology-required-placement
@@ -126,21 +126,21 @@ TENANT_INPUTS = (
         kueue.x-k8s.io/podset-group-name kueue.x-k8s.io/podset-preferred-topology
         kueue.x-k8s.io/podset-required-topology kueue.x-k8s.io/podset-slice-required-topology
     """, NOTHING),
-    TenantInput(Place.GROUP, Check.RBAC, """
+    TenantInput(Where.GROUP, Guard.RBAC, """
         app.kubernetes.io/managed-by dra-scheduler.dev/former-queue dra-scheduler.dev/named-queue
         dra-scheduler.dev/named-class dra-scheduler.dev/confirmed-for dra-scheduler.dev/main-revision
         dra-scheduler.dev/segments dra-scheduler.dev/surge dra-scheduler.dev/workload kai.scheduler/last-start-timestamp
     """, "the terms of a whole gang"),
-    TenantInput(Place.ELSEWHERE, Check.RBAC, """
+    TenantInput(Where.ELSEWHERE, Guard.RBAC, """
         dra-scheduler.dev/opt-in dra-scheduler.dev/exempt dra-scheduler.dev/queue resource.kubernetes.io/admin-access
         dra-scheduler.dev/GPUIdle dra-scheduler.dev/device-quotas dra-scheduler.dev/remainder-since
     """, "other rules for the whole team"),
-    TenantInput(Place.FIELD, Check.OPEN, "PodDisruptionBudget.spec", "no eviction"),
-    TenantInput(Place.FIELD, Check.OPEN, "Pod.spec.priorityClassName", "a later turn among the victims"),
+    TenantInput(Where.FIELD, Guard.OPEN, "PodDisruptionBudget.spec", "no eviction"),
+    TenantInput(Where.FIELD, Guard.OPEN, "Pod.spec.priorityClassName", "a later turn among the victims"),
 )
 # fmt: on
 
 
-def keys_with(check: Check) -> list[str]:
+def keys_with(check: Guard) -> list[str]:
     """Return the keys that have this check."""
     return [key for one in TENANT_INPUTS if one.check is check for key in one.keys.split()]

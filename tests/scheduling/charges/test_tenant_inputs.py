@@ -13,7 +13,7 @@ from dra_builders.shorthand import merged
 from dra_scenarios.offline import LibraryRun
 from dra_scenarios.scenario import Scenario
 from dra_scheduling.jobs.owners.job_labels import ANNOTATION_FIELDS, LABEL_FIELDS
-from dra_scheduling.settings.tenant_inputs import TENANT_INPUTS, Check, Place
+from dra_scheduling.settings.tenant_inputs import TENANT_INPUTS, Guard, Where
 
 ROOT = Path(dra_scheduling.__file__).parent
 DECIDING = """
@@ -86,16 +86,16 @@ def test_a_new_key_is_found_however_it_is_read(line):
 GRANTED = {"annotations": {"dra-scheduler.dev/granted": "preemptible", "dra-scheduler.dev/queue": "a"}}
 WORKER = {"runs": "n1", "gpus": 4, "group": "g", "queue": "a", "priority": 0, "metadata": GRANTED}
 VALUES = ("true", "false", "9", "head", "driver")
-ROWS = [one for one in TENANT_INPUTS if one.check is Check.SCHEDULER and one.place is not Place.FIELD]
+ROWS = [one for one in TENANT_INPUTS if one.check is Guard.SCHEDULER and one.place is not Where.FIELD]
 """`test_added_members.py` has the field."""
 PASSING = [(one.place, key) for one in ROWS for key in one.keys.split()]
 
 
 def marks(place, key):
-    if place is Place.OWNER:
+    if place is Where.OWNER:
         owner = {"apiVersion": "batch/v1" if key == "Job" else "apps/v1", "kind": key, "name": "x", "uid": "x"}
         return [{"ownerReferences": [owner | {"controller": True}]}]
-    return [{"labels" if place is Place.LABEL else "annotations": {key: value}} for value in VALUES]
+    return [{"labels" if place is Where.LABEL else "annotations": {key: value}} for value in VALUES]
 
 
 @pytest.mark.slow

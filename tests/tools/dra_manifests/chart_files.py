@@ -16,7 +16,7 @@ from dra_manifests.values_schema import FIXED, values_schema
 from dra_operator.settings import SETTINGS
 from dra_scheduling import __version__
 from dra_scheduling.model.kinds import REGISTRY
-from dra_scheduling.settings.tenant_inputs import Check, keys_with
+from dra_scheduling.settings.tenant_inputs import Guard, keys_with
 
 COPIED_CRDS = CHART / "files/crds"
 
@@ -30,7 +30,7 @@ def chart_files() -> dict[Path, str]:
         CHART / "files/dashboard.json": _json(dashboard()),
         CHART / "files/opt-in-defaults.json": _json(DEFAULT_OPTIONS),
         CHART / "files/tenant-keys.json": _json(
-            {"own": keys_with(Check.OWN), "fixedOnceBound": keys_with(Check.FIXED_ONCE_BOUND)}
+            {"own": keys_with(Guard.OWN), "fixedOnceBound": keys_with(Guard.FIXED_ONCE_BOUND)}
         ),
         CHART / "files/view.yaml": _of_the_view(),
         CHART / "files/alerts.yml": (MANIFESTS / "monitoring/alerts.yml").read_text(),
