@@ -252,6 +252,8 @@ class Cluster:
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
         self.yielded = YieldedJobs()
         self.eviction_records: dict[ObjectKey, EvictionRecord] = {}
+        self._inner_records: dict[ObjectKey, ObjectKey] = {}
+        """For each stored record of a workload that has the spec of its group, the key of the group's record."""
         self.refused_evictions, self.idle_waits = RefusedEvictions(), IdleWaits()
         self.reached_minimums: dict[JobKey, ReachedMinimums] = {}
         """Of running gangs; the loop keeps them up to date."""
@@ -569,6 +571,13 @@ class Cluster:
         return ClusterEvent.VICTIMS
 
     def _set_eviction_record(self, key: ObjectKey, value: EvictionRecord | None) -> ClusterEvent:
+        value = None if value is None else value.of_job
+        inner = value.key if value is not None and value.key != key else None
+        before = exchange(self._inner_records, key, inner)
+        ended = self._set_job_record(before, None) if before and before != inner else ClusterEvent.NOTHING
+        return ended | self._set_job_record(inner or key, value)
+
+    def _set_job_record(self, key: ObjectKey, value: EvictionRecord | None) -> ClusterEvent:
         # The loop changes a record before it is written, so the API may show an older one.
         known = self.eviction_records.get(key)
         if known and value and known.spec.revision == value.spec.revision:

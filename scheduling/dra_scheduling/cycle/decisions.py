@@ -53,12 +53,13 @@ class EvictionRequest(msgspec.Struct, frozen=True, metaclass=OldKeywords):
 
 
 class EvictionNotice(msgspec.Struct, frozen=True):
-    """A warning Event about a job that is not evicted."""
+    """A warning Event about a job that is not evicted. The `related` objects get it too."""
 
     namespace: str
     job: OwnerReference
     reason: str
     message: str
+    related: tuple[OwnerReference, ...] = ()
 
 
 class CollisionReport(msgspec.Struct, frozen=True):

@@ -173,6 +173,9 @@ class PodSpec(Value, frozen=True):
         return bool(self.volumes) and any(one.projected for one in self.volumes)
 
 
+_DATED_IF_TRUE = (POD_SCHEDULED, DISRUPTION_TARGET)
+
+
 class PodCondition(Value, frozen=True):
     """One entry of `status.conditions`."""
 
@@ -181,7 +184,7 @@ class PodCondition(Value, frozen=True):
     reason: str = ""
     message: str = ""
     last_transition_time: str = ""
-    """Kept only for the Binding, idleness, and while the pod is not ready. Nothing reads the others; a pod has five."""
+    """Kept only for the Binding, idleness, an eviction, and while the pod is not ready. A pod has five conditions."""
     last_probe_time: str | None = None
     """Kept only for idleness. The API writes null for none."""
 
@@ -190,7 +193,7 @@ class PodCondition(Value, frozen=True):
             return
         if self.last_probe_time is not None:
             force_setattr(self, "last_probe_time", None)
-        if self.last_transition_time and self.type != (POD_SCHEDULED if self.status == "True" else POD_READY):
+        if self.last_transition_time and self.type not in (_DATED_IF_TRUE if self.status == "True" else (POD_READY,)):
             force_setattr(self, "last_transition_time", "")
 
 

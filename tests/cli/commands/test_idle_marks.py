@@ -65,7 +65,24 @@ def test_the_advice_to_wait_says_when_an_idle_notebook_gives_way(limit, age, is_
     ended = dra("explain", "pod", "new", "-o", "table", "-f", "-", "--now", time_of(NOW), text=as_list(objects))
     said = " ".join(ended.out.split())
 
-    assert ("may give way in 30m" in said, "only if it is scaled down" in said) == (is_said, not is_said), said
+    assert ("may give way in 30m" in said, "a notebook ends only if it is stopped" in said) == (is_said, not is_said), (
+        said
+    )
+
+
+@pytest.mark.parametrize("limit", ["2h", ""])
+def test_the_advice_to_wait_says_that_idleness_cannot_be_measured(limit):
+    objects = [write(one) for one in dump(limit)]
+    for one in (one for one in objects if one["metadata"]["name"] in {"old", "busy"}):
+        one["metadata"]["labels"] |= {"component": "singleuser-server"}
+        for condition in one["status"].get("conditions", ()):
+            condition |= {"status": "Unknown", "message": "Prometheus could not be read"}
+
+    ended = dra("explain", "pod", "new", "-o", "table", "-f", "-", "--now", time_of(NOW), text=as_list(objects))
+    said = " ".join(ended.out.split())
+
+    assert ("old cannot be measured (Prometheus could not be read)" in said) == bool(limit), said
+    assert "scaled down" not in said
 
 
 @pytest.mark.parametrize("age", [0, 900])

@@ -92,7 +92,7 @@ def test_every_kind_of_workload_keeps_why_and_for_whom_it_was_evicted(site, oper
     operator.run()
 
     listed, whom = tenant("kubectl", "get", "evictionrecords"), f"Job {site.namespace}/urgent"
-    assert listed.count(f"Preempt {whom}") == 4
+    assert listed.count(f"Preempt {whom}") == len(site.api.items(RECORDS, namespace=site.namespace)) == 4
     for kind, name in (("Job", "gang"), ("Job", "job"), ("Deployment", "deploy"), ("Pod", "bare")):
         assert f" {kind} {name} " in listed
         assert f"for {whom} (Preempt): A job of higher priority" in tenant("dra", "explain", kind, name)

@@ -103,21 +103,35 @@ def test_the_condition_needs_a_recent_proof_and_dates_between_the_start_and_now(
     assert world.victims == ["old"] * holds
 
 
-def test_an_idle_job_is_warned_once_at_half_time_and_goes_only_for_a_job_that_would_start():
+def test_an_idle_job_is_warned_once_by_each_leader_at_half_time_and_goes_only_for_a_job_that_would_start():
     world = world_of({"old": RUNS | {"priority": 1000}, "large": WAITS | {"gpus": 5}})
     keep_idle(world, HOUR - 300, "old", since=0)
     assert world.notices == []
     keep_idle(world, 300, "old", since=0)
-    world.restart()
     keep_idle(world, 3 * HOUR, "old", since=0)
     [notice] = world.notices
     assert notice.startswith("GPUsIdle: ")
     assert "maxIdleTime of queue own (2h)" in notice
-    assert world.victims == []
+    assert (world.victims, [one for one in world.objects if isinstance(one, EvictionRecord)]) == ([], [])
+    world.restart()
+    keep_idle(world, HOUR, "old", since=0)
+    assert world.notices == [notice] * 2
 
     world.put(*objects({"pods": {"job": WAITS}}))
     world.run(3)
     assert reasons(world) == {"old": "Idle"}
+
+
+def test_the_warning_is_for_the_group_the_workload_and_the_pods():
+    member = owned("train", {"gpus": 2, "group": "g", "runs": "a", "started": 9 * HOUR}, "Job", "batch/v1")
+    world = world_of({"x": member, "y": member}, groups={"g": {"min": 2, "queue": "own"}})
+    idle(world, "x", "y")
+
+    [notice] = [one for decisions in world.run() for one in decisions.notices]
+
+    named = [(one.kind, one.name) for one in (notice.job, *notice.related)]
+    assert named == [("PodGroup", "g"), ("Job", "train"), ("Pod", "x"), ("Pod", "y")]
+    assert notice.related[-1].uid == world.find(Pod, "y").metadata.uid
 
 
 def test_a_waiting_job_is_woken_when_the_time_is_over_or_the_limit_is_set():
@@ -234,7 +248,7 @@ def test_two_idle_notebooks_do_not_evict_each_other_in_turn(restart):
 
     world.ends("again")
     keep_idle(world, 2 * HOUR, "two")
-    assert [one.spec.job.name for one in world.objects if isinstance(one, EvictionRecord)] == ["two"]
+    assert [one.spec.job.name for one in world.objects if isinstance(one, EvictionRecord)] == []
 
 
 @pytest.mark.parametrize("change", ["wakes", "lapses"])
@@ -247,13 +261,15 @@ def test_a_promise_ends_if_its_victim_is_no_longer_known_to_be_idle(change):
         world.put(with_idle_spell(world.find(Pod, "old"), None))
     world.run(5)
     assert not world.requests
-    assert not any(one.spec.idle.has_yielded for one in world.objects if isinstance(one, EvictionRecord))
+    assert not any(isinstance(one, EvictionRecord) for one in world.objects)
 
 
 def test_a_victim_keeps_its_rights_if_it_wakes_and_its_promise_is_dropped_before_the_next_decision():
     world = world_of({"old": notebook("lab", RUNS), "job": WAITS})
     idle(world, "old")
-    assert list(world.scheduler.decide(world.now).victims)
+    decisions = world.scheduler.decide(world.now)
+    world.put(*decisions.eviction_records)
+    assert was_idle(world.cluster, world.find(Pod, "old"))
     job = world.find(Pod, "job")
 
     world.put(with_idle_spell(world.find(Pod, "old"), None))

@@ -159,7 +159,7 @@ def test_an_exempt_job_is_not_moved_if_it_would_be_refused_then(length, victims)
     assert world.victims == victims
 
 
-def test_an_overrun_gets_one_event_and_runs_on_until_a_job_would_start_in_its_room():
+def test_an_overrun_gets_one_event_of_each_leader_and_runs_on_until_a_job_would_start_in_its_room():
     world = world_of({"long": running(1, priority=100), "huge": OTHER | {"gpus": 5}})
     world.run(HOUR - 1)
     assert world.notices == []
@@ -167,7 +167,9 @@ def test_an_overrun_gets_one_event_and_runs_on_until_a_job_would_start_in_its_ro
     for goes_on in (world.resume, world.restart, world.restart):
         goes_on()
         world.run(2 * HOUR)
-    [notice] = world.notices
+    notice, *repeated = world.notices
+    assert repeated == [notice] * 2
+    assert not any(isinstance(one, EvictionRecord) for one in world.objects)
     assert notice.startswith("MaxRunTimeExceeded: ")
     assert "long has outrun the maxRunTime of queue own (2h)" in notice
     assert world.victims == []

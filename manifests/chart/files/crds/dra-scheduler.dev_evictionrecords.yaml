@@ -102,7 +102,7 @@ spec:
                       type: string
                       format: date-time
                 overrun:
-                  description: The job has outrun its queue's maxRunTime.
+                  description: The job has outrun its queue's maxRunTime. That alone makes no record.
                   type: object
                   properties:
                     uid:
@@ -116,7 +116,7 @@ spec:
                       description: Whether it was evicted for that. Such a job evicts no other.
                       type: boolean
                 idle:
-                  description: The job's GPUs have been idle for half of its queue's maxIdleTime, or for longer.
+                  description: The job's GPUs have been idle for half of its queue's maxIdleTime, or for longer. That alone makes no record.
                   type: object
                   properties:
                     uid:
@@ -140,7 +140,7 @@ spec:
                     type: object
                     properties:
                       record:
-                        description: The namespace and name of that job's EvictionRecord.
+                        description: The namespace and name of that job's EvictionRecord, which may be stored in that of its workload.
                         type: string
                       time:
                         description: When the job was evicted for that one.
@@ -158,7 +158,7 @@ spec:
                       type: object
                       properties:
                         record:
-                          description: The namespace and name of that job's EvictionRecord.
+                          description: The namespace and name of that job's EvictionRecord, which may be stored in that of its workload.
                           type: string
                         time:
                           description: When the job was evicted for that one.

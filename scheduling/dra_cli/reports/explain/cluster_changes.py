@@ -30,6 +30,7 @@ from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
+from dra_scheduling.model.metadata.gpu_idle import unmeasured_because
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
@@ -281,14 +282,33 @@ def jobs_ending(trial: JobTrial, room: Room) -> Proposal:
     where = f", which makes room in {level_of(cluster.jobs.job_of(trial.lead))} {room.domain}" if room.domain else ""
     yielding = {key: time for key, pods in room.jobs.items() if (time := _gives_way_at(trial, pods))}
     others = (pod for key, pods in room.jobs.items() if key not in yielding for pod in pods)
-    has_service = any(cluster.jobs.serves(pod) and not pod.metadata.is_deleting for pod in others)
-    remark = "; a service ends only if it is scaled down" if has_service else ""
+    serving = (pod for pod in others if cluster.jobs.serves(pod) and not pod.metadata.is_deleting)
+    exempt = set(map(cluster.jobs.is_exempt_from_idle_time, serving))
+    remark = "; a service ends only if it is scaled down" * (True in exempt)
+    remark += "; a notebook ends only if it is stopped" * (False in exempt) + _unmeasured(trial)
     if yielding:
         idle = sorted({cluster.jobs.name_of(key).seen_from(namespace) for key in yielding})
         wait = span_text(max(yielding.values()) - cluster.clock.now)
         remark += f"; if still idle, {in_short(idle, SHOWN)} may give way in {wait}, by maxIdleTime"
     text = f"wait for the end of {in_short(names, SHOWN)}{where}{remark}"
     return Proposal(RemedyKind.JOBS_END, text, room.change, tuple(names))
+
+
+def _unmeasured(trial: JobTrial) -> str:
+    """Return a remark on the jobs that were idle when that was last known, and now do not give way to this one."""
+    cluster, jobs, limits = trial.cluster, trial.cluster.jobs, trial.cluster.queues.idle_times
+    if not (limits and jobs.job_of(trial.lead).charged_queue):
+        return ""
+    found = {
+        jobs.name_of(job.key).seen_from(trial.lead.key.namespace): why
+        for pod in cluster.placements.pods.values()
+        if (why := unmeasured_because(pod)) and not jobs.is_exempt_from_idle_time(pod)
+        if (job := jobs.job_of(pod)).charged_queue in limits
+    }
+    if not found:
+        return ""
+    names, why = in_short(sorted(found), SHOWN), min(found.values())
+    return f"; the idleness of {names} cannot be measured ({why}), so maxIdleTime does not apply"
 
 
 def _gives_way_at(trial: JobTrial, pods: Sequence[Pod]) -> float | None:

@@ -59,7 +59,8 @@ def _cause(entry: PastEviction) -> str:
 def _without_history(snapshot: Snapshot) -> dict[ObjectKey, Return]:
     """Return them by the specs, which is all that an earlier release or an older CRD stores."""
     found: dict[ObjectKey, tuple[JobKey, EvictedFor, float]] = {}
-    for key, record in snapshot.by_key(EvictionRecord).items():
+    for key, stored in snapshot.by_key(EvictionRecord).items():
+        record = stored.of_job
         last = record.spec.evicted_for[-1] if record.spec.evicted_for else None
         if last is None or seconds_of(snapshot.now) - seconds_of(last.time) > RECENT_SECONDS:
             continue

@@ -4,6 +4,7 @@ Both must outlast pods, promises and this process, so they are kept in EvictionR
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from heapq import nsmallest
 
 from msgspec.structs import replace
 
@@ -35,6 +36,8 @@ SETTLE_SECONDS = 5.0
 """So long after the end of a promise an eviction may still show up, or a replacement make the gang whole again."""
 RETRY_SECONDS = 15.0
 SWEEP_SECONDS = 60.0
+WARNED_PODS = 16
+"""Of a larger gang, the others get no Event."""
 
 
 class DecidedState(Value, frozen=True):
@@ -47,7 +50,7 @@ class DecidedState(Value, frozen=True):
 
 
 class DecidedEvictions(LoopPart):
-    """The evictions in `cluster.eviction_records`. A record that only waits for single pods to go is not written."""
+    """The evictions in `cluster.eviction_records`. A record of only a warning, or of single pods, is not written."""
 
     def __init__(self, cluster: Cluster, settings: EvictionSettings, state: DecidedState) -> None:
         self._cluster, self._settings, self._records = cluster, settings, cluster.eviction_records
@@ -230,7 +233,7 @@ class DecidedEvictions(LoopPart):
         new = eviction_records.Overrun(uid=eviction_backoff.job_uid(cluster, pod), time=time_of(now // 1))
         known = eviction_backoff.overrun_of(cluster, pod) or new
         if message:
-            self.notify(pod, OUTRUN, message)
+            self.warn_owner(pod, OUTRUN, message)
         overrun = replace(known, time=new.time) if message else replace(known, has_yielded=True)
         self._set(key, replace(spec, overrun=overrun), now)
 
@@ -338,11 +341,22 @@ class DecidedEvictions(LoopPart):
         job = eviction_backoff.job_reference(self._cluster, pod)
         self._notices.append(EvictionNotice(pod.metadata.namespace, job, reason, message))
 
+    def warn_owner(self, pod: Pod, reason: str, message: str) -> None:
+        """Have a warning Event written about the pod's job, and where its owner looks: the workload and the pods."""
+        jobs, job = self._cluster.jobs, eviction_backoff.job_reference(self._cluster, pod)
+        members = jobs.members(run) if (run := jobs.job_of(pod)).is_one_run else (pod,)
+        pods = nsmallest(WARNED_PODS, (one.metadata for one in members if not one.is_finished), lambda one: one.name)
+        tops = (OwnerReference(top.api_version, top.kind, top.name, top.uid),) if (top := jobs.top_owner(pod)) else ()
+        related = (*tops, *(OwnerReference("v1", "Pod", one.name, one.uid) for one in pods))
+        others = tuple(one for one in related if (one.kind, one.name) != (job.kind, job.name))
+        self._notices.append(EvictionNotice(pod.metadata.namespace, job, reason, message, others))
+
     def _set(self, key: ObjectKey, spec: EvictionRecordSpec, now: float) -> None:
         before = self._records.get(key)
+        was_stored = before is not None and bool(_is_stored(before.spec) or before.metadata.uid)
         if eviction_backoff.is_forgotten(spec, now):
             self._records.pop(key, None)
-            if before is not None and (_is_stored(before.spec) or before.metadata.uid):
+            if was_stored:
                 self._changed[key] = None
         elif before is None or before.spec != spec:
             meta = ObjectMeta(name=key.name, namespace=key.namespace)
@@ -350,10 +364,14 @@ class DecidedEvictions(LoopPart):
             self._starts.index(key, spec)
             if _is_stored(spec):
                 self._changed[key] = self._records[key]
+            elif was_stored:
+                self._changed[key] = None
         self._cluster.yielded.set_record(key, self._records.get(key))
 
 
 def _is_stored(spec: EvictionRecordSpec) -> bool:
     units = () if spec.under_way is None else spec.under_way.units
-    lasting = spec.evictions or spec.evicted_for or spec.readiness or spec.lone_start.failures or spec.overrun
-    return bool(lasting or spec.idle or spec.setback or spec.lone_start.leaders) or any(unit[1:] for unit in units)
+    # A warning alone is no eviction, and the next leader may repeat it.
+    has_yielded = any(one and one.has_yielded for one in (spec.overrun, spec.idle))
+    lasting = spec.evictions or spec.evicted_for or spec.readiness or spec.lone_start.failures
+    return bool(lasting or has_yielded or spec.setback or spec.lone_start.leaders) or any(unit[1:] for unit in units)

@@ -95,7 +95,7 @@ class OverrunJobs(LoopPart):
                 f"{idle.set_by} ({written_duration(idle.limit)}) it can be evicted from "
                 f"{time_of(idle.since + idle.limit)} on, when another job waits for its room"
             )
-            self._evictions.notify(pod, GPUS_IDLE, message)
+            self._evictions.warn_owner(pod, GPUS_IDLE, message)
             self._evictions.note_idle(pod, now, has_yielded=bool(known and known.has_yielded))
 
     def _pardon(self, now: float) -> None:

@@ -108,6 +108,11 @@ def workload_of(pod: Pod, lookup: Lookup) -> OwnerReference:
     if owner is None:
         group = victim_annotations(pod).get(VICTIM_GROUP)
         return OwnerReference(kind=POD_GROUP, name=group) if group else OwnerReference("v1", LONE_POD, pod.key.name)
+    return topmost(namespace, owner, lookup)
+
+
+def topmost(namespace: str, owner: OwnerReference, lookup: Lookup) -> OwnerReference:
+    """Return the topmost controller of an owner, or the owner itself."""
     for _ in range(LONGEST_LINEAGE):
         kind = _OWNER_KINDS.get(owner.kind)
         found = kind and lookup(kind, ObjectKey(namespace, owner.name))

@@ -1,6 +1,12 @@
 """EvictionRecord (dra-scheduler.dev/v1alpha1): what the scheduler remembers of a job's evictions beyond its pods."""
 
+from msgspec.structs import replace
+
 from dra_scheduling.model.base import NamespacedObject, OwnerReference, Value
+
+SPEC_OF_ANNOTATION = "dra-scheduler.dev/spec-of"
+"""On a workload's record whose spec is that of its group: the name of the group's record, and the group's API version,
+kind, name and UID, with spaces between. It is no field, since an older CRD would drop that and keep the spec."""
 
 
 class DecidedEviction(Value, frozen=True, kw_only=True):
@@ -141,7 +147,8 @@ class EvictionRecordStatus(Value, frozen=True):
 class EvictionRecord(NamespacedObject, frozen=True):
     """The record of one group, one controller of lone pods, or one pod without a controller.
 
-    The history is in the record of the workload, which for a plain Job or a bare pod is the same one.
+    The history is in the record of the workload, which for a plain Job or a bare pod is the same one. The record of a
+    group that has an owner is stored in the workload's too if the spec there is free, so that people see one row.
     """
 
     spec: EvictionRecordSpec = EvictionRecordSpec()
@@ -151,6 +158,28 @@ class EvictionRecord(NamespacedObject, frozen=True):
     def affects_decisions(self) -> bool:
         """Whether its spec does more than name the job."""
         return self.spec != EvictionRecordSpec(job=self.spec.job)
+
+    @property
+    def of_job(self) -> "EvictionRecord":
+        """The record as decisions know it: if the spec is a group's, under the name of that one's record."""
+        match self.metadata.annotations.get(SPEC_OF_ANNOTATION, "").split(" "):
+            case name, api_version, kind, group, uid:
+                own = self.with_spec(replace(self.spec, job=OwnerReference(api_version, kind, group, uid)))
+                return replace(own, metadata=replace(own.metadata, name=name))
+            case _:
+                return self
+
+    def with_spec(self, spec: EvictionRecordSpec) -> "EvictionRecord":
+        """Return the record with a spec of its own."""
+        others = {name: text for name, text in self.metadata.annotations.items() if name != SPEC_OF_ANNOTATION}
+        return replace(self, metadata=replace(self.metadata, annotations=others), spec=spec)
+
+    def with_spec_of(self, other: "EvictionRecord") -> "EvictionRecord":
+        """Return the record of a workload with the spec of that of its group."""
+        job = other.spec.job
+        named = {SPEC_OF_ANNOTATION: f"{other.key.name} {job.api_version} {job.kind} {job.name} {job.uid}"}
+        metadata = replace(self.metadata, annotations={**self.metadata.annotations, **named})
+        return replace(self, metadata=metadata, spec=replace(other.spec, job=self.spec.job))
 
     @property
     def is_empty(self) -> bool:

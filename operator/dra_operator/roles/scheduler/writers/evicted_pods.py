@@ -111,11 +111,10 @@ class EvictedPods:
         if intent is not None and (said.reason == events.BY_EVICTION_API if said else intent.may_delete):
             reason, message, preemptor = intent.reason, intent.message, intent.preemptor
         elif said is not None:
-            (reason, message), preemptor, intent = self._outside_cause(pod, said), None, None
+            (reason, message), preemptor, intent = self._outside_cause(pod, said, is_fresh=is_fresh), None, None
         else:
             return None
-        # The time of deletion is the end of the grace period.
-        began = now if is_fresh else min(seconds_of(pod.metadata.deletion_timestamp) - pod.grace_seconds, now)
+        began = now if is_fresh else min(_began(pod, said), now)
         time, places = time_of(began // 1), events.victim_annotations(pod)
         owner, group = (places.get(name, "")[:LONGEST_MESSAGE] for name in (events.VICTIM_OWNER, events.VICTIM_GROUP))
         eviction = PastEviction(
@@ -129,7 +128,7 @@ class EvictedPods:
         )
         return PodEvicted(eviction, min(started_at(pod), time), is_guessed=intent is None)
 
-    def _outside_cause(self, pod: Pod, said: PodCondition) -> tuple[str, str]:
+    def _outside_cause(self, pod: Pod, said: PodCondition, *, is_fresh: bool) -> tuple[str, str]:
         if said.reason != events.BY_EVICTION_API:
             return said.reason, said.message
         name, drained = pod.spec.node_name, events.EvictionCause.NODE_DRAINED.value
@@ -138,6 +137,9 @@ class EvictedPods:
             return drained, f"Node {name} was drained, in order to remove it."
         if node and node.spec.unschedulable:
             return drained, f"Node {name} was cordoned and drained."
+        if not is_fresh:
+            # Its promise may be gone, so an earlier scheduler's own eviction looks like anybody else's.
+            return said.reason, "The Eviction API was called before this scheduler started. The cause is unknown."
         return said.reason, "The Eviction API was called, as by a descheduler. The node was not cordoned."
 
     def _name_of(self, preemptor: ObjectKey) -> str:
@@ -145,3 +147,9 @@ class EvictedPods:
             return f"Pod {preemptor}"
         workload = workload_of(pod, self._cache.get)
         return f"{workload.kind} {preemptor.namespace}/{workload.name}"
+
+
+def _began(pod: Pod, said: PodCondition | None) -> float:
+    # The time of deletion is the end of the grace period, until kubelet has stopped the pod and moves it forward.
+    dated = seconds_of(said.last_transition_time) if said else 0.0
+    return dated or seconds_of(pod.metadata.deletion_timestamp) - pod.grace_seconds

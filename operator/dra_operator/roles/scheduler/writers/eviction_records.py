@@ -20,7 +20,10 @@ from dra_operator.watch.writer import Writer
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.evictions.eviction_tracker import BRAKED
+from dra_scheduling.cycle.evictions.past_evictions import history_key, topmost
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionRecordSpec, EvictionRecordStatus
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import write
 
@@ -44,6 +47,8 @@ class EvictionRecordWriter(Writer):
         self._is_served = EVICTION_RECORDS in served
         self._wanted = DesiredState("evictions", self._write, may_write)
         self._passed_on: dict[ObjectKey, EvictionRecord] = {}
+        self._places: dict[ObjectKey, ObjectKey] = {}
+        """For the records of groups that are stored in that of their workload, its key."""
 
     async def run(self) -> None:
         """Write until cancelled."""
@@ -56,11 +61,11 @@ class EvictionRecordWriter(Writer):
         for one in decisions.notices:
             if one.reason == BRAKED:
                 EVICTION_BRAKES.inc()
-            job = one.job
-            about = Regarding(
-                api_version=job.api_version, kind=job.kind, namespace=one.namespace, name=job.name, uid=job.uid
-            )
-            self._report_event(warning(about, one.reason, one.message))
+            for job in (one.job, *one.related):
+                about = Regarding(
+                    api_version=job.api_version, kind=job.kind, namespace=one.namespace, name=job.name, uid=job.uid
+                )
+                self._report_event(warning(about, one.reason, one.message))
         if self._is_served:
             changed = {one.key: one for one in decisions.eviction_records} | dict.fromkeys(decisions.expired_records)
             for key, record in changed.items():
@@ -69,22 +74,51 @@ class EvictionRecordWriter(Writer):
     def for_loop(self, record: EvictionRecord, *, is_gone: bool = False) -> ObjectChanged | ObjectRemoved | None:
         """Return what the loop is to see of a change. It never sees a history, so their number costs it nothing."""
         before = self._passed_on.pop(record.key, None)
+        if before is not None and before.key != record.key:
+            self._places.pop(before.key, None)
         if is_gone or not record.affects_decisions:
             return None if before is None else ObjectRemoved(before)
-        self._passed_on[record.key] = seen = replace(record, status=EvictionRecordStatus())
+        self._passed_on[record.key] = seen = replace(record.of_job, status=EvictionRecordStatus())
+        if seen.key != record.key:
+            self._places[seen.key] = record.key
         is_known = before is not None and (before.spec, before.metadata.uid) == (seen.spec, seen.metadata.uid)
         return None if is_known else ObjectChanged(seen)
 
     async def _write(self, key: ObjectKey, wanted: EvictionRecord | None) -> None:
         stored = self._cache.get(EvictionRecord, key)
-        if wanted is not None:
-            await store_record(self._api, stored, replace(stored or wanted, spec=wanted.spec))
-            return
-        # The answer to its creation may have been lost.
-        if stored is None and (raw := await get_or_none(self._api, EVICTION_RECORDS.object_path(key))) is not None:
-            stored = decoded(EvictionRecord, raw, f"read EvictionRecord {key}")
-        if stored is not None:
-            await store_record(self._api, stored, replace(stored, spec=EvictionRecordSpec(job=stored.spec.job)))
+        if wanted is None:
+            for place in filter(None, (key, self._places.get(key))):
+                await self._expire(key, place)
+            self._places.pop(key, None)
+        elif stored is None and (outer := self._record_of_workload(wanted)) is not None:
+            self._places[key] = outer.key
+            await store_record(self._api, self._cache.get(EvictionRecord, outer.key), outer.with_spec_of(wanted))
+        else:
+            await store_record(self._api, stored, (stored or wanted).with_spec(wanted.spec))
+
+    def _record_of_workload(self, record: EvictionRecord) -> EvictionRecord | None:
+        """Return the record, stored or new, of the workload that owns this one's group, unless its spec is taken."""
+        cache, namespace, job = self._cache, record.key.namespace, record.spec.job
+        stored = cache.get(EvictionRecord, self._places.get(record.key, record.key))
+        if stored is not None and stored.of_job.key == record.key:
+            return stored
+        group = cache.get(PodGroup, ObjectKey(namespace, job.name))
+        if group is None or group.metadata.uid != job.uid or not group.metadata.owner_references:
+            return None
+        workload = topmost(namespace, group.metadata.owner_references[0], cache.get)
+        key = history_key(namespace, workload)
+        if (stored := cache.get(EvictionRecord, key)) is None:
+            return EvictionRecord(ObjectMeta(name=key.name, namespace=namespace), EvictionRecordSpec(job=workload))
+        return None if stored.affects_decisions else stored
+
+    async def _expire(self, key: ObjectKey, place: ObjectKey) -> None:
+        stored = self._cache.get(EvictionRecord, place)
+        # The answer to its last write may have been lost.
+        if stored is None or stored.of_job.key != key:
+            raw = await get_or_none(self._api, EVICTION_RECORDS.object_path(place))
+            stored = None if raw is None else decoded(EvictionRecord, raw, f"read EvictionRecord {place}")
+        if stored is not None and stored.of_job.key == key:
+            await store_record(self._api, stored, stored.with_spec(EvictionRecordSpec(job=stored.spec.job)))
 
 
 async def store_record(api: Api, stored: EvictionRecord | None, wanted: EvictionRecord) -> None:

@@ -16,6 +16,7 @@ from dra_operator.roles.scheduler.writers.eviction_history import EvictionHistor
 from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecordWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
 from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.evictions.past_evictions import KEPT_EVICTIONS, KEPT_PODS
@@ -23,8 +24,10 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest, BindRequestSpec, Victim
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionRecordSpec
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Node, NodeSpec, Pod, PodCondition, PodSpec, PodStatus
+from dra_scheduling.victims.eviction_backoff import group_record_key
 from dra_scheduling.wire import key_of, read
 
 DAY = 86_400
@@ -191,6 +194,18 @@ async def test_a_new_leader_stores_what_began_before_its_start():
         assert [(entry.reason, entry.time) for entry in await one.history()] == [("Reclaim", began)]
 
 
+@on_virtual_clock
+async def test_an_eviction_from_before_the_start_has_its_own_time_and_without_a_promise_no_cause():
+    async with replica(is_leading=False) as one:
+        one.is_listed, began, stopped = False, time_of(wall_time() // 1 - 10), pod("a")
+        # kubelet has stopped it, which brings the time of deletion forward, and a finalizer keeps it.
+        said = PodCondition("DisruptionTarget", "True", BY_API, last_transition_time=began)
+        meta = replace(stopped.metadata, deletion_timestamp=began)
+        one.see(replace(stopped, metadata=meta, status=PodStatus("Failed", conditions=(said,))))
+        one.take_over()
+        assert [(entry.time, "cause is unknown" in entry.message) for entry in await one.history()] == [(began, True)]
+
+
 @pytest.mark.parametrize(("seconds", "entries"), [(60, 1), (DAY, 0)])
 @on_virtual_clock
 async def test_a_standby_stores_what_it_has_seen_lately(seconds, entries):
@@ -248,6 +263,76 @@ async def test_the_loop_sees_only_its_spec_come_and_go_and_the_history_outlasts_
             (ObjectChanged, ()),
             (ObjectRemoved, ()),
         ]
+
+
+def group_with_record(name, pauses=1):
+    """Return a PodGroup of the Job `train`, and the loop's record of it."""
+    group = PodGroup(
+        ObjectMeta(name=name, namespace="default", uid=name, owner_references=pod("a").metadata.owner_references)
+    )
+    job, key = (
+        OwnerReference("scheduling.run.ai/v2alpha2", "PodGroup", name, name),
+        group_record_key(JobKey("default", name)),
+    )
+    spec = EvictionRecordSpec(job=job, pauses=pauses, revision=pauses)
+    return group, EvictionRecord(ObjectMeta(name=key.name, namespace=key.namespace), spec)
+
+
+@pytest.mark.parametrize("is_history_first", [True, False])
+@on_virtual_clock
+async def test_a_workload_and_its_group_share_one_record_which_decisions_know_as_the_groups(is_history_first):
+    async with replica() as one:
+        (group, record), cluster = group_with_record("pg"), Cluster()
+        one.see(group, *[deleted(pod("a"))] * is_history_first)
+        await one.records()
+        one.specs.submit(Decisions(eviction_records=(record,)))
+        await one.records()
+        one.see(deleted(pod("a")))
+        one.lose(group)
+        one.specs.submit(Decisions(eviction_records=(record := group_with_record("pg", 2)[1],)))
+
+        (stored,) = await one.records(10)
+        cluster.apply(stored)
+        assert (stored.spec.job.name, stored.spec.pauses, len(stored.status.history)) == ("train", 2, 1)
+        assert {key: each.spec for key, each in cluster.eviction_records.items()} == {record.key: record.spec}
+        assert (one.loop_saw[-1].value.key, one.loop_saw[-1].value.spec) == (record.key, record.spec)
+
+        one.specs.submit(Decisions(expired_records=(record.key,)))
+        (stored,) = await one.records(10)
+        cluster.apply(stored)
+        assert (stored.affects_decisions, stored.metadata.annotations, len(stored.status.history)) == (False, {}, 1)
+        assert record.key not in cluster.eviction_records
+        assert (type(one.loop_saw[-1]), one.loop_saw[-1].value.key) == (ObjectRemoved, record.key)
+
+
+@on_virtual_clock
+async def test_a_second_group_and_one_that_an_earlier_release_has_stored_have_their_own_records():
+    async with replica() as one:
+        groups, records = zip(*map(group_with_record, ("old", "first", "second")), strict=True)
+        one.specs.submit(Decisions(eviction_records=records[:1]))
+        await one.records()
+        one.see(*groups)
+        one.specs.submit(Decisions(eviction_records=(group_with_record("old", 2)[1], *records[1:])))
+
+        stored = await one.records(10)
+
+        assert {each.spec.job.name: each.spec.pauses for each in stored} == {"old": 2, "train": 1, "second": 1}
+        assert {each.of_job.key for each in stored} == {each.key for each in records}
+        one.specs.submit(Decisions(expired_records=tuple(each.key for each in records)))
+        assert await one.records(10) == []
+
+
+@on_virtual_clock
+async def test_a_shared_record_expires_before_the_watch_has_shown_it():
+    async with replica() as one:
+        group, record = group_with_record("pg")
+        one.see(group)
+        one.specs.submit(Decisions(eviction_records=(record,)))
+        await asyncio.sleep(0.1)
+        assert one.api.objects
+        one.specs.submit(Decisions(expired_records=(record.key,)))
+        await asyncio.sleep(0.1)
+        assert not one.api.objects
 
 
 @on_virtual_clock
