@@ -184,6 +184,23 @@ def test_a_gpu_without_samples_ends_the_proof() -> None:
     MeasuredSite().run(story)
 
 
+@pytest.mark.parametrize("is_held", [True, False])
+def test_no_series_at_all_is_a_failure_that_names_the_metrics_unless_no_gpu_is_held(is_held) -> None:
+    def counted() -> float:
+        return REGISTRY.get_sample_value("dra_scheduler_gpu_use_reads_total", {"result": "empty"})
+
+    async def story(site: MeasuredSite) -> None:
+        before = counted()
+        site.prometheus.tracks.clear()
+        if not is_held:
+            site.remove_pod("notebook")
+        await sleep(400)
+        assert (counted() > before) == is_held
+        assert sum("DCGM_FI_DEV_GPU_UTIL_RATIO" in line for line in site.replicas[0].log) == is_held
+
+    MeasuredSite().run(story)
+
+
 def test_a_pod_that_the_last_reading_left_out_keeps_its_condition_until_the_next() -> None:
     async def story(site: MeasuredSite) -> None:
         await sleep(400)
