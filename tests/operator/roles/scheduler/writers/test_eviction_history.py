@@ -17,7 +17,7 @@ from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecord
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
+from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, EvictionRequest
 from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.evictions.past_evictions import KEPT_EVICTIONS, KEPT_PODS
 from dra_scheduling.jobs.job import JobKey
@@ -44,7 +44,8 @@ class Replica:
     def __init__(self, api, *, is_leading):
         self.api, self.cache, self.is_leading, self.is_listed, self.loop_saw = api, Cache(), is_leading, True, []
         common = {"served": [EVICTION_RECORDS], "may_write": lambda: self.is_leading}
-        self.specs = EvictionRecordWriter(api, self.cache, print, **common)
+        self.events = []
+        self.specs = EvictionRecordWriter(api, self.cache, self.events.append, **common)
         self.writer = EvictionHistoryWriter(
             api, self.cache, scheduler_names={"ours"}, is_listed=lambda: self.is_listed, **common
         )
@@ -263,6 +264,15 @@ async def test_the_loop_sees_only_its_spec_come_and_go_and_the_history_outlasts_
             (ObjectChanged, ()),
             (ObjectRemoved, ()),
         ]
+
+
+@on_virtual_clock
+async def test_a_warning_is_an_event_of_each_related_object_and_makes_no_record():
+    async with replica() as one:
+        group, *related = (OwnerReference("v1", kind, "train", kind) for kind in ("PodGroup", "Job", "Pod"))
+        one.specs.submit(Decisions(notices=(EvictionNotice("default", group, "GPUsIdle", "idle", tuple(related)),)))
+        assert [each.regarding.uid for each in one.events] == ["PodGroup", "Job", "Pod"]
+        assert await one.records() == []
 
 
 def group_with_record(name, pauses=1):
