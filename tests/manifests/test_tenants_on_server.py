@@ -266,11 +266,34 @@ def test_a_claim_cannot_change_its_queue_by_its_owners(tenant: ApiClient) -> Non
     assert not edit_refusal(tenant, claim({}, owned), freed)
 
 
-def test_all_limited_fields_of_the_table_are_tried_here() -> None:
-    others = {"DeleteOptions.gracePeriodSeconds", "Eviction.deleteOptions", "ResourceClaim.metadata.ownerReferences"}
-    limited = {key for key, row in keys_at(Where.FIELD).items() if row.check is Guard.LIMITED}
+NIC = [manifests.container("main", limits={"rdma/hca": "1"})]
+UNCHECKED = {
+    "Container.resources": {"containers": NIC, "schedulerName": "default-scheduler"},
+    "Pod.spec.priorityClassName": {"priorityClassName": "system-cluster-critical"},
+}
 
-    assert limited == {f"Pod.spec.{one}" for one in POD_FIELDS} | others
+
+@pytest.mark.usefixtures("without_pods")
+@pytest.mark.parametrize("field", UNCHECKED)
+def test_a_field_that_the_policy_lets_pass_is_set_only_on_a_new_pod(tenant: ApiClient, field: str) -> None:
+    change = {"spec": UNCHECKED[field]}
+
+    assert not refusal(tenant, merged(new("Pod", {}), change))
+    assert "422" in edit_refusal(tenant, tenant.create(new("Pod", {})), change)
+
+
+def test_a_tenant_can_write_a_budget(tenant: ApiClient) -> None:
+    budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "budget"}}
+
+    for most in (1, 0):
+        assert not refusal(tenant, budget | {"spec": {"selector": {"matchLabels": {"a": "b"}}, "maxUnavailable": most}})
+
+
+def test_all_fields_of_the_table_are_tried_here() -> None:
+    others = {"DeleteOptions.gracePeriodSeconds", "Eviction.deleteOptions", "ResourceClaim.metadata.ownerReferences"}
+    others |= {"PodDisruptionBudget.spec", *UNCHECKED}
+
+    assert keys_at(Where.FIELD).keys() == {f"Pod.spec.{one}" for one in POD_FIELDS} | others
 
 
 @pytest.mark.usefixtures("tenant")
