@@ -77,7 +77,7 @@ def test_claims_are_those_of_the_namespace(tenant: Tenant) -> None:
 
     assert [one["claim"] for one in json.loads(named.out)] == [f"{tenant.namespace}/mine"]
     assert (named.err, implied.out) == ("", named.out)
-    assert f"resourceclaims outside of namespace {tenant.namespace}" in implied.err
+    assert implied.err.startswith(f"You see namespace {tenant.namespace} only")
 
 
 def test_what_is_asked_for_and_forbidden_is_an_error(tenant: Tenant) -> None:

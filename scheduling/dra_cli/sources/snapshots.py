@@ -25,6 +25,7 @@ from dra_kube.errors import ApiError
 from dra_scheduling.basics.server_versions import ServerVersion
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
@@ -315,7 +316,7 @@ def _insist_on_hours(live: "LiveCluster", needed: Kinds) -> None:
 def mention_gaps(live: "LiveCluster") -> None:
     """Report on standard error, once, what could not be read."""
     unseen = [kind.plural + kind.qualifier for kind, refusal in live.unseen.items() if refusal not in live.skipped]
-    if KIND_OF[Pod] in live.narrowed:
+    if KIND_OF[Pod] in live.narrowed or (KIND_OF[ResourceClaim] in live.narrowed and live.is_confined()):
         # Such a user lacks some forty kinds, and can do nothing about it.
         sys.stderr.write(f"You see namespace {live.namespace} only, with what the scheduler has published there.\n")
         unseen = []

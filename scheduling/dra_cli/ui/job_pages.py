@@ -10,7 +10,7 @@ from dra_cli.reports.explain.held_devices import HeldDevice, held_by
 from dra_cli.reports.explain.hold_rows import HoldRow
 from dra_cli.reports.explain.job_reports import JobReport, MemberState, job_report, member_state, pod_report
 from dra_cli.reports.explain.job_rows import replica_safety
-from dra_cli.reports.explain.recorded_evictions import recorded_evictions
+from dra_cli.reports.explain.recorded_evictions import eviction_text, history_around, recorded_evictions
 from dra_cli.reports.explain.request_counts import count_cells, wording_below
 from dra_cli.reports.instance_type_tables import SERVES, price_text, reasons_text
 from dra_cli.reports.job_list.eviction_risks import eviction_risk
@@ -93,6 +93,7 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
     members = request.paged(sorted(report.pods, key=_by_name), MEMBERS, "members", _member_keys(snapshot, report))
     states = Counter(member_state(cluster, one) for one in report.pods)
     last = report.evicted[0] if report.evicted and not report.pods else None
+    earlier = history_around(snapshot, pod) if pod and not report.evicted else ()
     summaries = job_summaries(snapshot).by_key
     summary, whole = summaries.get(report.key), summaries.get(job.key if job else report.key)
     values = {
@@ -119,7 +120,8 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
         "held": request.paged(_by_cause(report.held), OTHER_ROWS, "held"),
         "evicted": request.paged(report.evicted, OTHER_ROWS, "evicted", EVICTION_KEYS),
         "evicted_for": request.paged(report.evicted_for, OTHER_ROWS, "victims", EVICTION_KEYS),
-        "recorded": [] if report.evicted else recorded_evictions(snapshot, report.record),
+        "earlier": [eviction_text(one, snapshot.now) for one in earlier],
+        "recorded": [] if report.evicted or earlier else recorded_evictions(snapshot, report.record),
     }
     return Rendering("job.html", values | _verdicts(snapshot, request, report))
 

@@ -236,6 +236,11 @@ class ProtectedPods:
         quota = self._quotas.get(self._tree.path(queue)[-1])
         return 0 if quota is None else quota.used[queue, resource] - quota.of_minimums[queue, resource]
 
+    def has_borrowing_replicas(self, queue: str) -> bool:
+        """Whether a replica below the same top queue lacks the quota that would protect it."""
+        quota = self._quotas.get(self._tree.path(queue)[-1])
+        return quota is not None and not quota.covers_all
+
     def passes_replicas(self, pod: Pod, job: Job) -> bool:
         """Whether the pod is of a non-preemptible service, which replicas that could borrow never keep from starting.
 

@@ -14,6 +14,7 @@ from dra_scheduling.cycle.status.queue_views import namespace_lines
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.kinds import KIND_OF
+from dra_scheduling.model.metadata.grant import GRANT
 from dra_scheduling.model.pods import Pod
 
 RUNS = {"gpus": 2, "queue": "a", "runs": "n"}
@@ -55,6 +56,17 @@ def test_both_kinds_of_user_read_the_same_risk(quotas, pod, borrows, said):
     whole, own = (eviction_risk(one.snapshot, one.snapshot.of(Pod)) for one in sites(quotas, {"p": RUNS | pod}))
 
     assert (whole.borrows, said in str(whole), own) == (borrows, True, whole)
+
+
+@pytest.mark.parametrize(("replicas", "borrows"), [(1, False), (2, True)])
+def test_a_service_in_a_queue_that_borrows_is_at_risk_only_if_replicas_lack_quota(replicas, borrows):
+    granted = {"annotations": {GRANT: "semi-preemptible serves"}}
+    replica = RUNS | {"gpus": 1, "replicaOf": "chat", "metadata": granted}
+    pods = {"train": RUNS} | {f"chat-{number}": replica for number in range(replicas)}
+
+    for site in sites({"a": 1}, pods):
+        risk = eviction_risk(site.snapshot, [one for one in site.snapshot.of(Pod) if one.key.name != "train"])
+        assert (risk.borrows, risk.preemptible) == (borrows, borrows)
 
 
 def test_nothing_is_at_risk_while_evictions_are_only_reported():

@@ -69,6 +69,9 @@ spec:
                       borrowing:
                         description: What it or an ancestor holds above a quota, if others can reclaim that from it.
                         type: string
+                      replicasBorrow:
+                        description: Whether a service below the same top queue has replicas that no quota protects.
+                        type: boolean
                       reclaimMinRuntime:
                         description: For how many seconds after its start a job is safe from all other queues.
                         type: integer

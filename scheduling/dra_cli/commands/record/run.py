@@ -74,6 +74,7 @@ def _check_rights(live: _JobCluster) -> None:
     refused = [kind for kind in all_refused if kind.model not in DEVICE_KINDS]
     names = _names_of(refused)
     if any(kind.model in MAIN_KINDS for kind in refused):
+        names = "the jobs and queues of the whole cluster" if live.is_confined() else names
         message = f"expected the rights to list and watch {names}: ask for them, or record one namespace with -n"
         raise UnusableInputError(InputProblem("cluster", "", "", message))
     if names:

@@ -102,12 +102,12 @@ def _class_of(snapshot: Snapshot, pod: Pod, job: Job, queue: ViewedQueue | None)
         return _Class(Protection.NONE)
     if not grant.serves or (grant.preemptibility == NON_PREEMPTIBLE and not grant.above):
         return _Class(Protection.CLASS)
-    return _Class(Protection.QUOTA, up_to_quota=queue is None or bool(queue.borrowing))
+    return _Class(Protection.QUOTA, up_to_quota=queue is None or queue.replicas_borrow)
 
 
 def _grounds(kind: _Class, job: Job, queue: ViewedQueue | None, *, is_queued: bool) -> str:
     if kind.up_to_quota:
-        state = f" ({queue.borrowing})" if queue else ""
+        state = f" ({queue.borrowing})" if queue and queue.borrowing else ""
         return f"safe as far as the quota covers its queue's services; replicas beyond that may be evicted{state}"
     if kind.protection.stops_preemption:
         return f"safe from other jobs, since {_SAFE.get(kind.protection, job.immunity)}"

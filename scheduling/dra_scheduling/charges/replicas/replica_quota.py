@@ -150,6 +150,11 @@ class ReplicaQuota:
     def __bool__(self) -> bool:
         return bool(self.replicas or self._firm)
 
+    @property
+    def covers_all(self) -> bool:
+        """Whether no replica borrows."""
+        return len(self.protected) == len(self.replicas) and not self._ceded
+
     def add(self, replica: PlacedReplica) -> None:
         """Let a replica take part from the next `settle` on."""
         key, self._has_changed = replica.pods[0], True

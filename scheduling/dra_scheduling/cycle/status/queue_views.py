@@ -111,6 +111,7 @@ def viewed_queue(cluster: Cluster, name: str) -> ViewedQueue:
     if name not in tree.attached and name != GUEST_QUEUE:
         return ViewedQueue(name=name)
     table = cluster.shares.current()
+    cluster.charges.settle_protection()
     # Which of these counts depends on the queue that reclaims. The shortest holds against all.
     upwards = [tree.terms(one).reclaim_min_runtime for one in tree.path(name)]
     reclaim = min(upwards[-1] or 0, *(one for one in upwards if one is not None)) if any(upwards) else 0
@@ -121,6 +122,7 @@ def viewed_queue(cluster: Cluster, name: str) -> ViewedQueue:
         fair_share=figure(GPU, table.fair_share(name).get(GPU, 0)),
         allocated=figure(GPU, table.charges.charged(name).get(GPU, 0)),
         borrowing=next(_borrowing(table, name), ""),
+        replicas_borrow=cluster.charges.protection.has_borrowing_replicas(name),
         reclaim_min_runtime=int(reclaim),
         preempt_min_runtime=int(tree.min_runtime(name, name)),
         max_idle_time=int(tree.idle_times.get(name, (0,))[0]),

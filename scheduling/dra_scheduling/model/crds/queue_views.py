@@ -13,6 +13,8 @@ class ViewedQueue(Value, frozen=True, kw_only=True):
     allocated: str = ""
     borrowing: str = ""
     """What it holds above a quota, in words; empty if nothing."""
+    replicas_borrow: bool = False
+    """Whether a service below the same top queue has replicas that no quota protects."""
     reclaim_min_runtime: int = 0
     preempt_min_runtime: int = 0
     max_idle_time: int = 0

@@ -3,6 +3,7 @@
 import asyncio
 
 import orjson
+import pytest
 
 from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.gpu_worlds import NOW
@@ -13,8 +14,8 @@ from dra_operating.loop import on_virtual_clock, running
 from dra_operator.roles.scheduler.samplers.queue_positions import FIRST_SECONDS, ROUND_SECONDS, QueuePositionSampler
 from dra_operator.roles.scheduler.writers.queue_views import REFUSED_SECONDS, QueueViewSampler, QueueViewWriter
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.status.queue_views import MOST_JOBS
-from dra_scheduling.model.crds.queue_views import QueueViewStatus, ViewedQueue
+from dra_scheduling.cycle.status.queue_views import MOST_JOBS, NamespaceLine, is_line_outdated
+from dra_scheduling.model.crds.queue_views import QueueViewStatus, ViewedJob, ViewedQueue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read, write_value
@@ -71,6 +72,18 @@ def test_at_rest_only_a_start_that_is_no_longer_expected_changes_the_view() -> N
         samples.at(seconds)
 
     assert [[bool(job.expected_start) for job in one.jobs] for one in samples.delivered] == [[True] * 2, [False] * 2]
+
+
+@pytest.mark.parametrize(
+    ("shown", "found", "is_outdated"), [(HOUR, 2 * HOUR, False), (-HOUR, 0, False), (-60, HOUR, True)]
+)
+def test_without_a_change_only_a_start_that_was_missed_is_put_off(shown, found, is_outdated) -> None:
+    old, new = (
+        NamespaceLine((ViewedJob(kind="Pod", name="p", position=1, expected_start=time_of(NOW + one)),))
+        for one in (shown, found)
+    )
+
+    assert is_line_outdated(old, new, NOW, has_changed=False) == is_outdated
 
 
 def test_ten_thousand_waiting_jobs_make_one_view_of_bounded_size() -> None:
