@@ -1,7 +1,8 @@
 """The pages of the queue tree, of one queue, and of the list of jobs."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from itertools import islice
 from operator import attrgetter
@@ -14,6 +15,7 @@ from dra_cli.reports.explain.quota_waits import bounded_quota_waits
 from dra_cli.reports.job_list.eviction_risks import eviction_risk
 from dra_cli.reports.job_list.workload_rows import (
     WorkloadRow,
+    counting,
     devices_of,
     listed_jobs,
     queue_test,
@@ -42,11 +44,14 @@ from dra_scheduling.model.crds.device_usage import DailyUsageEntry, DeviceUsageE
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queue_views import ViewedQueue
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
 from dra_scheduling.queues.quota_waits import QuotaWait
 
 LINE_ROWS, SHORT_ROWS = 50, 20
 DEEPEST_INDENT = 6
+MOST_COUNTED = 5_000
+"""Where the Queues are hidden, each page charges all pods anew. With more pods, its rows show no devices."""
 MOST_JUDGED = 20
 """So many pods of a row are asked whether they borrow. The page of the job asks all."""
 
@@ -153,7 +158,7 @@ def jobs_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     }
     paged = request.paged([one.whole for one in rows], keys=keys)
     values = {
-        "jobs": paged.of([_job_line(snapshot, by_key[one.key]) for one in paged.rows]),
+        "jobs": paged.of(_job_lines(snapshot, [by_key[one.key] for one in paged.rows])),
         "parts": sum(len(one.parts) for one in rows),
         "counts": counts,
         "causes": cause_totals(jobs),
@@ -334,11 +339,10 @@ def _waiting_jobs(snapshot: Snapshot, request: PageRequest, waiting: Sequence[Jo
         "why-it-waits": _cause,
     }
     paged, troubles = request.paged(order, LINE_ROWS, keys=keys), job_summaries(snapshot).troubles
+    lines = _job_lines(snapshot, [WorkloadRow(job, (job,), troubles.get(job.key, ())) for job in paged.rows])
     rows = [
-        _job_line(snapshot, WorkloadRow(job, (job,), troubles.get(job.key, ())))._replace(
-            place=place[job.key], wait=age_text(snapshot.now, place[job.key].expected_start, is_rounded=True)
-        )
-        for job in paged.rows
+        line._replace(place=place[job.key], wait=age_text(snapshot.now, place[job.key].expected_start, is_rounded=True))
+        for job, line in zip(paged.rows, lines, strict=True)
     ]
     return paged.of(rows)
 
@@ -361,8 +365,15 @@ def _cause(job: JobSummary) -> str:
     return job.cause.title if job.cause else ""
 
 
-def _job_line(snapshot: Snapshot, row: WorkloadRow) -> JobLine:
-    devices = ", ".join(f"{amount} {name}" for name, amount in devices_of(snapshot, row.parts).items())
+def _job_lines(snapshot: Snapshot, rows: Sequence[WorkloadRow]) -> list[JobLine]:
+    is_counted = rows and Queue in snapshot.unseen and len(snapshot.by_key(Pod)) <= MOST_COUNTED
+    with counting(snapshot.cluster) if is_counted else nullcontext():
+        amounts = [devices_of(snapshot, row.parts) for row in rows]
+    return [_job_line(snapshot, *one) for one in zip(rows, amounts, strict=True)]
+
+
+def _job_line(snapshot: Snapshot, row: WorkloadRow, amounts: Mapping[str, str]) -> JobLine:
+    devices = ", ".join(f"{amount} {name}" for name, amount in amounts.items())
     age = age_text(row.whole.since, snapshot.now)
     running = (pod for one in row.parts if one.placed for pod in job_summaries(snapshot).pods_of(one.key))
     risk = eviction_risk(snapshot, list(islice(running, MOST_JUDGED)))

@@ -110,6 +110,7 @@ def test_commands_give_queue_place_start_and_risk_after_one_short_line(site, res
         (line,) = researcher.dra(words).err.splitlines()
         assert (words, len(line) < 160) == (words, True)
         assert ("dra-queue-reader" in line) == ("usage" in words)
+    assert researcher.dra("claims").err == researcher.dra("jobs").err
     assert researcher.dra(f"claims -n {site.namespace}").err == ""
     assert [one["check"] for one in json.loads(researcher.dra("doctor").out)] == ["rights"]
 
@@ -155,6 +156,7 @@ def test_every_page_that_is_linked_opens_and_has_the_same_answers(site, research
     }
     assert "Place in line 1 of 2 in lab Expected start in 3h" in of_jobs["next"]
     assert "Runs in queue lab; borrows, and may be evicted" in of_jobs["train"]
+    assert ("lab 0 of 1 8 gpu" in texts["jobs"], "lab 2 4 gpu" in texts["jobs"]) == (True, True)
     assert [path for path in ("", "queues", "queues/lab") if "lab borrows 4 2 4 unlimited 2" not in texts[path]] == []
     assert [path for path, text in texts.items() if "default-queue" in text or "`dra explain`" in text] == []
 

@@ -2,7 +2,6 @@
 
 import argparse
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
 
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.scheduler_absence import scheduler_absence
@@ -14,6 +13,7 @@ from dra_cli.reports.job_list.overruns import IDLE_TITLE, OVERRUN_TEXT, OVERRUN_
 from dra_cli.reports.job_list.workload_rows import (
     STATES,
     WorkloadRow,
+    counting,
     devices_of,
     listed_jobs,
     queue_test,
@@ -28,16 +28,12 @@ from dra_cli.terminal.kind_words import Named
 from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Table
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.group_status import PENDING
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QueuePosition
-from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE
-from dra_scheduling.wire import key_of
 
 HEADERS = ("NAMESPACE", "JOB", "STATE", "QUEUE", "PODS", "GPUS", "AGE", "POSITION", "START", "REASON")
 ONLY_WIDE = ("PRIORITY", "MESSAGE")
@@ -52,7 +48,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     rows = _wanted(snapshot)
     is_any_pending = any(one.whole.pending for one in rows)
     places = positions_of(snapshot).places if is_any_pending else {}
-    with _counting(snapshot.cluster):
+    with counting(snapshot.cluster):
         devices = [devices_of(snapshot, one.parts) for one in rows]
     created = _creation_times(snapshot, rows)
     records = [_item(snapshot, places, *one) for one in zip(rows, devices, created, strict=True)]
@@ -75,16 +71,6 @@ def _listing(snapshot: Snapshot) -> Listing:
         why = why_no_position(snapshot, Job(key=job.key, queue=job.queue))
         notes.append(f"{job.kind.lower()}/{job.name}: {why}")
     return Listing(items, table_of, notes, ["No jobs.", *notes])
-
-
-@contextmanager
-def _counting(cluster: Cluster) -> Iterator[None]:
-    """Lend a Queue to a cluster without any, since only then are GPUs counted."""
-    if lent := None if cluster.queues else Queue(metadata=ObjectMeta(name=DEFAULT_QUEUE)):
-        cluster.apply(lent)
-    yield
-    if lent:
-        cluster.remove(Queue, key_of(lent))
 
 
 def _wanted(snapshot: Snapshot) -> list[WorkloadRow]:

@@ -7,6 +7,7 @@ from typing import NamedTuple
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import has_queues, published
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import seconds_of, time_of, written_duration
 from dra_scheduling.charges.protection import Protection, is_infrastructure
 from dra_scheduling.cycle.status.queue_views import viewed_queue
@@ -69,7 +70,7 @@ def eviction_risk(snapshot: Snapshot, pods: Sequence[Pod]) -> EvictionRisk | Non
         text = "the scheduler evicts nobody, since its evictions are turned off"
         return EvictionRisk(queue=name or None, preemptible=False, borrows=False, text=text)
     is_exposed = kind.up_to_quota or not kind.protection.stops_preemption
-    borrows = bool(queue and queue.borrowing and (kind.up_to_quota or not kind.protection))
+    borrows = bool(queue and queue.borrowing and (queue.replicas_borrow if kind.up_to_quota else not kind.protection))
     text = _grounds(kind, job, queue, is_queued=has_queues(snapshot))
     if is_exposed and len(classes[kind]) < len(running):
         text = f"{len(running) - len(classes[kind])} of its {len(running)} pods are safe, and the rest {text}"
@@ -102,7 +103,9 @@ def _class_of(snapshot: Snapshot, pod: Pod, job: Job, queue: ViewedQueue | None)
         return _Class(Protection.NONE)
     if not grant.serves or (grant.preemptibility == NON_PREEMPTIBLE and not grant.above):
         return _Class(Protection.CLASS)
-    return _Class(Protection.QUOTA, up_to_quota=queue is None or queue.replicas_borrow)
+    # Without devices, a service whose queue has no quota of CPU or memory keeps only its first replica.
+    has_devices = pod.has_claims or any("/" in name for name, _ in pod_requests(pod).items())
+    return _Class(Protection.QUOTA, up_to_quota=queue is None or queue.replicas_borrow or not has_devices)
 
 
 def _grounds(kind: _Class, job: Job, queue: ViewedQueue | None, *, is_queued: bool) -> str:

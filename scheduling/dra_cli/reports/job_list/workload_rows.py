@@ -1,7 +1,8 @@
 """One row for each job or service. The scheduler takes each replica, and each pod without a gang, for a job."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from typing import NamedTuple
 
 from dra_cli.reports.job_list.returning_jobs import returning_jobs
@@ -11,15 +12,18 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import published
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_names import WorkloadName
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.queues.amounts import GPU, figure
+from dra_scheduling.wire import key_of
 from kube_cel.quantity import NANO_PER_UNIT
 
 DEGRADED = "degraded"
@@ -83,6 +87,16 @@ def _row(parts: Sequence[JobSummary], troubles: Mapping[JobKey, Sequence[JobTrou
     placed, pending = sum(one.placed for one in parts), sum(one.pending for one in parts)
     whole = first._replace(name=name.name, kind=name.kind, placed=placed, pending=pending)
     return WorkloadRow(whole, parts, next((troubles[one.key] for one in parts if one.key in troubles), ()))
+
+
+@contextmanager
+def counting(cluster: Cluster) -> Iterator[None]:
+    """Lend a Queue to a cluster without any, since only then are GPUs counted."""
+    if lent := None if cluster.queues else Queue(metadata=ObjectMeta(name=DEFAULT_QUEUE)):
+        cluster.apply(lent)
+    yield
+    if lent:
+        cluster.remove(Queue, key_of(lent))
 
 
 def devices_of(snapshot: Snapshot, jobs: Sequence[JobSummary]) -> dict[str, str]:
