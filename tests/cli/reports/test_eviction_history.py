@@ -8,6 +8,7 @@ from dra_cases.web_sites import NOW, site_of_objects
 from dra_cli.reports.eviction_history import MOST_KEPT, recent_evictions
 from dra_cli.reports.job_list.returning_jobs import returning_jobs
 from dra_operator.roles.binder.role import EventReport
+from dra_scheduling.cycle.evictions.past_evictions import history_key
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest, BindRequestSpec, BindRequestStatus, Victim
@@ -196,3 +197,11 @@ def test_explain_says_which_evictions_were_those_of_a_deleted_job_of_the_same_na
 
     said = "An earlier Job of the same name" in table, "It ran again" not in table, "ofEarlierWorkload" in record
     assert said == (is_earlier,) * 3
+
+
+def test_the_page_of_a_replacement_names_the_hidden_job_that_its_workload_was_evicted_for():
+    owner = OwnerReference("batch/v1", "Job", "web", "j", controller=True)
+    pod = Pod(ObjectMeta(name="web-2", namespace="a", uid="web-2", owner_references=(owner,)), SPEC)
+    record = replace(history(pods=(EvictedPod(name="web-1"),)), metadata=ObjectMeta(name=history_key("a", owner).name, namespace="a"))
+
+    assert "for Job b/train (Reclaim)" in site_of_objects([record, pod]).get("/pods/a/web-2").html
