@@ -202,6 +202,8 @@ def test_explain_says_which_evictions_were_those_of_a_deleted_job_of_the_same_na
 def test_the_page_of_a_replacement_names_the_hidden_job_that_its_workload_was_evicted_for():
     owner = OwnerReference("batch/v1", "Job", "web", "j", controller=True)
     pod = Pod(ObjectMeta(name="web-2", namespace="a", uid="web-2", owner_references=(owner,)), SPEC)
-    record = replace(history(pods=(EvictedPod(name="web-1"),)), metadata=ObjectMeta(name=history_key("a", owner).name, namespace="a"))
+    record = replace(
+        history(pods=(EvictedPod(name="web-1"),)), metadata=ObjectMeta(name=history_key("a", owner).name, namespace="a")
+    )
 
     assert "for Job b/train (Reclaim)" in site_of_objects([record, pod]).get("/pods/a/web-2").html
