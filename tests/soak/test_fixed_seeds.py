@@ -73,7 +73,7 @@ def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:
 
 
 def test_the_invariants_hold_in_a_seed_in_which_an_idle_pod_gives_way() -> None:
-    done = soak("--first", FIRST_MEASURED + 6, "--seeds", 1)
+    done = soak("--first", FIRST_MEASURED + 7, "--seeds", 1)
 
     assert done.returncode == 0, done.stdout + done.stderr
     assert re.search(r"^evicted .*\d Idle", done.stdout, re.MULTILINE)

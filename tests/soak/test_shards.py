@@ -315,10 +315,13 @@ def test_waiting_pods_follow_a_new_label_of_their_owner_but_not_its_deletion() -
         top = add_owner(site, "apps/v1/Deployment", "serve", "a")
         await sleep(1)
         owned = add_owner(site, "apps/v1/ReplicaSet", "serve-1", "default", top)
-        for name in ("p0", "p1", "p2"):
+        for name in ("p0", "p1"):
             site.add_pod(name, "default", gpus=2, meta=owned)
             await sleep(1)
         site.move(DEPLOYMENT, "b")
+        await sleep(5)
+        # Pods that move together reach the new shard in any order.
+        site.add_pod("p2", "default", gpus=2, meta=owned)
         await sleep(5)
         assert site.places() == {"p0": "a", "p1": "b", "p2": ""}
         # The garbage collector has yet to come to the ReplicaSet.

@@ -9,7 +9,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import RECONCILES, Backoff, RetryPolicy
 from dra_operator.concurrency import wait_until
-from dra_operator.logs import log
+from dra_operator.logs import INITIALIZING, log
 
 K = TypeVar("K", bound=Hashable)
 CONFLICTS = RetryPolicy(backoff=Backoff(0.05, 30.0))
@@ -106,6 +106,8 @@ class WorkQueue(Generic[K]):
             line.exception("an object could not be dealt with")
         elif isinstance(error, MissingError) and failures <= QUIET_MISSES:
             line.debug("an object is gone", error=str(error))
+        elif INITIALIZING in error.message and failures <= QUIET_MISSES:
+            line.debug("a kind is not ready yet", error=str(error))
         elif not isinstance(error, ConflictError):
             line.warning("a request failed", error=str(error))
         self.add_in(key, pause)

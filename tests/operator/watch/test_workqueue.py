@@ -9,6 +9,7 @@ from structlog.testing import capture_logs
 
 from dra_kube.errors import ConflictError, MissingError, ThrottledError, UnclearError
 from dra_operating.loop import on_virtual_clock, running, settle
+from dra_operator.logs import INITIALIZING
 from dra_operator.watch.workqueue import WorkQueue
 
 FAILING = """
@@ -168,14 +169,15 @@ def test_a_key_that_is_due_at_once_can_be_set_again_on_the_operators_loop() -> N
     assert uvloop.run(waiting()) == 1
 
 
+@pytest.mark.parametrize("error", [MissingError("update", 404), ThrottledError("list", 429, message=INITIALIZING)])
 @on_virtual_clock
-async def test_an_object_that_is_gone_is_no_warning_unless_that_lasts() -> None:
+async def test_an_object_that_is_gone_or_a_cold_cache_is_no_warning_unless_that_lasts(error) -> None:
     queue, attempts = WorkQueue[str]("groups"), []
 
     async def write(key: str) -> None:
         attempts.append(key)
         if attempts.count(key) <= {"deleted": 1, "lasting": 4}[key]:
-            raise MissingError(f"update {key}", 404)
+            raise error
 
     with capture_logs() as logs:
         async with running(queue.work(write)):
