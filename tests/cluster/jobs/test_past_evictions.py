@@ -2,6 +2,7 @@
 
 import subprocess
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -85,6 +86,8 @@ def test_every_kind_of_workload_keeps_why_and_for_whom_it_was_evicted(site, oper
     site.create(manifests.workload("Job", "urgent", 5, **GPU, priorityClassName="high"))
     wait_bound(site, "uuuuu")
     wait_until(lambda: sum(len(one[0]["pods"]) for one in histories(site).values()) == 5, "the histories")
+    records = partial(site.api.items, RECORDS, namespace=site.namespace)
+    wait_until(lambda: sum("evictedFor" in one["spec"] for one in records()) == 3, "the back-offs")
     before = histories(site)
     operator.kill()
     for event in site.api.items("v1/events", namespace=site.namespace):
@@ -92,7 +95,7 @@ def test_every_kind_of_workload_keeps_why_and_for_whom_it_was_evicted(site, oper
     operator.run()
 
     listed, whom = tenant("kubectl", "get", "evictionrecords"), f"Job {site.namespace}/urgent"
-    assert listed.count(f"Preempt {whom}") == len(site.api.items(RECORDS, namespace=site.namespace)) == 4
+    assert listed.count(f"Preempt {whom}") == len(records()) == 4
     for kind, name in (("Job", "gang"), ("Job", "job"), ("Deployment", "deploy"), ("Pod", "bare")):
         assert f" {kind} {name} " in listed
         assert f"for {whom} (Preempt): A job of higher priority" in tenant("dra", "explain", kind, name)

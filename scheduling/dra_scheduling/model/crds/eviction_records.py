@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from dra_scheduling.model.base import NamespacedObject, OwnerReference, Value
 
 SPEC_OF_ANNOTATION = "dra-scheduler.dev/spec-of"
-"""On a workload's record whose spec is that of its group: the name of the group's record, and the group's API version,
+"""On a workload's record whose spec is that of a job that it owns: the name of the job's record, and its API version,
 kind, name and UID, with spaces between. It is no field, since an older CRD would drop that and keep the spec."""
 
 
@@ -148,7 +148,7 @@ class EvictionRecord(NamespacedObject, frozen=True):
     """The record of one group, one controller of lone pods, or one pod without a controller.
 
     The history is in the record of the workload, which for a plain Job or a bare pod is the same one. The record of a
-    group that has an owner is stored in the workload's too if the spec there is free, so that people see one row.
+    group or ReplicaSet is stored in its workload's too if the spec there is free, so that people see one row.
     """
 
     spec: EvictionRecordSpec = EvictionRecordSpec()
@@ -161,10 +161,10 @@ class EvictionRecord(NamespacedObject, frozen=True):
 
     @property
     def of_job(self) -> "EvictionRecord":
-        """The record as decisions know it: if the spec is a group's, under the name of that one's record."""
+        """The record as decisions know it: if the spec is another job's, under the name of that one's record."""
         match self.metadata.annotations.get(SPEC_OF_ANNOTATION, "").split(" "):
-            case name, api_version, kind, group, uid:
-                own = self.with_spec(replace(self.spec, job=OwnerReference(api_version, kind, group, uid)))
+            case name, api_version, kind, job, uid:
+                own = self.with_spec(replace(self.spec, job=OwnerReference(api_version, kind, job, uid)))
                 return replace(own, metadata=replace(own.metadata, name=name))
             case _:
                 return self
@@ -175,7 +175,7 @@ class EvictionRecord(NamespacedObject, frozen=True):
         return replace(self, metadata=replace(self.metadata, annotations=others), spec=spec)
 
     def with_spec_of(self, other: "EvictionRecord") -> "EvictionRecord":
-        """Return the record of a workload with the spec of that of its group."""
+        """Return the record of a workload with the spec of a job that it owns."""
         job = other.spec.job
         named = {SPEC_OF_ANNOTATION: f"{other.key.name} {job.api_version} {job.kind} {job.name} {job.uid}"}
         metadata = replace(self.metadata, annotations={**self.metadata.annotations, **named})

@@ -48,7 +48,7 @@ class EvictionRecordWriter(Writer):
         self._wanted = DesiredState("evictions", self._write, may_write)
         self._passed_on: dict[ObjectKey, EvictionRecord] = {}
         self._places: dict[ObjectKey, ObjectKey] = {}
-        """For the records of groups that are stored in that of their workload, its key."""
+        """For the records that are stored in that of their workload, its key."""
 
     async def run(self) -> None:
         """Write until cancelled."""
@@ -97,16 +97,18 @@ class EvictionRecordWriter(Writer):
             await store_record(self._api, stored, (stored or wanted).with_spec(wanted.spec))
 
     def _record_of_workload(self, record: EvictionRecord) -> EvictionRecord | None:
-        """Return the record, stored or new, of the workload that owns this one's group, unless its spec is taken."""
+        """Return the record, stored or new, of the workload that owns this one's job, unless its spec is taken."""
         cache, namespace, job = self._cache, record.key.namespace, record.spec.job
         stored = cache.get(EvictionRecord, self._places.get(record.key, record.key))
         if stored is not None and stored.of_job.key == record.key:
             return stored
         group = cache.get(PodGroup, ObjectKey(namespace, job.name))
-        if group is None or group.metadata.uid != job.uid or not group.metadata.owner_references:
-            return None
-        workload = topmost(namespace, group.metadata.owner_references[0], cache.get)
+        owners = group.metadata.owner_references if group and group.metadata.uid == job.uid else ()
+        workload = topmost(namespace, owners[0] if owners else job, cache.get)
         key = history_key(namespace, workload)
+        # A pod's author may put anything into an owner reference, and the annotation could not be read back.
+        if key == record.key or " " in job.api_version + job.uid:
+            return None
         if (stored := cache.get(EvictionRecord, key)) is None:
             return EvictionRecord(ObjectMeta(name=key.name, namespace=namespace), EvictionRecordSpec(job=workload))
         return None if stored.affects_decisions else stored

@@ -27,6 +27,7 @@ from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionR
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Node, NodeSpec, Pod, PodCondition, PodSpec, PodStatus
+from dra_scheduling.model.workloads import ReplicaSet
 from dra_scheduling.victims.eviction_backoff import group_record_key
 from dra_scheduling.wire import key_of, read
 
@@ -330,6 +331,22 @@ async def test_a_second_group_and_one_that_an_earlier_release_has_stored_have_th
         assert {each.of_job.key for each in stored} == {each.key for each in records}
         one.specs.submit(Decisions(expired_records=tuple(each.key for each in records)))
         assert await one.records(10) == []
+
+
+@pytest.mark.parametrize(("uid", "kind"), [("set", "Deployment"), ("with a space", "ReplicaSet")])
+@on_virtual_clock
+async def test_the_back_off_of_a_replicaset_is_in_the_record_of_its_deployment(uid, kind):
+    async with replica() as one:
+        owner = OwnerReference("apps/v1", "Deployment", "web", "web", controller=True)
+        one.see(ReplicaSet(ObjectMeta(name="web-1", namespace="default", uid="set", owner_references=(owner,))))
+        key = group_record_key(JobKey("default", "web-1", "ReplicaSet"))
+        spec = EvictionRecordSpec(job=OwnerReference("apps/v1", "ReplicaSet", "web-1", uid), pauses=1)
+        record = EvictionRecord(ObjectMeta(name=key.name, namespace="default"), spec)
+        one.specs.submit(Decisions(eviction_records=(record,)))
+
+        (stored,) = await one.records(10)
+
+        assert (stored.spec.job.kind, stored.of_job.key, stored.of_job.spec) == (kind, key, spec)
 
 
 @on_virtual_clock
