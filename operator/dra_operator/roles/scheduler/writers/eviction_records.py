@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_members import old_arguments
 from dra_kube.api import Api
-from dra_kube.errors import MissingError
+from dra_kube.errors import ConflictError, MissingError
 from dra_kube.resources import Resource
 from dra_operator.api.events import Regarding, ReportEvent, warning
 from dra_operator.api.object_requests import as_seen, decoded, delete_if_there, get_or_none
@@ -94,7 +94,16 @@ class EvictionRecordWriter(Writer):
             self._places[key] = outer.key
             await store_record(self._api, self._cache.get(EvictionRecord, outer.key), outer.with_spec_of(wanted))
         else:
+            if stored is not None and stored.affects_decisions and stored.of_job.key != key:
+                await self._move_out(stored.of_job)
             await store_record(self._api, stored, (stored or wanted).with_spec(wanted.spec))
+
+    async def _move_out(self, record: EvictionRecord) -> None:
+        """Store a group's record under its own name, since its workload needs the spec for pods without a group."""
+        meta = ObjectMeta(name=record.key.name, namespace=record.key.namespace)
+        # An earlier try may have stored it.
+        with suppress(ConflictError):
+            await store_record(self._api, None, EvictionRecord(meta, record.spec))
 
     def _record_of_workload(self, record: EvictionRecord) -> EvictionRecord | None:
         """Return the record, stored or new, of the workload that owns this one's job, unless its spec is taken."""

@@ -367,3 +367,20 @@ async def test_the_name_of_a_preemptor_cannot_fill_its_victims_record():
     async with replica() as one:
         one.see(pod("urgent-0", "x" * 100_000), promise(pod("a")), deleted(pod("a")))
         assert [len(past.made_room_for) for past in await one.history()] == [512]
+
+
+@on_virtual_clock
+async def test_a_group_keeps_its_back_off_when_its_workload_needs_the_record_for_lone_pods():
+    async with replica() as one:
+        group, record = group_with_record("pg", 3)
+        one.see(group)
+        one.specs.submit(Decisions(eviction_records=(record,)))
+        (shared,) = await one.records()
+        meta = ObjectMeta(name=shared.key.name, namespace=shared.key.namespace)
+        lone = EvictionRecord(meta, EvictionRecordSpec(job=shared.spec.job, pauses=1, revision=1))
+
+        one.specs.submit(Decisions(eviction_records=(lone,)))
+
+        stored = [each.of_job for each in await one.records(10)]
+        assert {each.key: each.spec for each in stored} == {record.key: record.spec, lone.key: lone.spec}
+        assert not any(isinstance(event, ObjectRemoved) for event in one.loop_saw)
