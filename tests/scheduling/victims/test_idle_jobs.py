@@ -9,7 +9,7 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster.idle_jobs import IdleJobs
-from dra_scheduling.cycle.events import BindRequestWrite, WriteResult
+from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
@@ -335,3 +335,22 @@ def test_a_recording_that_begins_after_a_renewal_knows_the_idle_job():
     world.put(*objects({"pods": {"job": WAITS}}))
     world.run(700)
     assert (reasons(world), len(world.notices)) == ({"old": "Idle"}, 1)
+
+
+def test_a_former_leaders_warnings_do_not_hide_the_record_of_the_next():
+    pods = {"old": notebook("lab", RUNS)}
+    former, later = world_of(pods, "10m"), world_of(pods | {"job": WAITS}, "10m")
+    for _ in range(5):
+        idle(former, "old", since=NOW - former.now + 330)
+        former.run(10)
+        former.put(with_idle_spell(former.find(Pod, "old"), None))
+        former.run(360)
+    idle(later, "old")
+    later.run()
+    [record] = later.api.of(EvictionRecord)
+    assert len(former.notices) > record.spec.revision
+
+    former.scheduler.observe(LeadershipChanged(is_leading=False), former.now)
+    former.put(record)
+
+    assert former.cluster.eviction_records[record.key].spec == record.spec

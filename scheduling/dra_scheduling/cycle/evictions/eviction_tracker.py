@@ -92,6 +92,7 @@ class DecidedEvictions(LoopPart):
     def set_leading(self, now: float, *, is_leading: bool) -> None:
         """Take over. The last leader may have written a promise, but not its record."""
         if not is_leading:
+            self._forget_warnings(now)
             return
         self._starts.take_over()
         under_way = {key: one.spec.under_way for key, one in self._records.items() if one.spec.under_way}
@@ -110,6 +111,12 @@ class DecidedEvictions(LoopPart):
         for uid, reason in sorted({(victim.uid, one.reason_for(victim)) for one in terms for victim in one.victims}):
             if evicted := at.pod_with(uid):
                 self.note_reason(evicted, reason, now)
+
+    def _forget_warnings(self, now: float) -> None:
+        """Drop the warnings that are not stored. Their revisions would hide the records of the next leader."""
+        for key, one in list(self._records.items()):
+            if (one.spec.idle or one.spec.overrun) and not (_is_stored(one.spec) or one.metadata.uid):
+                self._set(key, EvictionRecordSpec(), now)
 
     def decided(
         self,
