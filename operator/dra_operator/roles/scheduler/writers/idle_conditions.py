@@ -61,6 +61,8 @@ class IdleConditionWriter(Writer):
         """By UID, the spells that the last reading has proved."""
         self._active: set[str] = set()
         """The pods that it found in use, or idle for too short a time."""
+        self._asked: set[str] = set()
+        """The pods that it was about. One that has come from another shard since keeps its condition until the next."""
         self._has_read, self._problem = False, ""
         self._new_term = asyncio.Event()
         # Ends do not wait behind renewals.
@@ -109,8 +111,10 @@ class IdleConditionWriter(Writer):
             self._new_term.clear()
             due = monotonic() + self._step
             if self._may_write():
+                asked = {pod.metadata.uid for pod in self._own_pods()}
                 reading = await self._read(source)
                 if self._may_write() and not self._new_term.is_set():
+                    self._asked = asked
                     self._take(reading)
             await wait_at_most(self._new_term.wait(), max(due - monotonic(), 0))
 
@@ -189,7 +193,7 @@ class IdleConditionWriter(Writer):
             return _condition("True", "NoUse", "none of its GPUs is in use", *map(time_of, proven))
         if said is not None and pod.metadata.uid in self._active:
             return _ENDED
-        if said is None or said.status != "True":
+        if said is None or said.status != "True" or pod.metadata.uid not in self._asked:
             return None
         # Tenants read this, so it does not quote the error, which names the server.
         why = ("NoReading", "Prometheus could not be read") if self._problem else ("NoData", "a GPU has no samples")

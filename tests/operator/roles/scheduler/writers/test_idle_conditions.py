@@ -184,6 +184,17 @@ def test_a_gpu_without_samples_ends_the_proof() -> None:
     MeasuredSite().run(story)
 
 
+def test_a_pod_that_the_last_reading_left_out_keeps_its_condition_until_the_next() -> None:
+    async def story(site: MeasuredSite) -> None:
+        await sleep(400)
+        for phase in ("Unknown", "Running"):
+            site.server.call("PATCH", STATUS, {"status": {"phase": phase}}, STRATEGIC_PATCH)
+            await sleep(70)
+        assert set(site.writes) == {"True"}
+
+    MeasuredSite().run(story)
+
+
 def test_a_new_pod_of_the_same_name_inherits_nothing() -> None:
     async def story(site: MeasuredSite) -> None:
         await sleep(400)
