@@ -9,7 +9,7 @@ from dra_histories.checker import events as ev
 from dra_soak.plans import SoakPlan
 from dra_soak.world import SoakWorld
 
-LABEL = "kai.scheduler/node-pool"
+LABEL, QUEUE_LABEL = "kai.scheduler/node-pool", "kai.scheduler/queue"
 SHARDS = ("default", "east")
 MOVES_A_STEP = 0.3
 
@@ -43,6 +43,9 @@ class TwoShards:
     def _labelled(self, raw: dict) -> dict:
         meta = raw["metadata"]
         name = meta["labels"]["app"] if raw["kind"] == "Pod" else meta["name"]
+        if raw["kind"] == "Deployment" and ("Queue", meta.get("labels", {}).get(QUEUE_LABEL)) in self._east:
+            # The plan does not know the Deployment of a rush.
+            self._east.add(("Pod", name))
         if (raw["kind"], name) not in self._east:
             return raw
         return {**raw, "metadata": {**meta, "labels": {**meta.get("labels", {}), LABEL: "east"}}}
