@@ -320,7 +320,7 @@ def test_the_policy_holds_for_those_who_may_write_pod_groups(writer: ApiClient, 
     assert "cannot be changed" in refusal(writer, group | {"spec": {"queue": "own", "preemptibility": "preemptible"}})
 
 
-@pytest.mark.parametrize("note", ["former-queue", "named-queue"])
+@pytest.mark.parametrize("note", ["former-queue", "named-queue", "moved"])
 def test_only_the_role_notes_the_queues_that_a_group_had(admin: Administrator, writer: ApiClient, note: str) -> None:
     role = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_service_account(OPERATOR_NAMESPACE, "dra-podgroups"))
     group = pod_group(queue="own")

@@ -97,10 +97,10 @@ spec:
         object.metadata.?labels['dra-scheduler.dev/serves'] == oldObject.metadata.?labels['dra-scheduler.dev/serves'] &&
         object.metadata.?annotations['dra-scheduler.dev/granted'] == oldObject.metadata.?annotations['dra-scheduler.dev/granted'] ||
         variables.isAdministrator
-    - message: only the role podgroups writes the annotations dra-scheduler.dev/former-queue and dra-scheduler.dev/named-queue
+    - message: only the role podgroups writes the annotations dra-scheduler.dev/former-queue, dra-scheduler.dev/named-queue and dra-scheduler.dev/moved
       expression: >-
         request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
-        ['dra-scheduler.dev/former-queue', 'dra-scheduler.dev/named-queue'].all(key,
+        ['dra-scheduler.dev/former-queue', 'dra-scheduler.dev/named-queue', 'dra-scheduler.dev/moved'].all(key,
         object.metadata.?annotations[key].orValue('') == (oldObject == null ? '' : oldObject.metadata.?annotations[key].orValue(''))) ||
         variables.isAdministrator
     - message: the minimum of a semi-preemptible job cannot be raised (annotation kai.scheduler/batch-min-member)

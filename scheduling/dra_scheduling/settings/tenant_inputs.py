@@ -128,6 +128,7 @@ TENANT_INPUTS = (
     """, NOTHING),
     TenantInput(Where.GROUP, Guard.RBAC, """
         app.kubernetes.io/managed-by dra-scheduler.dev/former-queue dra-scheduler.dev/named-queue
+        dra-scheduler.dev/moved
         dra-scheduler.dev/named-class dra-scheduler.dev/confirmed-for dra-scheduler.dev/main-revision
         dra-scheduler.dev/segments dra-scheduler.dev/surge dra-scheduler.dev/workload kai.scheduler/last-start-timestamp
     """, "the terms of a whole gang"),

@@ -151,6 +151,15 @@ def test_pods_borrow_in_a_group_of_another_queue_unless_the_group_itself_was_mov
     play(world, **{"pods": NEW, "waits": {"new": "not preemptible"}} if is_edited else RECLAIMS | {"evicts": "w0, w1"})
 
 
+@pytest.mark.parametrize("minimum", [1, 2])
+def test_a_group_that_was_moved_and_moved_back_keeps_the_grants_from_the_other_queue(minimum):
+    note = {"metadata": {"annotations": {"dra-scheduler.dev/moved": "true"}}, "min": minimum}
+    pods = dict.fromkeys(WORLD["pods"], bound("non-preemptible"))
+    world = {"quotas": {"shared": 0}, "groups": {"g": merged(derived("shared", "shared"), note)}, "pods": pods}
+
+    play(world, pods=NEW, waits={"new": "not preemptible"})
+
+
 @pytest.mark.parametrize("extra", [{"runs": None}, {"scheduler": "other"}, {}], ids=["waits", "foreign", "on a node"])
 def test_the_marks_of_kueue_on_one_member_take_no_gang_out_of_its_queue(extra):
     labels = {"training.kubeflow.org/job-name": "x", "training.kubeflow.org/replica-type": "worker"}

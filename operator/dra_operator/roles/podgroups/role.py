@@ -26,7 +26,12 @@ from dra_scheduling.jobs.members.membership import is_relay
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_kinds import watched_owners
 from dra_scheduling.model.base import UNKNOWN_FIELDS, OwnerReference
-from dra_scheduling.model.crds.podgroups import FORMER_QUEUE_ANNOTATION, NAMED_QUEUE_ANNOTATION, PodGroup
+from dra_scheduling.model.crds.podgroups import (
+    FORMER_QUEUE_ANNOTATION,
+    MOVED_ANNOTATION,
+    NAMED_QUEUE_ANNOTATION,
+    PodGroup,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.workload_descriptions import (
     CONFIRMED_ANNOTATION,
@@ -229,6 +234,8 @@ class PodGroupsRole:
         if self._is_relabelled(wanted, stored):
             after["spec"]["queue"] = after["metadata"]["annotations"][NAMED_QUEUE_ANNOTATION] = wanted.spec.queue
             after["metadata"]["annotations"][FORMER_QUEUE_ANNOTATION] = stored.spec.queue
+        elif _is_newly_moved(stored):
+            after["metadata"]["annotations"][MOVED_ANNOTATION] = "true"
         patch = _merge_patch(_managed(stored, self._shard_label), after)
         if not patch or not stored.is_managed:
             return None
@@ -256,6 +263,12 @@ class PodGroupsRole:
             api_version=owner.api_version, kind=owner.kind, namespace=key.namespace, name=owner.name, uid=owner.uid
         )
         self._report_event(warning(regarding, WARNING, message))
+
+
+def _is_newly_moved(group: PodGroup) -> bool:
+    """Whether somebody has edited the group's queue. Without a note, nothing shows that once it is moved back."""
+    notes = group.metadata.annotations
+    return notes.get(NAMED_QUEUE_ANNOTATION) not in {None, group.spec.queue} and not notes.get(MOVED_ANNOTATION)
 
 
 def _managed(group: PodGroup, *more_labels: str) -> Json:

@@ -36,7 +36,13 @@ from dra_scheduling.jobs.sources.kai_podgroups import INVALID_GROUP
 from dra_scheduling.jobs.sources.kueue_workloads import KUEUE, KueueWorkloads, managed
 from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.crds.podgroups import NAMED_QUEUE_ANNOTATION, GroupObject, PodGroup, PriorityClass
+from dra_scheduling.model.crds.podgroups import (
+    MOVED_ANNOTATION,
+    NAMED_QUEUE_ANNOTATION,
+    GroupObject,
+    PodGroup,
+    PriorityClass,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import GRANT
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
@@ -177,7 +183,12 @@ class JobLookup:
         """Whether the group has its queue from pods and their owners. An edit of any other moves it on purpose."""
         if not isinstance(group := self.groups.get(key), PodGroup):
             return group is None
-        return group.is_managed and group.metadata.annotations.get(NAMED_QUEUE_ANNOTATION) == group.spec.queue
+        notes = group.metadata.annotations
+        return (
+            group.is_managed
+            and notes.get(NAMED_QUEUE_ANNOTATION) == group.spec.queue
+            and not notes.get(MOVED_ANNOTATION)
+        )
 
     def _lone_job(self, pod: Pod) -> Job:
         if GUEST_ANNOTATION in pod.metadata.annotations and self.remainder.is_guest(pod):

@@ -21,6 +21,8 @@ NAMED_QUEUE_ANNOTATION = "dra-scheduler.dev/named-queue"
 """On a derived group: the queue that its labels gave last. It tells an edit of a label from an edit of the group."""
 FORMER_QUEUE_ANNOTATION = "dra-scheduler.dev/former-queue"
 """On a derived group that has followed a label: its queue until then, in which a pod may just have been bound."""
+MOVED_ANNOTATION = "dra-scheduler.dev/moved"
+"""On a derived group whose own `queue` was edited. Its members may have been bound in other queues with permission."""
 DEFAULT_STALENESS_SECONDS = 60.0
 MANAGED_BY = {"app.kubernetes.io/managed-by": "dra-scheduler"}
 

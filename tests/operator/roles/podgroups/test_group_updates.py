@@ -121,3 +121,4 @@ async def test_only_a_waiting_gang_follows_an_edit_of_its_queue_label(named, nod
     assert [body["spec"].get("queue") for verb, _, body in api.calls if verb != "get"] == [queue]
     notes = api.calls[-1][2].get("metadata", {}).get("annotations", {})
     assert notes.get("dra-scheduler.dev/former-queue") == (queue and STORED.queue)
+    assert ("dra-scheduler.dev/moved" in notes) == (queue is None)
