@@ -21,6 +21,8 @@ FIRST_SECONDS = 5.0
 ROUND_SECONDS = 30.0
 TIME_SHARE = 0.02
 """Of the thread's time, rounds take this much at most."""
+USUAL_SHARE, USUAL_REST = 0.005, 90.0
+"""They take only this much while that leaves no place older than so many seconds: the starts are estimates anyway."""
 MOST_REPORTED = 100
 """In one round, from the front of each queue on."""
 FEW_PODS = 100
@@ -114,7 +116,7 @@ class QueuePositionSampler:
         try:
             places, lines, self._took = ended or self._round(now)
         finally:
-            self._rest_until = now + self._took / TIME_SHARE
+            self._rest_until = now + max(self._took / TIME_SHARE, min(self._took / USUAL_SHARE, USUAL_REST))
         self._awaits_round = False
         if lines:
             self.lines = {name: line for name, line in {**self.lines, **lines}.items() if line}

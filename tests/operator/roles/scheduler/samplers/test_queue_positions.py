@@ -3,6 +3,7 @@
 import math
 from itertools import count
 
+import pytest
 from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
@@ -124,13 +125,13 @@ def test_no_round_runs_until_something_changes(monkeypatch) -> None:
     assert len(rounds) == 2
 
 
-def test_rounds_that_take_long_are_rare() -> None:
-    quick, slow = StoredLine(1), StoredLine(1, cpu_step=2.0)
-    for line in (quick, slow):
-        line.run(0)
-        line.run(FIRST_SECONDS)
+@pytest.mark.parametrize(("took", "rest"), [(0.0, ROUND_SECONDS), (0.25, 50), (1.0, 90), (2.0, 100)])
+def test_rounds_that_take_long_are_rare(took, rest) -> None:
+    line = StoredLine(1, cpu_step=took)
+    line.run(0)
+    line.run(FIRST_SECONDS)
 
-    assert (quick.next, slow.next) == (FIRST_SECONDS + ROUND_SECONDS, FIRST_SECONDS + 100)
+    assert line.next == FIRST_SECONDS + rest
 
 
 class HeldBackground:
