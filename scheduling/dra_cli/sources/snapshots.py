@@ -284,9 +284,12 @@ def _followed(live: "LiveCluster", kinds: Kinds, namespace: str | None, *, parti
 def _in_short(live: "LiveCluster", error: UnusableInputError) -> UnusableInputError:
     """Return a refusal to a user of one namespace with what that user can do instead; any other error as it is."""
     problem = error.problems[0]
+    if f'"pods" in API group "" in the namespace "{live.namespace}"' in problem.message:
+        message = f"listing the pods of namespace {live.namespace} is forbidden to you; that needs the role view there"
+        return UnusableInputError(InputProblem("cluster", "", "", message))
     if "at the cluster scope" not in problem.message or not live.is_confined():
         return error
-    instead = "in your namespace, use dra jobs, queues, explain or ui"
+    instead = "use dra jobs, queues, explain or ui, without -A"
     message = f"this command lists {problem.object} in the whole cluster, which is forbidden to you; {instead}"
     return UnusableInputError(InputProblem("cluster", "", "", message))
 

@@ -113,4 +113,4 @@ def why_no_position(snapshot: Snapshot, job: Job) -> str:
         return "its place in line needs the role dra-viewer in this namespace"
     if (queue := published(snapshot).queue_of(job)) and queue.unlisted_from:
         return f"position {queue.unlisted_from} or later; only a namespace's first {MOST_JOBS:,} jobs are listed"
-    return "no place in line yet; a running scheduler publishes it within a minute"
+    return "no place in line yet; a running scheduler publishes it within a few minutes"

@@ -103,6 +103,10 @@ def test_commands_give_queue_place_start_and_risk_after_one_short_line(site, res
     waits = researcher.reads("explain job next")
     assert ("(in 3h); position 1 of 3 in queue lab" in waits, "dra explain" in waits) == (True, False)
     assert "no node has what it needs, even an empty one" in researcher.reads("explain job vast")
+    assert "no expected start: no node has what it needs" in researcher.dra("explain job vast").out
+    assert ("Job next" in (line := researcher.dra("queues -o wide").out), "pg-next" in line) == (True, False)
+    assert "that needs the role view there" in researcher.dra("explain job asr -n default").err
+    assert "without -A" in researcher.dra("jobs -A").err
     assert "it needs 3 gpu, but queue lab has a quota of 2" in researcher.reads("explain job firm")
     assert "Runs in queue lab; borrows, and may be evicted" in researcher.reads("explain job train")
 

@@ -119,7 +119,7 @@ def _without_queues(snapshot: Snapshot) -> Listing:
         return [
             Table(headers=("QUEUE", "GPU QUOTA", "LIMIT", "FAIR SHARE", "CHARGED", "JOBS WAITING"), rows=rows),
             *(f"Queue {name}: {NO_FIGURES}" for name in names if name not in viewed and not lines[name]),
-            _line_table(shown, [records[one.job.key] for one in shown], snapshot.now),
+            _line_table(shown, [_by_workload(snapshot, one, records[one.job.key]) for one in shown], snapshot.now),
             *not_shown(sum(len(lines[name]) for name in names) - len(shown)),
         ]
 
@@ -138,13 +138,18 @@ def _line_record(one: WaitingJob, place: QueuePosition | None, snapshot: Snapsho
     return {**position_fields(place), "job": str(one.job.key), "priority": priority, "since": one.since}
 
 
+def _by_workload(snapshot: Snapshot, one: WaitingJob, record: Item) -> Item:
+    """Return the record with the name that the job's owner knows. A derived PodGroup need not even be stored."""
+    return {**record, "job": snapshot.cluster.jobs.named(str(one.job.key), one.job.key.namespace)}
+
+
 def _line_table(jobs: Sequence[WaitingJob], records: Sequence[Item], now: str) -> Table:
     (position, *more), places = position_columns(records, now)
     rows = []
     for one, record, place in zip(jobs, records, places, strict=True):
         priority, age = "-" if record["priority"] is None else str(record["priority"]), age_text(one.since, now) or "-"
         rows.append(
-            (one.job.queue, place[0], queue_tables.first_of(one.pods), priority, age, *place[1:], str(one.job.key))
+            (one.job.queue, place[0], queue_tables.first_of(one.pods), priority, age, *place[1:], str(record["job"]))
         )
     headers = ("QUEUE", position, "WAITING", "PRIORITY", "AGE", *more, "JOB")
     shown = [at for at, one in enumerate(headers) if one != "PRIORITY" or any(row[at] != "-" for row in rows)]

@@ -92,7 +92,9 @@ def published_position_row(snapshot: Snapshot, pod: Pod) -> PositionRow | None:
     listed, queue = published(snapshot).jobs.get(job.key), published(snapshot).queue_of(job)
     if listed is None or queue is None or (place := written_position(snapshot, job.key)) is None:
         return written_position_row(snapshot.cluster, pod, snapshot.now)
-    text = _expected(place.expected_start, snapshot.now) or (_TOO_FAR if listed.is_beyond_forecast else _NO_ROOM)
+    never = listed.excess or listed.too_large
+    why_none = f"no expected start: {never}" if never else _TOO_FAR if listed.is_beyond_forecast else _NO_ROOM
+    text = _expected(place.expected_start, snapshot.now) or why_none
     return _row(place, place.expected_start, text, queue.name, queue.waiting)
 
 
