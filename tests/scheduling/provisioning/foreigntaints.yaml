@@ -31,8 +31,8 @@
 - name: a node that would not take the pod without the taint either is not waited for
   types: {plain: {}}
   nodeclaims: {old: {is: {type: plain}, pods: [p], node: n1, conditions: {Launched: true, Registered: "since 2030-01-01T00:20:00Z", Initialized: true}}}
-  nodes: {n1: {cpu: 2, labels: {pool: default, type: plain, karpenter.sh/initialized: "true"}, taints: ["x:NoSchedule"]}}
-  pods: {p: {cpu: 4}}
+  nodes: {n1: {labels: {pool: default, type: plain, karpenter.sh/initialized: "true"}, taints: ["x:NoSchedule"]}}
+  pods: {p: {cpu: 4}, busy: {cpu: 5, runs: n1}}
   makes: [{pods: [p]}]
 - name: a node that is closed or about to go is not waited for
   types: {plain: {}}
