@@ -276,7 +276,8 @@ def test_two_users_at_one_address_see_each_their_own_jobs_and_why_they_wait(worl
             assert [name for name in ("too-large", "my-later", node) if name in theirs.page.content()] == []
 
             my_page.get_by_role("link", name="too-large").first.click()
-            expect(mine.page.locator("#why")).to_contain_text(why)
+            expect(mine.page.locator("#why")).to_contain_text(why.removesuffix("; `dra explain` says what would help"))
+            expect(mine.page.locator("#why")).to_contain_text("ask for less")
             expect(mine.page.locator(".connection")).to_contain_text(":first")
             mine.open()
             expect(mine.page.locator("#plot-waiting-jobs svg[role=img]")).to_be_visible()

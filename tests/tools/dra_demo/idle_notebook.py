@@ -6,7 +6,7 @@ from pathlib import Path
 
 from dra_builders.gpu_worlds import queue
 from dra_builders.shorthand import merged
-from dra_controlplane.client import ApiClient, Json
+from dra_controlplane.client import ApiClient, Json, path_of
 from dra_demo import kubelets, objects
 from dra_demo.check import Finding
 from dra_demo.play import show_when_true
@@ -62,7 +62,10 @@ def run(api: ApiClient, operator: Operator, screen: Screen) -> bool:
     is_true = show_when_true(is_marked, (operator,), screen)
     screen.heading("A job of the same queue needs that GPU")
     api.create(_pod(JOB, {}))
-    return show_when_true(gives_way, (operator,), screen) and is_true
+    is_true = show_when_true(gives_way, (operator,), screen) and is_true
+    # Prometheus does not outlive the tour, and without it the limit would have no effect.
+    api.patch(path_of("scheduling.run.ai/v2/queues", QUEUE), {"spec": {"maxIdleTime": None}})
+    return is_true
 
 
 def _finding(text: str, *, is_true: bool) -> Finding:
