@@ -282,6 +282,11 @@ def moved(*pods):
     return [*pending("p", gpus=4), *evicted(*pods, reason=ev.MOVED)]
 
 
+def moved_and_preempted(mover):
+    jobs = [*pending("p", gpus=4, queue="a", priority=1), *pending("q", gpus=4, queue="a")]
+    return [A, *service(2, queue="a"), *jobs, ev.Evicted("s0", ev.MOVED, mover), ev.Evicted("s1", "Preempt", "p0")]
+
+
 def second_turn(name, **how):
     """Ann runs a pod. Her next one and Bob's first wait for the last GPU, until one of them gets it."""
     full = [*running("x", gpus=2), *running("y"), *running("v", queue="a", user="ann")]
@@ -299,6 +304,8 @@ SEMI_GANG = [A, *running("v", 3, minimum=2, queue="a", is_semi=True)]
 SERVICE_CASES = {
     "one replica of two is moved": ("", [*service(2), *moved("s0")]),
     "both replicas are moved": ("outage", [*service(2), *moved("s0", "s1")]),
+    "one is moved for the job that preempts the other": ("", moved_and_preempted("p0")),
+    "one is moved for a third job while the other is preempted": ("outage", moved_and_preempted("q0")),
     "a replica is moved while the other loads": ("outage", [*LOADING, *moved("s0")]),
     "a replica is moved once the other is ready": ("", [*LOADING, 9, ev.Ready("s1"), *moved("s0")]),
     "a service is preempted by the priority that it names": ("", [A, *service(queue="a"), *preempted("s0", queue="a")]),

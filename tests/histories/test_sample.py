@@ -198,6 +198,7 @@ ONCE_FAILED = {
     "a job evicts no more once the other scheduler has taken its place": 6087804,
     "a job that passes its queue's reservation takes that one above the quota": 12500091,
     "a queue gets no partitions while another waits for the whole GPUs that it holds": 11000200,
+    "a service of higher priority moves one replica of another, and preempts the other": 40000729,
     "a blocked pod sets no timer for a move": 5500092,
 }
 

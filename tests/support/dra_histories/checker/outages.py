@@ -14,9 +14,22 @@ def outages(books: Books, victims: Mapping[Member, ev.Evicted]) -> Iterator[tupl
     for job in dict.fromkeys(one.gang.workload for one in victims if one.gang.workload.serves):
         pods = [one for one in books.pods.values() if one.gang.workload is job]
         left = [one for one in pods if one not in victims]
-        needless = [one for one in pods if one in victims and not _is_demanded(books, one, victims[one])]
+        own = {one: victims[one] for one in pods if one in victims}
+        demanded = [one for one, eviction in own.items() if _is_demanded(books, one, eviction)]
+        # A move holds a place, so it does less harm than the preemption that the same workload is entitled to.
+        entitled = {_workload_behind(books, own[one]) for one in demanded if own[one].reason == "Preempt"}
+        needless = [
+            one
+            for one, eviction in own.items()
+            if one not in demanded
+            and not (eviction.reason == ev.MOVED and _workload_behind(books, eviction) in entitled)
+        ]
         if not is_up(books, left) and is_up(books, [*left, *needless]):
             yield from (("outage", f"{one.made.pod} is evicted ({victims[one].reason}), {OUTAGE}") for one in needless)
+
+
+def _workload_behind(books: Books, eviction: ev.Evicted) -> str:
+    return books.known[eviction.preemptor].made.workload if eviction.preemptor else ""
 
 
 def _is_demanded(books: Books, pod: Member, eviction: ev.Evicted) -> bool:
