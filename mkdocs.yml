@@ -12,6 +12,9 @@ validation:
   absolute_links: warn
   unrecognized_links: warn
   anchors: warn
+# Pages that have moved. Each only says where its sections are now.
+not_in_nav: |
+
 nav:
   - index.md
   - Start:
@@ -19,24 +22,35 @@ nav:
       - start/trial.md
       - start/concepts.md
       - start/bind-and-gate.md
-  - Use:
-      - use/web-view.md
+  - Run jobs:
       - use/devices.md
       - use/fractions.md
+      - use/workloads.md
+      - use/gangs.md
+      - use/serving.md
+      - use/waiting.md
+      - use/preemption.md
       - use/placement.md
+  - Share a cluster:
       - use/queues.md
       - use/queue-edits.md
       - use/models.md
-      - use/gangs.md
-      - use/failures.md
+      - operate/recipes.md
       - use/idle-gpus.md
-      - use/waiting.md
-      - use/workloads.md
-      - use/serving.md
-      - use/preemption.md
-      - use/capacity-planning.md
+      - use/failures.md
+      - operate/tenants.md
+  - Operate:
+      - operate/install.md
+      - operate/opt-in.md
+      - operate/kube-scheduler.md
+      - operate/sole-scheduler.md
       - use/kueue.md
       - use/migrating.md
+      - operate/upgrading.md
+      - operate/scaling.md
+      - use/web-view.md
+      - use/capacity-planning.md
+      - operate/troubleshooting.md
   - Nodes:
       - nodes/setup.md
       - nodes/autoscalers.md
@@ -44,16 +58,6 @@ nav:
       - nodes/cluster-api.md
       - nodes/planning.md
       - nodes/providers.md
-  - Operate:
-      - operate/install.md
-      - operate/recipes.md
-      - operate/opt-in.md
-      - operate/kube-scheduler.md
-      - operate/upgrading.md
-      - operate/tenants.md
-      - operate/sole-scheduler.md
-      - operate/scaling.md
-      - operate/troubleshooting.md
   - Reference:
       - reference/cli.md
       - reference/input-files.md

@@ -9,7 +9,7 @@ import pytest
 
 from dra_checkout import FOLDERS, project_files
 from dra_cli.reports.explain.remedies import POD_REMEDIES, REMEDIES
-from dra_docs import MANUAL, PAGES, ROOT, code_spans, prose, text_of
+from dra_docs import MANUAL, MOVED, PAGES, ROOT, anchors, code_spans, prose, text_of
 from dra_operator.settings import SETTINGS
 
 LIBRARY = ROOT / "scheduling/dra_scheduling"
@@ -57,9 +57,9 @@ def words() -> frozenset[str]:
     return frozenset(word for text in texts for word in set(re.findall(r"\w+", text)))
 
 
-def anchors(page: Path) -> set[str]:
-    headings = re.findall(r"^#+ (.+)$", prose(str(page)), re.MULTILINE)
-    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+def leads_somewhere(link: str) -> bool:
+    page, _, anchor = link.partition("#")
+    return (ROOT / page).exists() and (not anchor or anchor in anchors(page))
 
 
 def reasons() -> Iterator[str]:
@@ -73,12 +73,12 @@ def reasons() -> Iterator[str]:
     yield from (*REMEDIES, *POD_REMEDIES)
 
 
-@pytest.mark.parametrize("name", [*PAGES, "CHANGELOG.md"])
+@pytest.mark.parametrize("name", [*PAGES, *MOVED, "CHANGELOG.md"])
 def test_every_link_leads_somewhere(name: str) -> None:
     page = ROOT / name
     links = [(page.parent / to if to else page, anchor) for to, anchor in LINK.findall(prose(name)) if "://" not in to]
 
-    assert [f"{to}{at}" for to, at in links if not to.exists() or (at and at[1:] not in anchors(to))] == []
+    assert [f"{to}{at}" for to, at in links if not to.exists() or (at and at[1:] not in anchors(str(to)))] == []
 
 
 @pytest.mark.parametrize("page", PAGES)
@@ -129,6 +129,20 @@ def test_every_page_that_the_code_names_exists() -> None:
     }
 
     assert named - set(MANUAL) == set()
+
+
+def test_every_link_that_a_release_has_given_out_still_leads_somewhere() -> None:
+    links = [line for line in text_of("tests/docs/released_links.txt").splitlines() if not line.startswith("#")]
+
+    assert [link for link in links if not leads_somewhere(link)] == []
+
+
+def test_every_section_that_the_product_names_is_listed_as_released() -> None:
+    sources = (path for path in files() if path.relative_to(ROOT).parts[0] in {*PRODUCT, "crds", "manifests"})
+    texts = (path.read_text() for path in sources if path.suffix in {".py", ".yaml", ".txt", ".html"})
+    named = {link for text in texts for link in re.findall(r"\bdocs/\w+/[\w-]+\.md#[\w-]+", text)}
+
+    assert named - set(text_of("tests/docs/released_links.txt").splitlines()) == set()
 
 
 def test_every_reason_why_a_pod_waits_has_a_remedy() -> None:

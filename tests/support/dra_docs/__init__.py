@@ -4,7 +4,10 @@ import re
 
 from dra_checkout import ROOT, project_files
 
-MANUAL = tuple(path.relative_to(ROOT).as_posix() for path in project_files(ROOT / "docs", "*.md"))
+_IN_DOCS = tuple(path.relative_to(ROOT).as_posix() for path in project_files(ROOT / "docs", "*.md"))
+# Pages that only say where their sections are now.
+MOVED = tuple(page for page in _IN_DOCS if (ROOT / page).read_text().startswith("# Moved: "))
+MANUAL = tuple(page for page in _IN_DOCS if page not in MOVED)
 PAGES = (
     "README.md",
     "CONTRIBUTING.md",
@@ -36,6 +39,13 @@ def prose(page: str) -> str:
 def blocks(page: str, *languages: str) -> list[str]:
     """Return the page's fenced blocks of these languages."""
     return [body for language, body in _FENCE.findall(text_of(page)) if language in languages]
+
+
+def anchors(page: str) -> set[str]:
+    """Return what may follow `#` in a link to the page: its headings, and the former ones that it keeps."""
+    headings = re.findall(r"^#+ (.+)$", prose(page), re.MULTILINE)
+    kept = re.findall(r'<a id="([^"]+)"></a>', re.sub(r"`[^`]+`", "", prose(page)))
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings} | set(kept)
 
 
 def code_spans(page: str) -> set[str]:
