@@ -20,8 +20,9 @@ from dra_scheduling.model.crds.bindrequests import (
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.gpu_idle import IdleSpell, with_idle_spell
-from dra_scheduling.model.pods import Node, PodResourceClaim
+from dra_scheduling.model.pods import Container, Node, PodResourceClaim, ResourceRequirements
 from dra_simulator.testing.faults import TRANSIENT_FAULTS, Fault, FaultRule
+from kube_cel.quantity import Quantity
 
 DRY_RUN, EVICTION, STATUS = "dry-run pods/eviction", "create pods/eviction", "patch bindrequests/status"
 
@@ -154,11 +155,14 @@ def test_a_victim_that_is_always_refused_is_named_if_the_server_answers(verb: st
     assert world.terminating() == ("" if verb == DRY_RUN else "wx")
 
 
+@pytest.mark.parametrize("of_launcher", ["cpu", "rdma/hca"])
 @pytest.mark.parametrize(("age", "evicted"), [(899, "cx"), (900, ""), (None, "")])
-def test_an_idle_victim_stays_once_it_has_woken_or_its_proof_has_lapsed(age: int | None, evicted: str) -> None:
+def test_an_idle_victim_stays_once_it_has_woken_or_its_proof_has_lapsed(age, evicted, of_launcher) -> None:
     world, now = GangWorld(), seconds_of("2026-01-01T00:00:00Z")
     victims = world.add_victim("c"), world.add_victim("x")
-    pod = world.pod("x")
+    launcher, pod = world.pod("c"), world.pod("x")
+    container = Container("main", ResourceRequirements(limits={of_launcher: Quantity.parse("1")}))
+    world.server.put(replace(launcher, spec=replace(launcher.spec, containers=(container,))))
     spec = replace(pod.spec, resource_claims=(PodResourceClaim("gpu"),))
     pod = replace(pod, spec=spec, status=replace(pod.status, start_time="2025-01-01T00:00:00Z"))
     world.server.put(with_idle_spell(pod, age and IdleSpell(now - 9000, now - age)))

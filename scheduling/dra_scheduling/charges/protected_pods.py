@@ -25,6 +25,8 @@ from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, Stage
 from dra_scheduling.charges.replicas.equal_replicas import EqualReplicas
 from dra_scheduling.charges.replicas.replica_quota import Needs, PlacedReplica, ReplicaQuota, ReplicaRank
 from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey
+from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.members.device_members import with_devices
 from dra_scheduling.jobs.members.granted_minimums import exchangeable, granted_and_moved_up, lowered
 from dra_scheduling.jobs.members.grants import preemptibility_of
 from dra_scheduling.jobs.members.minimum_and_surplus import Parts, minimum_and_surplus, open_end, seniority
@@ -632,7 +634,7 @@ class ProtectedPods:
         keys, placed = {pod.key for pod in pods}, list(filter(self._stays, pods))
         parts = minimum_and_surplus(jobs, job, placed) if isinstance(subject, JobKey) else [placed]
         ranked = next((pod for pod in pods if self._is_ranked(pod, job)), None)
-        if ranked and (replica := jobs.services.replica_of(ranked)) and book is not None:
+        if ranked and (replica := jobs.services.replica_of(ranked)) and book is not None and _serves(jobs, pods):
             joined = _joining_minimum(book, job, parts)
             if len(pods) >= FOLLOWED_MEMBERS and ranked is pods[0] and self._is_followed(book, job, ranked):
                 self._note_gang(book, job, pods, parts, joined)
@@ -877,6 +879,11 @@ class ProtectedPods:
 def _is_kept_safe(hold: Hold) -> bool:
     """Whether the place has quota by itself, because it is of a safe replica that had no pod left."""
     return hold.kind == REPLACEMENT and hold.charge is not None and hold.charge.preemptibility == NON_PREEMPTIBLE
+
+
+def _serves(jobs: JobIndex, pods: Sequence[Pod]) -> bool:
+    """Whether the job's devices serve. Otherwise a replica without any, added to a training, would shield it."""
+    return all(map(jobs.serves, pods)) or any(map(jobs.serves, with_devices(pods, jobs.device_terms) or pods))
 
 
 def _joining_minimum(book: ChargeBook, job: Job, parts: Parts) -> list[Pod]:

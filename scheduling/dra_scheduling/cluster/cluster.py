@@ -186,12 +186,13 @@ class Cluster:
             unread_kinds,
             lambda pod: pod.spec.scheduler_name in self.scheduler_names,
             features,
+            device_terms=opt_in,
         )
         self.opt_in.is_guest, self._remainder_since = self.jobs.remainder.is_guest, dict[str, float]()
         self.clock = ClusterClock()
         self.maintenance = PlannedMaintenance(self.jobs, self.clock)
         self.jobs.run_time_rules = lambda: self.queues.run_times
-        self.run_limits = RunLimits(self.jobs, self.placements, opt_in)
+        self.run_limits = RunLimits(self.jobs, self.placements)
         self.idle_jobs = IdleJobs(self.jobs, self.placements, self.queues)
         self.faults = FaultyPods(self.pools, self.ledger, self.claims, self.placements, self.jobs)
         self._images = NodeImages(self.changes)

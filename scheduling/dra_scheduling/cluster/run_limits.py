@@ -13,9 +13,9 @@ from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of, written_duration
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher, with_devices
+from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
+from dra_scheduling.jobs.members.device_members import with_devices
 from dra_scheduling.jobs.members.membership import has_completed
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.run_times import overlong_seconds, queue_run_times, too_long_refusal
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.run_limit import SINCE, run_limit
@@ -34,8 +34,8 @@ class RunLimit(NamedTuple):
 class RunLimits:
     """The runs that are over their limit, as of the last `update`. Only pods with the annotation are followed."""
 
-    def __init__(self, jobs: JobIndex, placements: Commitments, terms: OptInTerms = BY_LABEL_ONLY) -> None:
-        self._jobs, self._placements, self._terms = jobs, placements, terms
+    def __init__(self, jobs: JobIndex, placements: Commitments) -> None:
+        self._jobs, self._placements = jobs, placements
         self._rules: Mapping[str, QueueRunTimes] = {}
         self.pods: set[ObjectKey] = set()
         """The running pods with the annotation."""
@@ -182,7 +182,7 @@ class RunLimits:
 
     def _deciding(self, members: list[Pod]) -> list[Pod]:
         """Return the members whose limits are the run's. Once one with devices runs, none without prolongs it."""
-        working = with_devices(members, self._terms)
+        working = with_devices(members, self._jobs.device_terms)
         return working if any(map(_runs, working)) else members
 
     def _of_members(self, job: Job) -> str | None:

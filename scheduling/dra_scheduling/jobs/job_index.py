@@ -38,6 +38,7 @@ from dra_scheduling.jobs.members.rollouts import PodFacts, Rollouts
 from dra_scheduling.jobs.members.siblings import Siblings
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.members.sweep_limits import SweepLimits
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex
 from dra_scheduling.jobs.owners.owner_kinds import application_of
@@ -71,13 +72,15 @@ class JobIndex(GroupDefinitions):
         unread_kinds: frozenset[str] = frozenset(),
         is_ours: Callable[[Pod], bool] = lambda _pod: True,
         features: Features = DEFAULT_FEATURES,
+        *,
+        device_terms: OptInTerms = BY_LABEL_ONLY,
     ) -> None:
         self._placements, self._grouping, self._unread_kinds = placements, grouping, unread_kinds
-        self.is_ours, self._has_queues = is_ours, False
+        self.is_ours, self.device_terms, self._has_queues = is_ours, device_terms, False
         self._owners, self._siblings = OwnerIndex(self._keep_queues, self.retime, placements.pods), Siblings()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
         self.drivers, self.kept_queues = DriverIndex(placements.pods), KeptQueues()
-        self.services, self.sweeps, self._grants = ServiceIndex(), SweepLimits(), GroupGrants()
+        self.services, self.sweeps, self._grants = ServiceIndex(), SweepLimits(), GroupGrants(device_terms)
         facts = PodFacts(
             lambda pod: self._owners.former_lineage(pod).kind,
             lambda pod: self._description(self.membership(pod)).is_spare,

@@ -23,7 +23,8 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.foreign_members import is_foreign_member
 from dra_scheduling.gangs.node_counts import DEVICES, DRA_GONE, PLUGIN_GONE, WAY_PER_DEVICE
 from dra_scheduling.jobs.job import GUEST_QUEUE, LONE_POD, NON_PREEMPTIBLE_PRIORITY, DisruptionMode, Job, JobKey
-from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod, with_devices
+from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
+from dra_scheduling.jobs.members.device_members import with_devices
 from dra_scheduling.jobs.opt_in import asks_for_devices
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.priority_classes import names_priority

@@ -129,11 +129,23 @@ def test_a_member_without_devices_does_not_prolong_a_run(binder, limit, asks):
     play(world, evicts="w0, w1, extra", **RECLAIMS | {"reason": "Overrun"})
 
 
-def test_nor_does_it_renew_a_minimum_runtime():
+@pytest.mark.parametrize("asks", [{}, NIC])
+def test_nor_does_it_renew_a_minimum_runtime(asks):
     group = {"min": 3, "metadata": {"annotations": {"kai.scheduler/last-start-timestamp": time_of(NOW)}}}
     quotas = {"a": {"quota": 1, "spec": {"reclaimMinRuntime": "10m"}}}
 
-    play({"groups": {"g": group}, "quotas": quotas, "pods": {"extra": EXTRA}}, evicts="w0, w1, extra", **RECLAIMS)
+    world = {"groups": {"g": group}, "quotas": quotas, "pods": {"extra": EXTRA | asks}}
+
+    play(world, evicts="w0, w1, extra", **RECLAIMS)
+
+
+@pytest.mark.parametrize("asks", [{}, NIC])
+def test_nor_does_it_lend_its_gang_the_grant_of_a_replica(asks):
+    replica = merged(EXTRA | asks, bound("semi-preemptible serves"))
+    world = {"groups": {"g": {"min": 3}}, "quotas": {"a": 8, "b": 0}, "pods": {"extra": replica}}
+    urgent = {"gpus": 8, "queue": "a", "priority": 50}
+
+    play(world, pods={"new": urgent}, evicts="w0, w1, extra", reason="Preempt", binds="new@n1", seconds=90)
 
 
 def derived(queue, named):

@@ -179,9 +179,10 @@ def test_without_a_limit_it_is_only_the_first_among_equals(priority, victim, kin
 
 
 @pytest.mark.parametrize(("names", "victims"), [("x", ""), ("xy", "cxy")])
-def test_a_gang_is_idle_only_if_all_its_gpus_are(names, victims):
+@pytest.mark.parametrize("asks", [{}, {"rdma/hca": 1}])
+def test_a_gang_is_idle_only_if_all_its_gpus_are(names, victims, asks):
     member = {"gpus": 2, "group": "g", "runs": "a", "started": 9 * HOUR}
-    pods = {"x": member, "y": member, "c": member | {"gpus": 0}, "job": WAITS | {"gpus": 2}}
+    pods = {"x": member, "y": member, "c": member | {"gpus": 0, "asks": asks}, "job": WAITS | {"gpus": 2}}
     world = world_of(pods, groups={"g": {"min": 3, "queue": "own"}})
     idle(world, *names)
     world.run()

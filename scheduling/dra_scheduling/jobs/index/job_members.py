@@ -4,7 +4,6 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.jobs.index.job_lookup import JobLookup
 from dra_scheduling.jobs.job import (
     LONE_POD,
@@ -12,11 +11,13 @@ from dra_scheduling.jobs.job import (
     JobKey,
     LaterMembers,
 )
+from dra_scheduling.jobs.members.device_members import with_devices
 from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
 from dra_scheduling.jobs.members.membership import (
     GroupSource,
     has_completed,
 )
+from dra_scheduling.jobs.opt_in_terms import OptInTerms
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -25,6 +26,8 @@ from dra_scheduling.model.pods import Pod
 class JobMembers(JobLookup):
     """The questions about a job's pods."""
 
+    device_terms: OptInTerms
+    """Which extended resources are known to be devices."""
     _tallies: dict[JobKey, MemberTally]
     _guests: dict[JobKey, set[ObjectKey]]
 
@@ -101,10 +104,10 @@ class JobMembers(JobLookup):
 
     def started_at(self, job: Job) -> float:
         """Return when the job started, in seconds since 1970: by its group or its first pod; 0 if unknown."""
-        starts = [(pod, when) for pod in self.placed(job) if (when := seconds_of(pod.status.start_time))]
-        times = [when for _, when in starts] or [0.0]
+        placed = self.placed(job)
+        times = _start_times(placed) or [0.0]
         # The group's owner can write its time and add members without devices. Neither may extend a min-runtime.
-        latest = max([when for pod, when in starts if not is_cpu_pod(pod)] or times)
+        latest = max(_start_times(with_devices(placed, self.device_terms)) or times)
         return min(max(seconds_of(job.last_start), min(times)), latest)
 
     def later_members(self, job: Job) -> Sequence[LaterMembers]:
@@ -154,3 +157,7 @@ class JobMembers(JobLookup):
             # Members come and go, and nobody may ever ask again.
             if len(tally.touched) > 2 * len(self._members[membership.job]):
                 del self._tallies[membership.job]
+
+
+def _start_times(pods: Sequence[Pod]) -> list[float]:
+    return [when for pod in pods if (when := seconds_of(pod.status.start_time))]

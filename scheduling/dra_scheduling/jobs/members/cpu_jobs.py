@@ -1,28 +1,16 @@
 """Tells jobs without any devices from the launchers and drivers of jobs that have some."""
 
-from collections.abc import Sequence
-
 from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.opt_in import asks_for_devices
-from dra_scheduling.jobs.opt_in_terms import OptInTerms
 from dra_scheduling.model.pods import Pod
 
-__all__ = ["is_cpu_job", "is_cpu_pod", "is_foreign_launcher", "with_devices"]
+__all__ = ["is_cpu_job", "is_cpu_pod", "is_foreign_launcher"]
 
 
 def is_cpu_job(jobs: JobIndex, job: Job) -> bool:
     """Whether none of the job's members has devices, nor any that its controller is known to create later."""
     return all(map(is_cpu_pod, (*jobs.members(job), *(one.template for one in jobs.later_members(job)))))
-
-
-def with_devices(members: Sequence[Pod], terms: OptInTerms) -> list[Pod]:
-    """Return the members that have their job's devices.
-
-    Beside devices that admission knows, other extended resources are none: a tenant may add any pod with only those.
-    """
-    return [pod for pod in members if asks_for_devices(pod, terms)] or [pod for pod in members if not is_cpu_pod(pod)]
 
 
 def has_idle_members(jobs: JobIndex, job: Job) -> bool:

@@ -8,13 +8,15 @@ borrows there, or its owner could use the same quota again and again.
 """
 
 from collections.abc import Iterator
+from functools import partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import count_member, exchange
-from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.members.device_members import DeviceRank, device_rank
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import Grant, grant_of
@@ -26,11 +28,11 @@ _BORROWED = Grant(PREEMPTIBLE)
 
 
 class _Member(NamedTuple):
-    """What a running member adds to its group. `leads` is whether it is a replica with devices that may borrow."""
+    """What a running member adds to its group."""
 
     grant: Grant
     queue: str
-    leads: bool
+    devices: DeviceRank
 
 
 def preemptibility_of(job: Job, *, serves: bool) -> str:
@@ -64,14 +66,18 @@ def _is_shared(job: Job, grant: Grant) -> bool:
     return has_minimum or job.is_one_run
 
 
-def _precedence(member: _Member) -> tuple[bool, int, bool]:
-    return not member.leads, _WEAKEST_FIRST.index(member.grant.preemptibility), not member.grant.serves
+def _precedence(devices: DeviceRank, member: _Member) -> tuple[bool, int, bool]:
+    """A member leads if it is a replica that has the job's devices and may borrow."""
+    grant = member.grant
+    leads = grant.serves and grant.preemptibility != NON_PREEMPTIBLE and DeviceRank.NONE < member.devices == devices
+    return not leads, _WEAKEST_FIRST.index(grant.preemptibility), not grant.serves
 
 
 class GroupGrants:
     """The grants of each group's running members."""
 
-    def __init__(self) -> None:
+    def __init__(self, terms: OptInTerms = BY_LABEL_ONLY) -> None:
+        self._terms = terms
         self._members: dict[ObjectKey, tuple[JobKey, _Member]] = {}
         self._counts: dict[JobKey, dict[_Member, int]] = {}
 
@@ -85,14 +91,15 @@ class GroupGrants:
             return job
         if is_derived and any(one.queue not in {"", job.queue} for one in shared):
             return _with(job, _BORROWED)
-        return _with(job, min(shared, key=_precedence).grant)
+        devices = max(one.devices for one in self._counts[job.key])
+        return _with(job, min(shared, key=partial(_precedence, devices)).grant)
 
     def set_pod(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> list[JobKey]:
         """Take over a pod, or with None forget it; return the groups whose set of grants has changed."""
         now = None
         if pod and group and (grant := grant_of(pod)) and not (pod.is_finished or pod.metadata.is_deleting):
-            leads = grant.serves and grant.preemptibility != NON_PREEMPTIBLE and not is_cpu_pod(pod)
-            now = group, _Member(Grant(grant.preemptibility, grant.serves), kept_queue(pod), leads)
+            devices = device_rank(pod, self._terms)
+            now = group, _Member(Grant(grant.preemptibility, grant.serves), kept_queue(pod), devices)
         elif key not in self._members:
             return []
         before = exchange(self._members, key, now)

@@ -7,7 +7,7 @@ from unittest.mock import patch
 import pytest
 
 from dra_histories.checker.events import DEFAULT_QUEUE, QueueSet
-from dra_histories.manifests import NAMESPACE, queue_object
+from dra_histories.manifests import NAMESPACE, manifest, queue_object
 from dra_kube.api import STRATEGIC_PATCH
 from dra_operator.concurrency import wait_until
 from dra_operator.metrics import REGISTRY
@@ -293,5 +293,24 @@ def test_prometheus_is_asked_once_more_before_an_eviction(change: str) -> None:
         records = site.server.objects("evictionrecords").values()
         has_yielded = any(one["spec"].get("idle", {}).get("hasYielded") for one in records)
         assert ("deletionTimestamp" in site.notebook["metadata"], has_yielded) == (change == "none",) * 2
+
+    MeasuredSite().run(story)
+
+
+def test_that_reading_need_not_prove_a_launcher_with_a_network_device() -> None:
+    async def story(site: MeasuredSite) -> None:
+        site.put_node("other", 0, {})
+        site.server.put(manifest("scheduling.run.ai/v2alpha2", "PodGroup", "gang", {}, spec={"minMember": 2}))
+        member = {"annotations": {"pod-group-name": "gang"}}
+        container = {"name": "main", "image": "x", "resources": {"limits": {"rdma/hca": "1"}}}
+        spec = {"schedulerName": "dra-scheduler", "nodeName": "other", "containers": [container]}
+        site.server.put(manifest("v1", "Pod", "launcher", member, spec=spec, status={}))
+        site.start_pod("launcher")
+        site.server.call("PATCH", site.server.path_of(site.notebook), {"metadata": member}, STRATEGIC_PATCH)
+        await just_after_a_reading(site)
+        site.add_pod("job", 2)
+        await sleep(40)
+        pods = site.server.objects("pods")
+        assert all("deletionTimestamp" in pods[NAMESPACE, name]["metadata"] for name in ("notebook", "launcher"))
 
     MeasuredSite().run(story)
