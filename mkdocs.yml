@@ -14,6 +14,9 @@ validation:
   anchors: warn
 # Pages that have moved. Each only says where its sections are now.
 not_in_nav: |
+  operate/opt-in.md
+  operate/kube-scheduler.md
+  operate/sole-scheduler.md
 
 nav:
   - index.md
@@ -41,9 +44,7 @@ nav:
       - operate/tenants.md
   - Operate:
       - operate/install.md
-      - operate/opt-in.md
-      - operate/kube-scheduler.md
-      - operate/sole-scheduler.md
+      - operate/other-schedulers.md
       - use/kueue.md
       - use/migrating.md
       - operate/upgrading.md
@@ -67,6 +68,7 @@ nav:
       - reference/record-fields.md
       - reference/metrics.md
       - reference/labels.md
+      - reference/operating-rules.md
       - reference/limits.md
       - reference/differences.md
       - reference/public-api.md

@@ -105,11 +105,11 @@ def test_options_that_need_the_policy_are_refused_and_tainted_nodes_are_the_safe
     flagged = dra("install", "--all-devices", f"--kubeconfig={admin.plane.kubeconfig}")
     charted = admin.attempt(f"{HELM} --set crds.karpenter=false,optIn.allDevices=true")
     assert (flagged.code, flagged.out, charted.returncode) == (2, "", 1)
-    assert all("opt-in.md#on-kubernetes-134-and-135" in one for one in (flagged.err, charted.stderr))
+    assert all("other-schedulers.md#on-kubernetes-134-and-135" in one for one in (flagged.err, charted.stderr))
 
     world.leave()
     request.addfinalizer(world.leave)
-    page, gpu = (ROOT / "docs/operate/opt-in.md").read_text(), {"nvidia.com/gpu": "1"}
+    page, gpu = (ROOT / "docs/operate/other-schedulers.md").read_text(), {"nvidia.com/gpu": "1"}
     own, shared = (
         world.node("own", labels={"example.com/pool": "dra"}, resources=gpu),
         world.node("shared", resources=gpu),

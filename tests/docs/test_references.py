@@ -13,6 +13,7 @@ from dra_docs import MANUAL, MOVED, PAGES, ROOT, anchors, code_spans, prose, tex
 from dra_operator.settings import SETTINGS
 
 LIBRARY = ROOT / "scheduling/dra_scheduling"
+RELEASED_LINKS = ROOT / "tests/docs/released_links.txt"
 PRODUCT = ("scheduling", "binder", "operator")
 LINK = re.compile(r"\]\(([^)#\s]*)(#[^)\s]+)?\)")
 REASON = re.compile(r'(?:reason=|_refusal\(|_waiting\()"([A-Z][A-Za-z]+)"')
@@ -123,7 +124,7 @@ def test_no_image_or_wheel_has_a_version_that_a_release_would_outdate() -> None:
 
 
 def test_every_page_that_the_code_names_exists() -> None:
-    sources = (path for path in files() if path.suffix in {".py", ".yaml", ".yml", ".txt"})
+    sources = (path for path in files() if path.suffix in {".py", ".yaml", ".yml", ".txt"} and path != RELEASED_LINKS)
     named = {
         name for path in sources for name in re.findall(r"\bdocs/\w+/[\w-]+\.md", path.read_text(errors="replace"))
     }
@@ -132,7 +133,7 @@ def test_every_page_that_the_code_names_exists() -> None:
 
 
 def test_every_link_that_a_release_has_given_out_still_leads_somewhere() -> None:
-    links = [line for line in text_of("tests/docs/released_links.txt").splitlines() if not line.startswith("#")]
+    links = [line for line in RELEASED_LINKS.read_text().splitlines() if not line.startswith("#")]
 
     assert [link for link in links if not leads_somewhere(link)] == []
 
@@ -142,7 +143,7 @@ def test_every_section_that_the_product_names_is_listed_as_released() -> None:
     texts = (path.read_text() for path in sources if path.suffix in {".py", ".yaml", ".txt", ".html"})
     named = {link for text in texts for link in re.findall(r"\bdocs/\w+/[\w-]+\.md#[\w-]+", text)}
 
-    assert named - set(text_of("tests/docs/released_links.txt").splitlines()) == set()
+    assert named - set(RELEASED_LINKS.read_text().splitlines()) == set()
 
 
 def test_every_reason_why_a_pod_waits_has_a_remedy() -> None:

@@ -4,7 +4,7 @@
 {{- if not (include "dra.optsIn" $) }}
 {{- fail (printf "optIn.%s needs optIn.enabled" .) }}
 {{- else if not (include "dra.servesMutatingPolicies" $) }}
-{{- fail (printf "optIn.%s needs MutatingAdmissionPolicy, which Kubernetes serves from 1.36 on. Install without it, and taint some nodes for this scheduler: docs/operate/opt-in.md#on-kubernetes-134-and-135" .) }}
+{{- fail (printf "optIn.%s needs MutatingAdmissionPolicy, which Kubernetes serves from 1.36 on. Install without it, and taint some nodes for this scheduler: docs/operate/other-schedulers.md#on-kubernetes-134-and-135" .) }}
 {{- else if and $terms.allDevices $.Values.soleScheduler.enabled }}
 {{- fail "optIn.allDevices is for a cluster with kube-scheduler: soleScheduler gets all pods anyway" }}
 {{- end }}

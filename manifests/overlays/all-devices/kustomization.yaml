@@ -1,6 +1,6 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# One scheduler for the devices: docs/operate/opt-in.md. It needs Kubernetes 1.36. To go back, apply the base.
+# One scheduler for the devices: docs/operate/other-schedulers.md. It needs Kubernetes 1.36. To go back, apply the base.
 resources:
   - ../../base
 patches:

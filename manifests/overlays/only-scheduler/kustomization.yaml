@@ -1,6 +1,6 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# dra-scheduler as the only scheduler of a cluster: docs/operate/sole-scheduler.md. Set nodeName in bootstrap.yaml first.
+# dra-scheduler as the only scheduler of a cluster: docs/operate/other-schedulers.md. Set nodeName in bootstrap.yaml first.
 resources:
   - ../../base
   - bootstrap.yaml

@@ -36,7 +36,7 @@ OWN_NODES = "taint some nodes for this scheduler"
 BY_ADMISSION = "Helm: optIn.nodeSelector and optIn.tolerations; `dra install --own-nodes --own-taint`"
 BY_TEMPLATES = "nodeSelector and tolerations in the pod templates"
 ALL_DEVICES = "let one scheduler give out the devices (Helm: optIn.allDevices=true; `dra install --all-devices`)"
-REMEDY = f"{ALL_DEVICES}, or {OWN_NODES} ({BY_ADMISSION}): docs/operate/opt-in.md"
+REMEDY = f"{ALL_DEVICES}, or {OWN_NODES} ({BY_ADMISSION}): docs/operate/other-schedulers.md"
 NOT_COVERED = (
     "optIn.allDevices has not taken these pods: recreate those that are older, remove another schedulerName, or add "
     "their resource to optIn.resources"
@@ -144,8 +144,8 @@ class _Remedies(NamedTuple):
         if self.terms.all_devices:
             return f"{NOT_COVERED}; or {own}"
         if not self.has_policies:
-            return f"{own}; or, from Kubernetes 1.36 on, {ALL_DEVICES}: docs/operate/opt-in.md"
-        return REMEDY if own.startswith(OWN_NODES) else f"{own}; or {ALL_DEVICES}: docs/operate/opt-in.md"
+            return f"{own}; or, from Kubernetes 1.36 on, {ALL_DEVICES}: docs/operate/other-schedulers.md"
+        return REMEDY if own.startswith(OWN_NODES) else f"{own}; or {ALL_DEVICES}: docs/operate/other-schedulers.md"
 
     def own_nodes(self, rivals: Sequence[Pod]) -> str:
         how = BY_ADMISSION if self.has_policies else BY_TEMPLATES

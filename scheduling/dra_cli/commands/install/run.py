@@ -122,7 +122,7 @@ def _check_options(arguments: argparse.Namespace, *, is_served: bool) -> None:
     if arguments.policy_options and not is_served:
         message = (
             f"{POLICY_FLAGS} need {MUTATING_POLICY}, which Kubernetes serves from 1.36 on. Install without them, and "
-            "taint some nodes for this scheduler: docs/operate/opt-in.md#on-kubernetes-134-and-135"
+            "taint some nodes for this scheduler: docs/operate/other-schedulers.md#on-kubernetes-134-and-135"
         )
         raise UnusableInputError(InputProblem("cluster", "", "", message))
     if arguments.policy_options and arguments.no_operator:
