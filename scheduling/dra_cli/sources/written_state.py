@@ -18,6 +18,7 @@ from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queue_views import QueueView, ViewedJob, ViewedQueue
 from dra_scheduling.model.crds.queues import Queue, QueueStatus
 from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.model.shards import DEFAULT_SHARD, SHARD_LABEL, Shard
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, Amounts
 from dra_scheduling.queues.queue_spec import guaranteed
 from dra_scheduling.queues.queue_status import QueueFigures
@@ -70,15 +71,25 @@ class PublishedViews(NamedTuple):
     jobs: Mapping[JobKey, ViewedJob]
     queues: Mapping[tuple[str, str], ViewedQueue]
     gpu_resources: frozenset[str]
+    views: Mapping[tuple[str, str], QueueView]
+    """By namespace and name. Each shard writes its own, with its own `default-queue`."""
+    listed_in: Mapping[JobKey, str]
 
     @property
     def lacks_queues(self) -> bool:
         """Whether the cluster is known to have no Queues."""
         return bool(self.queues) and all(name == NO_QUEUE for _, name in self.queues)
 
-    def queue_of(self, job: Job) -> ViewedQueue | None:
-        """Return the job's queue, which has no name in a cluster without Queues; None if it is not published."""
-        return self.queues.get((job.key.namespace, job.queue)) or self.queues.get((job.key.namespace, NO_QUEUE))
+    def queue_of(self, job: Job, pod: Pod | None = None) -> ViewedQueue | None:
+        """Return the job's queue, which has no name in a cluster without Queues; None if it is not published.
+
+        A waiting job is in the shard that lists it, and a running one in that of its pod's label.
+        """
+        shard = Shard(pod.metadata.labels.get(SHARD_LABEL, DEFAULT_SHARD) if pod else DEFAULT_SHARD)
+        view = self.views.get((job.key.namespace, self.listed_in.get(job.key, shard.record_name)))
+        own = (one for one in (view.status.queues if view else ()) if one.name in {job.queue, NO_QUEUE})
+        of_any = (self.queues.get((job.key.namespace, name)) for name in (job.queue, NO_QUEUE))
+        return next(own, None) or next(filter(None, of_any), None)
 
 
 def published(snapshot: Snapshot) -> PublishedViews:
@@ -87,11 +98,15 @@ def published(snapshot: Snapshot) -> PublishedViews:
 
 
 def _published(snapshot: Snapshot) -> PublishedViews:
-    views = [(one.metadata.namespace, one.status) for one in snapshot.of(QueueView)]
+    # Where shards have queues of one name, that of the default shard comes last and stays.
+    views = sorted(snapshot.of(QueueView), key=lambda one: one.key.name == Shard(DEFAULT_SHARD).record_name)
+    jobs = [(JobKey(view.key.namespace, one.name, one.kind), one, view) for view in views for one in view.status.jobs]
     return PublishedViews(
-        {JobKey(namespace, one.name, one.kind): one for namespace, view in views for one in view.jobs},
-        {(namespace, one.name): one for namespace, view in views for one in view.queues},
-        frozenset(name for _, view in views for name in view.gpu_resources),
+        {key: one for key, one, _ in jobs},
+        {(view.key.namespace, one.name): one for view in views for one in view.status.queues},
+        frozenset(name for view in views for name in view.status.gpu_resources),
+        {view.key: view for view in views},
+        {key: view.key.name for key, _, view in jobs},
     )
 
 

@@ -7,15 +7,17 @@ from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.web_sites import site_of_objects
 from dra_cli.reports.job_list.eviction_risks import eviction_risk
+from dra_cli.sources.written_state import published
 from dra_operator.roles.scheduler.writers.queue_views import QueueViewSampler
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.status.queue_positions import find_positions
 from dra_scheduling.cycle.status.queue_views import namespace_lines
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.queue_views import QueueView
+from dra_scheduling.model.crds.queue_views import QueueView, QueueViewStatus, ViewedJob, ViewedQueue
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.metadata.grant import GRANT
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.shards import SHARD_LABEL
 
 RUNS = {"gpus": 2, "queue": "a", "runs": "n"}
 
@@ -83,3 +85,27 @@ def test_the_line_has_rounded_starts_and_gpus_that_only_a_hidden_class_names():
         line = site.get("/queues").html.partition('id="line"')[2]
         assert (">in 3h<" in line, ">3 gpu<" in line) == (True, True)
         assert ">in 3h<" in site.get("/pods/default/next").html
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_each_job_gets_the_default_queue_of_its_own_shard(order):
+    runs = {"gpus": 1, "runs": "n"}
+    pods = {"here": runs, "there": runs | {"labels": {SHARD_LABEL: "x"}}, "waits": {"gpus": 8}}
+    views = [
+        QueueView(
+            ObjectMeta(name=name, namespace="default"),
+            QueueViewStatus(queues=(ViewedQueue(name="default-queue", quota=quota),), jobs=jobs),
+        )
+        for name, quota, jobs in (
+            ("default", "1", ()),
+            ("shard-x", "2", (ViewedJob(kind="Pod", name="waits", position=1),)),
+        )
+    ]
+    snapshot = site_of_objects([*objects_of({"nodes": {"n": {"gpus": 4}}, "pods": pods}), *views[::order]]).snapshot
+
+    found = {
+        pod.key.name: published(snapshot).queue_of(snapshot.cluster.jobs.job_of(pod), pod).quota
+        for pod in snapshot.of(Pod)
+    }
+
+    assert found == {"here": "1", "there": "2", "waits": "2"}

@@ -55,9 +55,8 @@ def eviction_risk(snapshot: Snapshot, pods: Sequence[Pod]) -> EvictionRisk | Non
     if not (running := [pod for pod in bound if pod.spec.scheduler_name in cluster.scheduler_names]):
         return None
     jobs = {pod.key: cluster.jobs.job_of(pod) for pod in running}
-    queues = {
-        name: _queue(snapshot, some[0]) for name, some in grouped_by(jobs.values(), lambda one: one.queue).items()
-    }
+    by_queue = grouped_by(running, lambda pod: jobs[pod.key].queue)
+    queues = {name: _queue(snapshot, jobs[pods[0].key], pods[0]) for name, pods in by_queue.items()}
     classes = grouped_by(running, lambda pod: _class_of(snapshot, pod, jobs[pod.key], queues[jobs[pod.key].queue]))
     # A workload has several classes if quota covers only some replicas. The least protected pods are described.
     kind = min(classes, key=lambda one: (one.protection.stops_preemption, not one.up_to_quota, one.protection))
@@ -79,9 +78,9 @@ def eviction_risk(snapshot: Snapshot, pods: Sequence[Pod]) -> EvictionRisk | Non
     return EvictionRisk(queue=name or None, preemptible=is_exposed, borrows=borrows, text=text)
 
 
-def _queue(snapshot: Snapshot, job: Job) -> ViewedQueue | None:
+def _queue(snapshot: Snapshot, job: Job, pod: Pod) -> ViewedQueue | None:
     if snapshot.is_partial:
-        return published(snapshot).queue_of(job)
+        return published(snapshot).queue_of(job, pod)
     known = snapshot.kept(_by_name, object)
     if job.queue not in known:
         known[job.queue] = viewed_queue(snapshot.cluster, job.queue)
