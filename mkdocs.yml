@@ -17,6 +17,7 @@ not_in_nav: |
   operate/opt-in.md
   operate/kube-scheduler.md
   operate/sole-scheduler.md
+  use/queue-edits.md
 
 nav:
   - index.md
@@ -36,9 +37,9 @@ nav:
       - use/placement.md
   - Share a cluster:
       - use/queues.md
-      - use/queue-edits.md
       - use/models.md
       - operate/recipes.md
+      - operate/gpu-hours.md
       - use/idle-gpus.md
       - use/failures.md
       - operate/tenants.md
@@ -63,6 +64,7 @@ nav:
       - reference/cli.md
       - reference/input-files.md
       - reference/settings.md
+      - reference/queue-rules.md
       - reference/queue-fields.md
       - reference/node-fields.md
       - reference/record-fields.md

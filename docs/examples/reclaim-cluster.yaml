@@ -1,4 +1,4 @@
-# The cluster of "Share a cluster between two teams" in use/queues.md: a Job of vision uses all eight GPUs.
+# The cluster of "Give each team a quota" in use/queues.md: a Job of vision uses all eight GPUs.
 apiVersion: v1
 kind: Node
 metadata: {name: n1}

@@ -7,7 +7,7 @@ import yaml
 
 from dra_cases.command import dra
 from dra_demo import manual_nodes
-from dra_docs import blocks, text_of
+from dra_docs import blocks, saved_files, text_of
 
 
 def nodes_by_pod(*texts: str) -> dict[str, str]:
@@ -32,13 +32,13 @@ def test_a_gang_of_the_page_about_workloads_starts_in_the_queues_of_the_two_team
 
 
 def test_the_two_teams_have_the_shares_of_the_page_about_queues_beside_idle_partitions() -> None:
-    queues = blocks("docs/use/queues.md", "yaml")[0]
+    queues = saved_files("docs/use/queues.md")["weights.yaml"]
     jobs = (one for one in yaml.safe_load_all(text_of("docs/examples/queues-cluster.yaml")) if one["kind"] == "Job")
 
     ended = dra("queues", "-f", "-", text=f"{queues}---\n{yaml.safe_dump_all([*manual_nodes.cluster(), *jobs])}")
 
     shares = {one["name"]: one["fairShare"]["gpu"] for one in json.loads(ended.out)}
-    assert queues.startswith(f"# speech gets {shares['speech']}, vision gets {shares['vision']}\n")
+    assert (shares["speech"], shares["vision"]) == ("3", "5")
 
 
 def test_the_sample_that_the_demo_suggests_leaves_its_classes_as_they_are() -> None:

@@ -41,6 +41,11 @@ def blocks(page: str, *languages: str) -> list[str]:
     return [body for language, body in _FENCE.findall(text_of(page)) if language in languages]
 
 
+def saved_files(page: str) -> dict[str, str]:
+    """Return the blocks that the page introduces with "as `NAME.yaml`:", by that name."""
+    return dict(re.findall(r"as `([\w-]+\.yaml)`:\n\n```yaml\n(.*?)```", text_of(page), re.DOTALL))
+
+
 def anchors(page: str) -> set[str]:
     """Return what may follow `#` in a link to the page: its headings, and the former ones that it keeps."""
     headings = re.findall(r"^#+ (.+)$", prose(page), re.MULTILINE)

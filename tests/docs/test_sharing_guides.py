@@ -1,0 +1,137 @@
+"""The guides on sharing a cluster: their commands print what they show, and their sentences about the examples hold."""
+
+import json
+import re
+import shlex
+from collections import Counter
+from pathlib import Path
+
+import pytest
+import yaml
+
+from dra_cases.command import dra, findings
+from dra_docs import ROOT, blocks, saved_files, text_of
+
+QUEUES, RECIPES = "docs/use/queues.md", "docs/operate/recipes.md"
+GUIDES = (QUEUES, RECIPES, "docs/reference/queue-rules.md")
+SESSIONS = [
+    (page, shlex.split(command), shown)
+    for page in GUIDES
+    for block in blocks(page, "console")
+    for command, shown in re.findall(r"^\$ dra (.*)\n((?:(?!\$ ).*\n)*)", block, re.MULTILINE)
+    if saved_files(page).keys() & command.split()
+]
+BORROWED, HUNGRY, FLOODED = (text_of(f"docs/examples/{name}-cluster.yaml") for name in ("reclaim", "queues", "flood"))
+TEAMS, JOB, WEIGHTS = (saved_files(QUEUES)[name] for name in ("queues.yaml", "job.yaml", "weights.yaml"))
+
+
+def simulate(*texts: str) -> dict:
+    ended = dra("simulate", "-", "--evict", text="---\n".join(texts))
+    assert ended.code == 0, ended.err
+    return json.loads(ended.out)
+
+
+def started(*texts: str) -> Counter:
+    """How many pods of each workload start."""
+    return Counter(one["spec"]["podName"].split("-")[0] for one in simulate(*texts)["bindRequests"])
+
+
+def merged(old, patch):
+    if not (isinstance(old, dict) and isinstance(patch, dict)):
+        return patch
+    return {key: value for key in old | patch if (value := merged(old.get(key), (old | patch)[key])) is not None}
+
+
+def patched(text: str, commands: str) -> str:
+    """The Queues after each `kubectl patch` of these commands."""
+    queues = {one["metadata"]["name"]: one for one in yaml.safe_load_all(text)}
+    for name, patch in re.findall(r"^kubectl patch queues\S+ (\S+) --type merge -p '(.*)'$", commands, re.MULTILINE):
+        queues[name] = merged(queues[name], json.loads(patch))
+    return yaml.safe_dump_all(queues.values())
+
+
+def shell_blocks(page: str, word: str) -> list[str]:
+    return [block for block in blocks(page, "sh") if word in block]
+
+
+@pytest.mark.parametrize(("page", "words", "shown"), SESSIONS, ids=[" ".join(words) for _, words, _ in SESSIONS])
+def test_a_command_with_files_of_its_page_prints_what_the_page_shows(
+    page: str, words: list[str], shown: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for name, text in saved_files(page).items():
+        (tmp_path / name).write_text(text)
+    (tmp_path / "docs").symlink_to(ROOT / "docs")
+    monkeypatch.chdir(tmp_path)
+
+    ended = dra(*words, "-o", "table")
+
+    assert (ended.code, ended.err) == (0, "")
+    assert [line for line in shown.splitlines() if line not in (*ended.out.splitlines(), "", "…")] == []
+
+
+@pytest.mark.parametrize("page", GUIDES)
+def test_every_file_that_a_page_has_saved_is_used_by_a_command(page: str) -> None:
+    assert saved_files(page).keys() <= {word for of, words, _ in SESSIONS if of == page for word in words}
+
+
+@pytest.mark.parametrize("name", ["queues.yaml", "weights.yaml", "department.yaml"])
+def test_the_queues_of_the_guide_get_no_warning(name: str) -> None:
+    assert [one for one in findings(HUNGRY, saved_files(QUEUES)[name]) if " Queue" in one] == []
+
+
+def test_a_queue_without_a_weight_is_warned_about_and_gets_only_its_quota() -> None:
+    without = WEIGHTS.replace(", overQuotaWeight: 1", "")
+
+    assert started(HUNGRY, without) == {"speech": 2, "vision": 6}
+    assert [one for one in findings(HUNGRY, without) if "warning Queue speech" in one]
+
+
+@pytest.mark.parametrize(
+    ("gpu", "pods"), [("{quota: 2, limit: 3}", 3), ("{quota: 0, limit: -1}", 8), ("{quota: 0}", 0)]
+)
+def test_a_lone_team_borrows_up_to_its_limit(gpu: str, pods: int) -> None:
+    speech = TEAMS.partition("---")[0].replace("{quota: 4}", gpu)
+
+    assert started(HUNGRY, speech)["speech"] == pods
+
+
+def test_a_protected_job_does_not_borrow() -> None:
+    labels = blocks(QUEUES, "yaml")[-1]
+    idle, large = BORROWED.partition("---")[0], JOB.replace("gpu: 2", "gpu: 6")
+    protected = large.replace("labels: {kai.scheduler/queue: speech}\n", labels)
+
+    assert [started(idle, TEAMS, job)["asr"] for job in (large, protected)] == [1, 0]
+
+
+@pytest.mark.parametrize("page", [QUEUES, RECIPES])
+def test_a_changed_quota_evicts_only_for_a_job_that_needs_it(page: str) -> None:
+    changed = patched(TEAMS, shell_blocks(page, '"quota"')[0])
+    large = JOB.replace("gpu: 2", "gpu: 6")
+
+    evicted = [len(simulate(BORROWED, *texts).get("evictions", ())) for texts in ([changed], [changed, large])]
+
+    assert evicted == [0, 3]
+
+
+@pytest.mark.parametrize("word", ['"quota"', "fairSharing", "stopPolicy", "maxRunTime"])
+def test_a_recipe_makes_valid_queues_and_is_undone(word: str) -> None:
+    do, undo = shell_blocks(RECIPES, word)
+
+    assert dra("check", "-", "--validate", "strict", text=patched(TEAMS, do)).code == 0
+    assert started(HUNGRY, patched(TEAMS, do + undo)) == {"speech": 4, "vision": 4}
+
+
+def test_a_paused_team_waits_with_the_message_of_the_recipe() -> None:
+    result = simulate(HUNGRY, patched(TEAMS, shell_blocks(RECIPES, "stopPolicy")[0]))
+
+    (message,) = re.findall(r"Waiting jobs say `(.*?)`", text_of(RECIPES))
+    assert [message in one["message"] for one in result["pending"]] == [True] * 8
+
+
+def test_users_who_take_turns_get_equal_parts() -> None:
+    vision, _, _, *namespaces = saved_files(RECIPES)["users.yaml"].split("---\n")
+    in_vision = [re.sub(r"queue: [\w-]+", "queue: vision", one) for one in namespaces]
+    fair = patched(vision, shell_blocks(RECIPES, "fairSharing")[0])
+
+    assert started(FLOODED, vision, *in_vision)["tune"] < 4
+    assert started(FLOODED, fair, *in_vision) == {"sweep": 4, "tune": 4}
