@@ -711,10 +711,6 @@ CASES = SERVICE_CASES | {
     ),
     "it fails of a reclaim in the same moment": ("", [*BORROWS_TAINTED, *reclaimed("v1"), FAILS]),
     "that reclaim takes another job": ("failure", [*BORROWS_TAINTED, *reclaimed("w0"), FAILS]),
-    "the rest of it moves in the same moment": (
-        "moved failure",
-        [*BORROWS_TAINTED, *evicted("v1", reason=ev.GANG_MOVED), FAILS],
-    ),
     "it fails after another node was cordoned": ("failure", [*TAINTED, ev.Acted("cordon", "m"), FAILS]),
     "it fails of a crash": ("", [*TAINTED, ev.Acted("crash", "v1"), FAILS]),
     "a job fails as stale without a place for its replacement": (
@@ -777,12 +773,3 @@ def test_the_checker_imports_nothing_but_itself_and_the_standard_library():
 
     ours = {name for name in ended.stdout.split() if name.partition(".")[0] not in sys.stdlib_module_names}
     assert {name for name in ours if not name.startswith("dra_histories.checker")} == {"__main__", "dra_histories"}
-
-
-@pytest.mark.parametrize(("order", "broken"), [(1, set()), (-1, {"right", "part"})])
-def test_a_gang_may_move_after_a_fault_of_the_same_moment_but_not_before_it(order, broken):
-    node = NODE._replace(has_dra=True)
-    gang = [*pending("v", 2), *(ev.Bound(f"v{index}", "n", (str(index),)) for index in range(2))]
-    both = [ev.Evicted("v0", ev.FAULTY), ev.Evicted("v1", ev.GANG_MOVED)][::order]
-    history = [*((0, one) for one in (node, *gang)), *((9, one) for one in (node._replace(tainted=("0",)), *both))]
-    assert {one.invariant for one in violations(history)} == broken

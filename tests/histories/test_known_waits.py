@@ -220,14 +220,6 @@ def test_a_staged_jobset_keeps_the_place_of_the_driver_whose_failure_restarts_it
     assert (faults, len(bound), "rival" in bound) == ([], 8, False)
 
 
-def test_the_hosts_of_a_ray_replica_terminate_side_by_side_after_a_fault():
-    ray = Wish("ray", "Ray", size=2, copies=2, linger=90)
-    history, faults = judged(plan(ray, steps=[Step(100, "taint", "ray")], nodes=(ev.NodeSet("n0", 5, has_dra=True),)))
-    evicted = [one.reason for _, one in history if isinstance(one, ev.Evicted)]
-    repaired = max(time for time, one in history if isinstance(one, ev.Bound))
-    assert (faults, evicted, repaired < 200) == ([], [ev.FAULTY, ev.GANG_MOVED], True)
-
-
 def test_a_waiting_surplus_pod_does_not_make_a_gang_stale_while_its_job_backs_off():
     gang = Wish("gang", "Gang", size=6, surplus=4)
     steps = [Step(100, "lose", "n1"), Step(200, "repair", "n1")]

@@ -19,7 +19,7 @@ from dra_scheduling.cycle.evictions.overrun_jobs import OverrunState
 from dra_scheduling.cycle.gang_health.held_replacements import ReplacementsState
 from dra_scheduling.cycle.gang_health.leader_admission import LeadersState
 from dra_scheduling.cycle.gang_health.lone_leaders import LoneState
-from dra_scheduling.cycle.gang_health.repair import GangMoveState, SpareState
+from dra_scheduling.cycle.gang_health.repair import SpareState
 from dra_scheduling.cycle.gang_health.spare_promises import SparePromise
 from dra_scheduling.cycle.gang_health.stale_gangs import StaleState
 from dra_scheduling.cycle.gang_health.unready_gangs import UnreadyState
@@ -58,7 +58,6 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     idle_leaders: tuple[tuple[JobKey, float], ...] = ()
     launches: LaunchesState = LaunchesState()
     stale: StaleState = StaleState()
-    gang_moves: GangMoveState = GangMoveState()
     unready: UnreadyState = UnreadyState()
     evictions: DecidedState = DecidedState()
     faults: FaultState = FaultState()

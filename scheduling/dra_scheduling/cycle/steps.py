@@ -159,7 +159,7 @@ def resolve_collisions(loop: Wiring, cycle: Cycle) -> None:
 
 @_step(lambda loop, _: loop.repair.has_work)
 def repair_gangs(loop: Wiring, cycle: Cycle) -> None:
-    """Hold spares for lost members, or move their gangs."""
+    """Hold spares for lost members."""
     cycle.decisions = loop.repair.decide(cycle.now)
 
 

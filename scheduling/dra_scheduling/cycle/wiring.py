@@ -190,14 +190,11 @@ class Wiring:
             colliding=self.colliding.followed,
         )
         spares = SpareSearch(cluster, preemption, makes_nodes=self.provisioner is not None)
-        due = known.spares, known.gang_moves
         self.repair = GangRepair(
             cluster,
             self.replacements,
             spares,
-            self.evictions,
-            due,
-            grace=grace,
+            known.spares,
             deadlines=deadlines,
             reporter=reporter,
             promised=known.spare_promises,

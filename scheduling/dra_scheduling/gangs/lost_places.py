@@ -6,6 +6,7 @@ from contextlib import AbstractContextManager
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import largest_of
 from dra_scheduling.basics.times import seconds_of
@@ -16,7 +17,6 @@ from dra_scheduling.cluster.pod_placement import NodeHints, decide_pod
 from dra_scheduling.devices.ledger import holder_of
 from dra_scheduling.gangs.stand_ins import applied, with_claims
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
 from dra_scheduling.model.claims import DeviceRequestAllocationResult
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold, whole_amounts
@@ -61,11 +61,6 @@ def standing_in(cluster: Cluster, lost: Iterable[Pod]) -> AbstractContextManager
     return applied(cluster, [with_claims(cluster, _replacement_of(pod)) for pod in lost])
 
 
-def member_name(pod: Pod) -> str:
-    """Return the name of a pod, or of the lost member that it is `standing_in` for."""
-    return pod.metadata.name.removeprefix(_REPLACEMENT_OF)
-
-
 def has_grown(cluster: Cluster, job: Job, lent: Iterable[Hold] = ()) -> bool:
     """Whether a replacement asks for more devices than any lost or running member had. That is new work.
 
@@ -97,20 +92,6 @@ def former_of(cluster: Cluster, hold: Hold) -> Pod | None:
     """Return the member for whose replacement a place is held, while its object exists."""
     pod = None if hold.former_pod is None else cluster.pod(hold.former_pod)
     return pod if pod is not None and pod.metadata.uid == hold.id else None
-
-
-def hosts_left_behind(cluster: Cluster, job: Job) -> list[Pod]:
-    """Return the running hosts of the indivisible replicas of which one terminates for a faulty device.
-
-    Their owner makes such a replica anew, but deletes the other hosts only once the first is gone.
-    """
-    if not job.replicated:
-        return []
-    jobs = cluster.jobs
-    replicas = {leaf.name for one in job.root.walk() if one.name in job.replicated for leaf in one.children}
-    evicted = (pod for pod in jobs.members(job) if pod.metadata.is_deleting and pod.key in cluster.faults.evicting)
-    broken = replicas & {jobs.leaf_of(job, pod) for pod in evicted}
-    return [pod for pod in running_members(jobs, job) if jobs.leaf_of(job, pod) in broken]
 
 
 def awaits_stuck_member(cluster: Cluster, job: Job, lost: Sequence[Hold], now: float) -> bool:
@@ -171,3 +152,6 @@ def _hold_of(cluster: Cluster, job: Job, pod: Pod, place: Assignment, charged: P
         charge=charge_for(cluster, charged),
     )
     return replace(hold, former_pod=pod.key, volumes=_lasting_volumes(pod))
+
+
+keep_old_names(__name__)

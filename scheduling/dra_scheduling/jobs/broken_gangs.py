@@ -1,6 +1,6 @@
-"""Which running gangs have lost a member, and which of them cannot be made whole where they run."""
+"""Which running gangs have lost a member."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
@@ -16,10 +16,6 @@ class Repairs:
     def __init__(self, jobs: JobIndex, holds: HoldBook, reached: Mapping[JobKey, ReachedMinimums]) -> None:
         self._jobs, self._holds, self._reached = jobs, holds, reached
         self.is_on = True
-        self.blocked: set[JobKey] = set()
-        """The gangs for whose lost members the last search found no place in their domain, free or of victims."""
-        self.watchers: list[Callable[[JobKey], object]] = []
-        """Each is called with a gang that has become `blocked`."""
 
     def is_under_repair(self, job: Job) -> bool:
         """Whether the gang, or a subgroup that runs, is below a minimum that it had reached."""
@@ -36,12 +32,3 @@ class Repairs:
             return False
         own = jobs.get(job.key) or job
         return bool(stale_parts(jobs, own, running_members(jobs, own), self._reached.get(job.key)))
-
-    def set_blocked(self, key: JobKey, *, is_blocked: bool) -> None:
-        """Take note of what a search for the places of a gang's lost members has found."""
-        if not is_blocked:
-            self.blocked.discard(key)
-        elif key not in self.blocked:
-            self.blocked.add(key)
-            for watcher in self.watchers:
-                watcher(key)

@@ -33,6 +33,7 @@ class EvictionCause(StrEnum):
     """The gang has been below its minimum for too long, or is left over from an eviction that was not completed."""
     NEVER_READY = "NeverReady"
     GANG_MOVED = "GangMoved"
+    """Only in what releases before 0.30.0 have written."""
     DEVICE_FAULT = DEVICE_FAULT
     COLLISION = "Collision"
     """Another scheduler has given the same device or room to one of its pods."""

@@ -234,7 +234,7 @@ class JobAttempts:
                 retried = uid if is_retry and not is_placed else ""
                 if is_late := is_over():
                     queue.rate_limiter.note_timeout(entry.tenant if entry else "")
-                if self._is_new_blockage(outcome) or self._reservations.reserves_at_once(outcome, now):
+                if self._reservations.reserves_at_once(outcome, now):
                     return ""
                 if is_late or steps <= 0:
                     return retried
@@ -464,22 +464,8 @@ class JobAttempts:
         self._pods.settle(outcome, now)
         if not is_stand_in(outcome.pod):
             self._reporter.decided(outcome)
-        if is_reported:
-            if not is_yielding(outcome):
-                self._reservations.note(outcome, now)
-            self._note_repair(outcome)
-
-    def _is_new_blockage(self, outcome: Outcome | None) -> bool:
-        """Whether a repair has just been refused. Its gang may move, before later jobs take the room for that."""
-        if not isinstance(outcome, Unschedulable) or not self._pods.queue.is_repair(outcome.pod):
-            return False
-        return self.cluster.jobs.job_of(outcome.pod).key not in self.cluster.repairs.blocked
-
-    def _note_repair(self, outcome: Outcome | Nominated) -> None:
-        repairs = self.cluster.repairs
-        if self._pods.queue.is_repair(outcome.pod) or (repairs.blocked and isinstance(outcome, Assignment)):
-            key = self.cluster.jobs.job_of(outcome.pod).key
-            repairs.set_blocked(key, is_blocked=isinstance(outcome, Unschedulable) and self._is_final(outcome))
+        if is_reported and not is_yielding(outcome):
+            self._reservations.note(outcome, now)
 
     def _is_final(self, outcome: Unschedulable) -> bool:
         """Whether the search for victims was neither deferred nor cut short."""

@@ -124,14 +124,10 @@ class DecidedEvictions(LoopPart):
         now: float,
         patience: float = SETTLE_SECONDS,
         *,
-        is_awaited: bool = False,
         beneficiaries: Sequence[Pod] = (),
     ) -> None:
-        """Take note that these running pods are to be evicted, those of a unit together, for the pods of one job.
-
-        If the eviction `is_awaited` by holds, even a single pod is followed without the back-off.
-        """
-        followed = (unit for unit in units if unit and (self._settings.brake or unit[1:] or is_awaited))
+        """Take note that these running pods are to be evicted, those of a unit together, for the pods of one job."""
+        followed = (unit for unit in units if unit and (self._settings.brake or unit[1:]))
         by_job = grouped_by(followed, lambda unit: eviction_backoff.record_key(self._cluster, unit[0]))
         names = self._starts.names_of(beneficiaries)
         for key, own in by_job.items():
@@ -270,7 +266,7 @@ class DecidedEvictions(LoopPart):
         if why := eviction_refusal(cluster, stranded, self._settings, now):
             self.notify(pod, REFUSED, f"{gang.message}; nobody is evicted: {why}")
         else:
-            self.decided((gang.pods,), now, RETRY_SECONDS, is_awaited=gang.cause == EvictionCause.GANG_MOVED)
+            self.decided((gang.pods,), now, RETRY_SECONDS)
         return not why
 
     def _check(self, key: ObjectKey, now: float) -> Iterator[EvictionRequest]:

@@ -24,7 +24,6 @@ from dra_scheduling.gangs.lost_places import (
     former_of,
     found_place,
     has_bad_device,
-    hosts_left_behind,
     is_alive,
     is_doomed,
     left_place,
@@ -60,7 +59,6 @@ class ReplacementsState(Value, frozen=True):
     changed: tuple[JobKey, ...] = ()
     evicted: tuple[str, ...] = ()
     is_taking_over: bool = False
-    blocked: tuple[JobKey, ...] = ()
     wanting: tuple[JobKey, ...] = ()
     placeless: tuple[Hold, ...] = ()
     faulty: tuple[ObjectKey, ...] = ()
@@ -89,8 +87,7 @@ class HeldReplacements(LoopPart):
         """By UID, when the owners were deleted that nobody creates again, the oldest first."""
         self._is_leading, self._is_taking_over = is_leading, state.is_taking_over
         self._now = 0.0
-        self._repairs = cluster.repairs
-        self._repairs.is_on, self._repairs.blocked = seconds > 0, set(state.blocked)
+        cluster.repairs.is_on = seconds > 0
         self.wanting = set(state.wanting)
         """The gangs that need a spare."""
         self._placeless: dict[JobKey, dict[str, Hold]] = {}
@@ -109,7 +106,6 @@ class HeldReplacements(LoopPart):
             changed=tuple(sorted(self._changed)),
             evicted=tuple(sorted(self._evicted)),
             is_taking_over=self._is_taking_over,
-            blocked=tuple(sorted(self._repairs.blocked)),
             faulty=tuple(sorted(self._faulty)),
             deleted=tuple(self._deleted.items()),
             wanting=tuple(sorted(self.wanting)),
@@ -132,7 +128,6 @@ class HeldReplacements(LoopPart):
         self._is_leading = self._is_taking_over = is_leading
         self._placeless.clear()
         self.wanting.clear()
-        self._repairs.blocked.clear()
 
     @hears(Pod, ResourceClaim, ScalableObject, BatchJob, KueueWorkload, foreign=False)
     def before_change(self, change: ObservedChange) -> ClusterEvent | None:
@@ -213,7 +208,6 @@ class HeldReplacements(LoopPart):
         self._book.put(*spares)
         self._book.wake()
         self.wanting.discard(key)
-        self._repairs.set_blocked(key, is_blocked=False)
 
     @property
     def needs_review(self) -> bool:
@@ -400,8 +394,6 @@ class HeldReplacements(LoopPart):
 
     def _review(self, key: JobKey) -> None:
         job, holds = self._cluster.jobs.get(key), self._holds_of(key)
-        if job is None or not self._repairs.is_under_repair(job):
-            self._repairs.blocked.discard(key)
         self.wanting.discard(key)
         if job is None:
             self._end((*holds, *(one for one in self._book.held_for(key) if one.kind == MOVE)))
@@ -414,8 +406,6 @@ class HeldReplacements(LoopPart):
             self._put(replace(hold, until=until) if abs((hold.until or 0.0) - until) >= SLACK_SECONDS else hold)
         if key in self._placeless or any(has_bad_device(self._cluster, one) for one in needed.values()):
             self.wanting.add(key)
-        elif needed and hosts_left_behind(self._cluster, job) and self._repairs.is_under_repair(job):
-            self._repairs.set_blocked(key, is_blocked=True)
 
     def _needed(self, job: Job, holds: Sequence[Hold]) -> Iterator[Hold]:
         """Yield the holds without which the gang could not have its minimum again, the latest losses first."""
@@ -500,7 +490,7 @@ class HeldReplacements(LoopPart):
             self._faulty.add(pod)
 
     def _touch(self, key: JobKey) -> None:
-        if self._book.has_for(key) or key in self._placeless or key in self._repairs.blocked:
+        if self._book.has_for(key) or key in self._placeless:
             self._changed.add(key)
 
 

@@ -1,15 +1,13 @@
-"""Repairs a gang that has lost a member whose place is of no use: a free spare, else victims, else a move.
+"""Finds a spare for a gang that has lost a member whose place is of no use: free room, or else victims.
 
-`HeldReplacements` says which gangs want a spare, and `spare_search` looks for one. A gang for which there is none is
-`blocked`, and `gang_moves` looks for new places for all of it. This file decides when each search runs: periodically,
-and at once when room may have become free, so that no other job takes that room first.
+`HeldReplacements` says which gangs want a spare, and `spare_search` looks for one. This file decides when that search
+runs: periodically, and at once when room may have become free, so that no other job takes that room first.
 
-The places are held, and `spare_promises` has the victims evicted. A replacement that comes while they terminate is
-promised its held place. A move launches no node and evicts no other job for the members that move.
+The spare is held, and `spare_promises` has the victims evicted. A replacement that comes while they terminate is
+promised its held place. A gang that gets no spare is left to `stale_gangs`.
 """
 
-import math
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Mapping
 from functools import partial
 
 from msgspec.structs import replace
@@ -17,25 +15,18 @@ from msgspec.structs import replace
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import RELEASED
-from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
-from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
+from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
 from dra_scheduling.cycle.evictions.preempt import MAY_EVICT
-from dra_scheduling.cycle.gang_health.combined_moves import CombinedMove, repaired_member
-from dra_scheduling.cycle.gang_health.gang_moves import find_move, may_move, move_holds, move_request
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
 from dra_scheduling.cycle.gang_health.spare_promises import SparePromise, SparePromises
 from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
-from dra_scheduling.cycle.holds.held_moves import is_moving, needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import attempt_budget
 from dra_scheduling.cycle.timers import SearchDeadlines
-from dra_scheduling.gangs.lost_places import awaits_stuck_member, former_of
+from dra_scheduling.gangs.lost_places import former_of
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.staleness import grace_of
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.victims.search.victim_search import Victims
@@ -46,13 +37,6 @@ MOST_PROMPT_MEMBERS = 64
 """A gang that has lost more members is not searched for between these times: each search places them all."""
 DELETION_SECONDS = 1.0
 """Nobody is evicted for so long after a user has deleted a member: the whole workload may be following it."""
-MOVE_SECONDS = 10.0
-"""Between two searches for the move of one gang if nothing is released, and after the last check has refused."""
-MOVE_RETRY_SECONDS = 120.0
-"""After a move whose evictions did not happen. Otherwise a webhook that refuses them would keep the places for ever."""
-SMALL_GANG, SECONDS_A_MEMBER = 16, 0.01
-"""The move of a small gang is searched for after each release. A larger one pauses by its size."""
-MAY_FIT = RELEASED | ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CHARGES
 
 
 class SpareState(Value, frozen=True):
@@ -65,59 +49,43 @@ class SpareState(Value, frozen=True):
     """Whether a spare may have become free since the last search."""
 
 
-class GangMoveState(Value, frozen=True):
-    """By gang, when a move is sought next, and from when on a release brings that forward."""
-
-    times: tuple[tuple[JobKey, float, float], ...] = ()
-
-
 class GangRepair(LoopPart):
-    """The controller of repairs. `grace` is as for `StaleGangs`: a gang that is never stale is not moved either."""
+    """The controller of repairs."""
 
     def __init__(  # noqa: PLR0913 - the parts of the loop
         self,
         cluster: Cluster,
         replacements: HeldReplacements,
         search: SpareSearch,
-        evictions: DecidedEvictions,
-        state: tuple[SpareState, GangMoveState],
+        state: SpareState,
         *,
-        grace: float | None,
         deadlines: SearchDeadlines,
         reporter: CycleReporter,
         promised: Iterable[SparePromise] = (),
     ) -> None:
-        self._cluster, self._replacements, self._search, self._evictions = cluster, replacements, search, evictions
-        self._preemption, self._grace, self._reporter = search.preemption, grace, reporter
+        self._cluster, self._replacements, self._search = cluster, replacements, search
+        self._preemption, self._reporter = search.preemption, reporter
         self._budget = partial(attempt_budget, deadlines)
-        spares, moves = state
-        self._victims_due, self._is_dirty = dict(spares.due), spares.is_stirred
-        self._moves_due = {key: (due, earliest) for key, due, earliest in moves.times}
+        self._victims_due, self._is_dirty = dict(state.due), state.is_stirred
         self.promises = SparePromises(cluster, search.preemption.promises, replacements.stays, promised)
         cluster.holds.wake_watchers.append(self._mark_dirty)
-        cluster.repairs.watchers.append(self._blocked)
 
     def saved(self) -> Mapping[str, object]:
         """Return the times of searches."""
-        spares = SpareState(tuple(sorted(self._victims_due.items())), is_stirred=self._is_dirty)
-        moves = tuple((key, *times) for key, times in self._moves_due.items())
-        return {"spares": spares, "gang_moves": GangMoveState(moves)}
+        return {"spares": SpareState(tuple(sorted(self._victims_due.items())), is_stirred=self._is_dirty)}
 
     def next_time(self) -> float | None:
         """Return when a gang is searched for."""
         wanting = self._replacements.wanting
-        if not (wanting or self._moves_due):
+        if not wanting:
             return None
-        spares = (0.0 if self._is_dirty else self._victims_due.get(key, 0.0) for key in wanting)
-        return min((*spares, *(due for due, _ in self._moves_due.values())))
+        return min(0.0 if self._is_dirty else self._victims_due.get(key, 0.0) for key in wanting)
 
     @hears(wakes=True)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Note that room may have become free."""
         if self._replacements.wanting and wake & MAY_EVICT:
             self._mark_dirty()
-        if self._moves_due and wake & MAY_FIT:
-            self._moves_due = {key: (earliest, earliest) for key, (_, earliest) in self._moves_due.items()}
 
     def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Forget the times of searches for victims."""
@@ -125,17 +93,16 @@ class GangRepair(LoopPart):
 
     @property
     def has_work(self) -> bool:
-        """Whether any gang is under repair or moving, or was so at the last call."""
-        has_timers = self._victims_due or self._moves_due or self._is_dirty or self.promises.next_time() is not None
-        return bool(self._replacements.wanting or has_timers or self._cluster.holds.count_of(MOVE))
+        """Whether any gang is under repair, or was so at the last call."""
+        has_timers = self._victims_due or self._is_dirty or self.promises.next_time() is not None
+        return bool(self._replacements.wanting or has_timers)
 
     def decide(self, now: float) -> Decisions:
-        """Hold spares, and return the promises that this takes; if there are none, the evictions of moving gangs."""
+        """Hold spares, and return the promises that this takes."""
         self._seek_spares(now)
         # After the search, which takes over the victims of a promise whose holds were lost in a crash.
         self.promises.update(now)
-        decisions = self._preemption.promises.added_to(NO_DECISIONS)
-        return self._seek_moves(now) if decisions.is_empty else decisions
+        return self._preemption.promises.added_to(NO_DECISIONS)
 
     def _seek_spares(self, now: float) -> None:
         is_dirty, self._is_dirty, wanting = self._is_dirty, False, self._replacements.wanting
@@ -146,23 +113,6 @@ class GangRepair(LoopPart):
             except Exception as error:  # noqa: BLE001  whatever it is, it concerns this gang alone
                 self._victims_due[job.key] = now + VICTIMS_SECONDS
                 self._reporter.failed(Phase.ALLOCATE, error, ())
-
-    def _seek_moves(self, now: float) -> Decisions:
-        cluster = self._cluster
-        if cluster.holds.count_of(MOVE):
-            # While a gang is tried some of its holds are lent, and would outlast the others.
-            cluster.holds.end(*needless_moves(cluster))
-        blocked = cluster.repairs.blocked
-        self._moves_due = {key: due for key, due in self._moves_due.items() if key in blocked and cluster.jobs.get(key)}
-        evictions: list[EvictionRequest] = []
-        for job in self._by_rank(key for key, (when, _) in self._moves_due.items() if when <= now):
-            try:
-                evictions += self._move(job, now)
-            except Exception as error:  # noqa: BLE001  whatever it is, it concerns this gang alone
-                self._reporter.failed(Phase.ALLOCATE, error, ())
-            if is_moving(cluster, job.key):
-                self._moves_due[job.key] = (now + MOVE_RETRY_SECONDS, now + MOVE_RETRY_SECONDS)
-        return self._preemption.promises.added_to(Decisions(stale=tuple(evictions))) if evictions else NO_DECISIONS
 
     def _by_rank(self, gangs: Iterable[JobKey]) -> list[Job]:
         return sorted(filter(None, map(self._cluster.jobs.get, gangs)), key=lambda one: one.rank)
@@ -191,32 +141,8 @@ class GangRepair(LoopPart):
         self.promises.make(member, replace(found, pods=[one for one in cleared if one.uid not in own]), now)
         self._preemption.follow(found, now)
 
-    def _move(self, job: Job, now: float) -> Iterator[EvictionRequest]:
-        cluster, size = self._cluster, self._cluster.jobs.size(job)
-        self._moves_due[job.key] = (now + MOVE_SECONDS, now + (size > SMALL_GANG) * size * SECONDS_A_MEMBER)
-        if not (self._has_staleness(job) and may_move(cluster, job)):
-            return
-        lost, budget = self._replacements.reviewed(job.key), self._budget()
-        if not awaits_stuck_member(cluster, job, lost, now) and (
-            found := find_move(cluster, job, lost, budget, partial(self._search.beside_move, now=now, budget=budget))
-        ):
-            self._moves_due[job.key] = (now + MOVE_SECONDS, now + MOVE_SECONDS)
-            if self._evictions.passes(request := move_request(cluster, job, found), now):
-                if isinstance(found, CombinedMove):
-                    own = {pod.metadata.uid for pod in found.pods}
-                    self._promise(repaired_member(cluster, job, found)[0], own, found.victims, now)
-                cluster.holds.put(*move_holds(cluster, job, found, now))
-                yield request
-
     def _mark_dirty(self) -> None:
         self._is_dirty = bool(self._replacements.wanting)
-
-    def _blocked(self, key: JobKey) -> None:
-        if (job := self._cluster.jobs.get(key)) is not None and self._has_staleness(job):
-            self._moves_due[key] = (0.0, 0.0)
-
-    def _has_staleness(self, job: Job) -> bool:
-        return self._grace is not None and grace_of(job, self._grace) < math.inf
 
 
 def _was_deleted(pod: Pod | None) -> bool:

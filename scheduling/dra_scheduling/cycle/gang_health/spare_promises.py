@@ -96,11 +96,8 @@ class SparePromises(LoopPart):
 
     def _end_of(self, promise: SparePromise) -> float:
         holds, running = self._cluster.holds, self._running(promise)
-        is_awaited = (
-            any(not running.isdisjoint(hold.awaited) for hold in holds.of_kind(REPLACEMENT))
-            or any(hold.is_gang_move for hold in holds.on(promise.node))
-            or any(map(self._cluster.placements.plans.awaiting, running))
-        )
+        is_for_spare = any(not running.isdisjoint(hold.awaited) for hold in holds.of_kind(REPLACEMENT))
+        is_awaited = is_for_spare or any(map(self._cluster.placements.plans.awaiting, running))
         return seconds_of(promise.terms.expires) if running and is_awaited and not promise.failure else 0.0
 
     def _running(self, promise: SparePromise) -> set[str]:

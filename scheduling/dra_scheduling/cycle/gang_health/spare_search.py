@@ -24,13 +24,13 @@ from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.lost_places import awaits_stuck_member, former_of, is_alive, is_doomed, standing_in
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
+from dra_scheduling.jobs.members.stand_in_pods import STAND_IN
 from dra_scheduling.model.claims import AllocationResult
-from dra_scheduling.model.crds.holds import COOLDOWN, Hold
+from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Assignment, Refused, Unschedulable
-from dra_scheduling.victims.preemptor import preemptor_of, waiting_preemptor
+from dra_scheduling.state.assignments import Assignment, Refused
+from dra_scheduling.victims.preemptor import preemptor_of
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import Prefer
 
@@ -42,11 +42,6 @@ class SpareTrial:
         self._cluster, self.job, self._pods = cluster, job, pods
         self._holds = {STAND_IN + one.id: one for one in holds}
         self._formers = list(filter(None, (cluster.placements.pod_with(one.id) for one in holds)))
-
-    @property
-    def is_conclusive(self) -> bool:
-        """Whether all members are on their way out, and on nodes where a search can count them as leaving."""
-        return not any(is_alive(pod) or pod.spec.node_name not in self._cluster.nodes for pod in self._formers)
 
     def among_free(self, budget: SearchBudget, without: Iterable[Hold] = ()) -> tuple[list[Hold], list[Refused]]:
         """Return the holds of places that are free once the members and `without` are gone, or else the refusals."""
@@ -148,19 +143,6 @@ class SpareSearch:
             spares = trial.holds_at(found.assignments, (one.uid for one in found.pods if one.pod.spec.node_name))
         return spares, found
 
-    def beside_move(
-        self, pending: Sequence[Pod], successors: Sequence[Pod], *, now: float, budget: SearchBudget
-    ) -> Victims | None:
-        """Return the victims with which the replacements fit together with the successors of members that move."""
-        cluster = self._cluster
-        # A delay begins only when the replacements exist, and devices that are held briefly may do without victims.
-        is_early = cluster.jobs.job_of(pending[0]).preemption_delay and any(map(is_stand_in, pending))
-        if is_early or self._prefers_node or cluster.holds.count_of(COOLDOWN):
-            return None
-        preemptor = waiting_preemptor(cluster, [*pending, *successors])
-        found = None if preemptor is None else self.preemption.checked(preemptor, now, budget.is_late).victims
-        return None if found is None or _needs_real_pod(found) else found
-
     @property
     def _prefers_node(self) -> bool:
         may_get_node = self._makes_nodes and bool(self._cluster.inventory.pools)
@@ -184,19 +166,13 @@ class SpareSearch:
     def _victims(
         self, trial: SpareTrial, refused: Sequence[Refused], now: float, budget: SearchBudget
     ) -> Victims | None:
-        """Return the victims, and note whether the gang is known to have no way left."""
+        """Return the victims, unless the end of an abandoned bind will free enough room."""
         cluster, preemption = self._cluster, self.preemption
         if (ending := cluster.holds.awaited(is_repair=True)) and trial.among_free(budget, ending)[0]:
             return None
-        is_final = isinstance(refused[0], Unschedulable) and not (self._makes_nodes and cluster.inventory.pools)
         with trial.members_leaving():
             refused = trial.refusals_beside_members(budget) or refused
             preemptor = preemptor_of(cluster, refused) if preemption.may_help(refused[0]) else None
             result = None if preemptor is None else preemption.checked(preemptor, now, budget.is_late)
-        if result is not None:
-            if (found := result.victims) is not None:
-                return None if _needs_real_pod(found) else found
-            is_final &= not (result.searched or result.is_delayed)
-        if is_final and trial.is_conclusive:
-            cluster.repairs.set_blocked(trial.job.key, is_blocked=True)
-        return None
+        found = None if result is None else result.victims
+        return None if found is None or _needs_real_pod(found) else found

@@ -112,7 +112,7 @@ def needless_moves(cluster: Cluster) -> list[Hold]:
 
 
 def is_moving(cluster: Cluster, gang: JobKey) -> bool:
-    """Whether new places are held for a gang that could not be repaired where it ran."""
+    """Whether a release before 0.30.0 has begun to move the gang, and its new places are still held."""
     return any(one.is_gang_move for one in cluster.holds.held_for(gang))
 
 

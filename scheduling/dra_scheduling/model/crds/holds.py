@@ -180,7 +180,7 @@ class Hold(Value, frozen=True, kw_only=True):
     quota: ReservedQuota | None = None
     """It is charged to no queue and keeps nothing of its `node`, which only says where it is stored."""
     is_gang_move: bool = False
-    """Whether it is a new place of a gang that could not be repaired where it ran. No promise stands behind it."""
+    """Whether it is a new place of a gang that a release before 0.30.0 was moving. No promise stands behind it."""
     queue: Queue | None = None
     """A Queue as it was before a harmful edit. Like `quota`, it keeps nothing of its `node`."""
     size: int = 0

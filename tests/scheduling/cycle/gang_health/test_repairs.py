@@ -119,10 +119,6 @@ class Rack(RestartedWorld):
     def held(self):
         return [one.node for one in self.scheduler.cluster.holds]
 
-    @property
-    def is_blocked(self):
-        return bool(self.scheduler.cluster.repairs.blocked)
-
     def arrives(self, name, said):
         self.put(*objects({"pods": {name: said}}))
 
@@ -244,10 +240,9 @@ def test_a_spare_that_becomes_free_later_goes_to_the_repair(loss, restart):
     rack = Rack(world({"x": OF_OTHERS, "rival": RIVAL | {"priority": 10}}), restart)
     LOSSES[loss](rack)
     rack.step(12)
-    assert rack.is_blocked == (loss not in {"NoExecute", "node gone", "is_deleted_and_then_loses_its_node"})
     rack.ends("x")
     rack.step()
-    assert (rack.placed, rack.held, rack.is_blocked) == ({}, ["n2"], False)
+    assert (rack.placed, rack.held) == ({}, ["n2"])
 
 
 def test_a_spare_that_turns_faulty_is_exchanged(restart):
@@ -428,31 +423,25 @@ def outlasts_its_grace_period(rack):
 
 @pytest.mark.parametrize("happens", [is_on_a_dead_node, outlasts_its_grace_period])
 @pytest.mark.parametrize(
-    ("said", "evicted"),
-    [(world({"x": ON_SPARE}), "x"), (world(fleet="1:a 1:a 1:b 1:b"), "m0")],
-    ids=["a victim", "a move"],
-)
-@pytest.mark.parametrize(
     "then",
     [lambda rack: rack.ends("m1"), lambda rack: rack.adds("new", queue="own")],
     ids=["it ends", "it is replaced"],
 )
-def test_nobody_is_evicted_for_a_stuck_member(happens, said, evicted, then):
-    rack = Rack(said)
+def test_nobody_is_evicted_for_a_stuck_member(happens, then):
+    rack = Rack(world({"x": ON_SPARE}))
     happens(rack)
     assert rack.step(15) == []
     then(rack)
-    assert {*rack.step(11), *rack.victims} == {evicted}
+    assert {*rack.step(11), *rack.victims} == {"x"}
 
 
-def test_a_gang_that_has_no_way_left_does_not_move_once_its_member_is_stuck():
-    rack = Rack(world({"x": OF_OTHERS}, fleet="1:a 1:a 1:b 1:b"))
+def test_a_gang_without_a_spare_is_evicted_only_as_stale_although_another_rack_is_free():
+    rack = Rack(world(fleet="1:a 1:a 1:b 1:b"))
     is_drained(rack)
-    assert (rack.step(31), rack.is_blocked) == ([], True)
-    rack.ends("x")
-    assert rack.step(15) == []
     rack.ends("m1")
-    assert rack.step(11)[:1] == ["m0"]
+    rack.adds("new", queue="own")
+    assert rack.step(55) == []
+    assert set(rack.step(15)) == {"m0"}
 
 
 @pytest.mark.parametrize("quotas", [{"own": 0, "other": 3}, None], ids=["queue above its quota", "no queues"])
@@ -466,11 +455,11 @@ def test_a_replacement_that_was_refused_often_is_still_first():
     for number in range(8):
         rack.put(*objects({"nodes": {f"small{number}": {}}}))
         rack.run()
-    assert rack.is_blocked
+    assert rack.placed == {}
     rack.ends("x")
     rack.arrives("rival", RIVAL)
     rack.run()
-    assert (rack.placed, rack.is_blocked) == ({"m1": "n1"}, False)
+    assert rack.placed == {"m1": "n1"}
 
 
 def test_a_repair_passes_a_reservation():
@@ -501,10 +490,10 @@ def test_a_gang_whose_search_for_victims_is_put_off_is_not_given_up():
     delayed = {"groups": {"g": {"spec": {"preemptionDelay": "30s"}}}}
     rack = Rack(merged(world({"x": ON_SPARE}), delayed))
     fails(rack)
-    assert (rack.step(6), rack.is_blocked) == ([], False)
+    assert rack.step(6) == []
     rack.ends("m1")
     rack.adds("new", queue="own", metadata=MEMBER["metadata"] | {"creationTimestamp": time_of(rack.now)})
-    assert (rack.step(6), rack.victims, rack.is_blocked) == ([], [], False)
+    assert (rack.step(6), rack.victims) == ([], [])
     rack.step(30)
     assert rack.victims == ["x"]
 

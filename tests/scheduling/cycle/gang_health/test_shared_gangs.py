@@ -110,18 +110,6 @@ def test_a_kubernetes_podgroup_with_a_grace_period_goes_stale_since_kube_schedul
     assert gang.step(300) == ["m0"]
 
 
-@pytest.mark.parametrize(("label", "evicted"), [("true", ["m0"]), ("", [])])
-def test_a_gang_moves_only_if_it_comes_back_to_us(label, evicted):
-    rack = {"topologyConstraint": {"topology": "default", "requiredTopologyLevel": "rack"}}
-    gang = Labelled("1:a 1:a 1:b 1:b", running(OURS, OURS), more=merged(GANG, {"groups": {"g": {"spec": rack}}}))
-    node = gang.scheduler.cluster.nodes["n1"].node
-    gang.put(replace(node, spec=replace(node.spec, unschedulable=True)))
-    gang.ends("m1")
-    gang.creates(new1=OURS)
-    gang.label(label)
-    assert gang.step(5) == evicted
-
-
 @pytest.mark.parametrize(("label", "victims"), [("true", 1), ("", 0)])
 def test_a_pod_is_moved_for_a_job_only_if_it_comes_back_to_us(label, victims):
     small = {"gpus": 1, "moves": True, "priority": 50, "started": 1, **OPTED_IN}

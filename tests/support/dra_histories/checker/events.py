@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from math import inf
 from typing import NamedTuple
 
-STALE, MOVED, GANG_MOVED = "Stale", "Consolidate", "GangMoved"
+STALE, MOVED = "Stale", "Consolidate"
 HOLD, DRAIN, DRAINED = "Hold", "HoldAndDrain", "QueueDrained"
 BY_LABEL, BY_SELECTOR = "nodeSelector", "selectors"
 NODE_CPUS, NODE_GIB = 64, 256

@@ -34,7 +34,7 @@ def _workload_behind(books: Books, eviction: ev.Evicted) -> str:
 
 def _is_demanded(books: Books, pod: Member, eviction: ev.Evicted) -> bool:
     """Whether the pod goes for a priority that a user has named, or has borrowed its room."""
-    if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED, ev.DRAINED, ev.IDLE}:
+    if eviction.reason in {ev.STALE, ev.MOVED, ev.DRAINED, ev.IDLE}:
         return eviction.reason == ev.DRAINED or (eviction.reason == ev.IDLE and pod.gang.workload.is_notebook)
     by = books.known[eviction.preemptor].gang
     service, job = pod.gang.workload, by.workload

@@ -44,10 +44,8 @@ class Places:
                 self._moved.add(name)
                 if not self._has_arrived(gang, evicted):
                     self._owe(gang, is_moved=True)
-            elif one.reason in {ev.STALE, ev.GANG_MOVED} and (debt := self._debts.pop(self._key(gang), None)):
+            elif one.reason == ev.STALE and (debt := self._debts.pop(self._key(gang), None)):
                 yield _lost(self._key(gang), debt)
-            elif one.reason == ev.GANG_MOVED:
-                self._moved.add(name)
             else:
                 self._forgive(name)
 

@@ -59,8 +59,7 @@ class Evictions:
             by = self._books.known.get(eviction.preemptor)
             if pod.gang.workload.is_kueues or (by and by.gang.workload.is_kueues and pod.gang.workload.priority >= 0):
                 yield "right", f"{eviction.pod} is evicted ({eviction.reason}), though that is for Kueue to decide"
-            is_stale = eviction.reason in {ev.STALE, ev.GANG_MOVED}
-            found = self._stale(pod, eviction.reason) if is_stale else self._for_job(pod, eviction)
+            found = self._stale(pod) if eviction.reason == ev.STALE else self._for_job(pod, eviction)
             found = self._drained(pod) if eviction.reason == ev.DRAINED else found
             yield from ((invariant, f"{eviction.pod} is evicted ({eviction.reason}) {why}") for invariant, why in found)
         for gang in dict.fromkeys(pod.gang for pod in self._victims):
@@ -81,7 +80,7 @@ class Evictions:
         if self._books.stop_policy(pod.gang) != ev.DRAIN:
             yield "right", "though its queue is not drained"
 
-    def _stale(self, pod: Member, reason: str) -> Iterator[tuple[str, str]]:
+    def _stale(self, pod: Member) -> Iterator[tuple[str, str]]:
         gang, now = pod.gang, self._books.now
         since = gang.lost_at
         if gang.reached is None:
@@ -94,9 +93,6 @@ class Evictions:
             yield "right", "though its gang is never stale"
         elif has(gang.running, gang.needs.minimum) and pod not in halves(gang.running):
             yield "right", "though its gang has its minimum"
-        elif reason == ev.GANG_MOVED:
-            if gang.reached is None:
-                yield "right", "though its gang was never whole"
         elif since == inf:
             yield "right", "though its gang has lost no member"
         elif now + ROUNDING < since + GRACE_SECONDS:
@@ -198,7 +194,7 @@ class Evictions:
 
     def _is_reclaimed(self, pod: Member) -> bool:
         eviction = self._victims[pod]
-        if eviction.reason in {ev.STALE, ev.MOVED, ev.GANG_MOVED, ev.DRAINED, ev.OVERRUN, ev.IDLE}:
+        if eviction.reason in {ev.STALE, ev.MOVED, ev.DRAINED, ev.OVERRUN, ev.IDLE}:
             return False
         return not _may_preempt(self._books, self._books.known[eviction.preemptor].gang.workload, pod.gang.workload)
 

@@ -115,9 +115,7 @@ def _runs(books: Books, made: ev.Created) -> bool:
 
 def _unpromised(made: ev.Created) -> Iterator[ev.Evicted]:
     """Yield the evictions that need no BindRequest: of a drain or a broken gang, and from a faulty or taken GPU."""
-    yield from (
-        ev.Evicted(made.pod, reason) for reason in (ev.DRAINED, ev.STALE, ev.GANG_MOVED, ev.FAULTY, ev.COLLISION)
-    )
+    yield from (ev.Evicted(made.pod, reason) for reason in (ev.DRAINED, ev.STALE, ev.FAULTY, ev.COLLISION))
 
 
 def _fault(books: Books, evicted: list[ev.Evicted], name: str, is_in_way: InWay = never_in_way) -> str:
