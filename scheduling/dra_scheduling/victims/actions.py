@@ -9,7 +9,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import IsLate, SearchBudget, never
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
+from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
@@ -156,18 +156,6 @@ def _within_quota_by_displacing(cluster: Cluster, job: Preemptor, found: Victims
     return other if other.is_within_quota(cluster) and not job.is_within_quota(cluster) else None
 
 
-def find_leaving(
-    occupants: Occupants, preemptor: Preemptor, settings: EvictionSettings, now: float, is_late: IsLate
-) -> SearchResult:
-    """Return the place that terminating pods free for a job whose reclaim is delayed, if they do."""
-    occupants.refresh(now)
-    budget = SearchBudget(steps=settings.steps, is_late=is_late)
-    searches = _Searches(occupants, preemptor, settings, now, budget, FIRST_ATTEMPT)
-    found = searches.of_terminating()
-    victims = msgspec.structs.replace(found, reason=RECLAIM) if isinstance(found, Victims) else None
-    return SearchResult(victims=victims, steps=searches.steps)
-
-
 def find_placeholders(
     occupants: Occupants,
     preemptor: Preemptor,
@@ -307,10 +295,8 @@ class _Searches(msgspec.Struct):
         """Search the places of terminating pods and their volumes, if the job is a running gang below its minimum."""
         if not self.occupants.cluster.jobs.runs_below_minimum(self.preemptor.job):
             return None
-        return self.once_detached() or self.of_terminating()
-
-    def of_terminating(self) -> Victims | NoVictims | None:
-        """Search the places of terminating pods, if there are any."""
+        if detached := self.once_detached():
+            return detached
         rights = AwaitLeaving(self.occupants, self.preemptor)
         return self._run(rights, self.preemptor, self.budget.steps // SMALLEST_PART) if rights.is_relevant else None
 

@@ -49,7 +49,6 @@ from dra_scheduling.victims.actions import (
     SearchAttempt,
     SearchResult,
     delayed_result,
-    find_leaving,
     find_placeholders,
     find_victims,
     rights_of,
@@ -334,12 +333,7 @@ class Preemption(LoopPart):
     def _result(self, preemptor: Preemptor, now: float, is_late: IsLate, find: FindVictims) -> SearchResult:
         end = delay_end(self._cluster, preemptor, self.settings, now)
         if (delayed := self.backoffs.delayed(preemptor, end, now)) is not None:
-            # Otherwise a later job would be promised the room that is coming free.
-            freed = find_leaving(self.occupants, preemptor, self.settings, now, is_late)
-            if freed.victims is None:
-                return replace(delayed, steps=freed.steps)
-            self.backoffs.forget(preemptor.uid)
-            return freed
+            return delayed
         result = self._searched(preemptor, now, is_late, find, may_wait=now < end)
         if result.delay is None or not result.delay.spared_work:
             return result

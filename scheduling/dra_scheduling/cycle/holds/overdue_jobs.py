@@ -29,7 +29,6 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.queue_order import reclaims_from_guest
 from dra_scheduling.queues.users import User
-from dra_scheduling.state.assignments import PreemptionDelay
 from dra_scheduling.victims.search.later_attempt import LaterPlace
 
 FIRST_PAUSE, LONGEST_PAUSE = 30.0, 900.0
@@ -50,8 +49,6 @@ class RefusedPod(Value, frozen=True, kw_only=True, metaclass=OldKeywords):
     place: LaterPlace | None = None
     """What its job gets once the pods that have passed it are gone, as it was `tried_at`."""
     tried_at: float | None = None
-    reclaims_at: float | None = None
-    """The end of its delay, while it spares costly victims."""
     user: User | None = None
     keeps_turn: bool = False
     """Whether it goes before all users, because its job has begun to gather room."""
@@ -99,15 +96,6 @@ class OverduePods:
         """Return how long a pod's job was in line before the pod was created. No later job may be overdue first."""
         created, queued_at = pod.metadata.creation_timestamp, self._cluster.jobs.queued_at(pod)
         return 0.0 if queued_at == created else seconds_of(created) - seconds_of(queued_at)
-
-    def note_delay(self, uid: str, delay: PreemptionDelay | None, now: float) -> bool:
-        """Let a refused pod be overdue while it spares costly victims; return whether that begins or ends."""
-        known, end = self.pods[uid], delay.until if delay else None
-        if known.reclaims_at == end:
-            return False
-        due = now if delay else known.since + self._seconds
-        self._set(replace(known, reclaims_at=end, due=due, turn=None, place=None, tried_at=None))
-        return True
 
     def note_place(self, uid: str, place: LaterPlace | None, now: float | None) -> None:
         """Keep the result of a trial. Without a time it is to be tried again."""

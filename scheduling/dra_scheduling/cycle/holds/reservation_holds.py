@@ -47,9 +47,6 @@ def store_claims(
     takes_back = lends and reserved.may_evict and ineligible(preemptor, now) is None
     only_placeholders = bool(preemptor.job.admitted_by)
     terms = replace(_terms(cluster, preemptor, claims), takes_back=takes_back, only_placeholders=only_placeholders)
-    if (end := claims.reclaims_at) is not None:
-        terms = replace(terms, lent_until=min(terms.lent_until or end, end) if terms.is_end_known else end)
-        terms = replace(terms, is_end_known=True, takes_back=False)
     book.end(*(hold for node, hold in before.items() if node not in claims.nodes.pods))
     holds = list(holds_for(key, claims.nodes, terms, before, record.passers, record.backfills))
     book.put(*(hold for hold in holds if hold != before.get(hold.node)))

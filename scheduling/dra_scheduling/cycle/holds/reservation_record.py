@@ -74,8 +74,6 @@ class RoomToReserve(NamedTuple):
     """The present nodes on which the job will fit. It does not reserve them while its quota takes longer."""
     may_launch: bool = False
     """Whether the job may need new nodes once its quota is free."""
-    reclaims_at: float | None = None
-    """When the job stops sparing costly victims. Nothing is lent beyond that time."""
 
 
 keep_old_names(__name__)

@@ -53,7 +53,6 @@ from dra_scheduling.state.assignments import (
     Outcome,
     OutOfBudget,
     Unschedulable,
-    reclaim_delay_of,
 )
 from dra_scheduling.state.maintenance_window import window_of
 from dra_scheduling.victims.borrowers import inform_reservations
@@ -225,7 +224,7 @@ class Reservations(LoopPart):
         if self._jobs and isinstance(outcome, Assignment):
             self._placed(outcome, now)
         if isinstance(outcome, Unschedulable) and self._is_on:
-            if self._note_refusal(outcome, now) or self._called.get(uid) is False:
+            if self._overdue.refused(outcome.pod, now) or self._called.get(uid) is False:
                 self._due = 0.0
             if uid in self._called:
                 self._called[uid] = True
@@ -253,11 +252,6 @@ class Reservations(LoopPart):
         for age in (HOLD_BACK_SECONDS, HELD_BACK_SECONDS) if self._record_of(pod) else (HELD_BACK_SECONDS,):
             if now < created + age:
                 self._queue.retry_at(pod.metadata.uid, created + age)
-
-    def _note_refusal(self, outcome: Unschedulable, now: float) -> bool:
-        """Return whether the pod is to be sorted in again."""
-        has_left = self._overdue.refused(outcome.pod, now)
-        return self._overdue.note_delay(outcome.pod.metadata.uid, reclaim_delay_of(outcome), now) or has_left
 
     def _record_of(self, pod: Pod) -> ReservationRecord | None:
         return self._jobs.get(self._cluster.jobs.job_of(pod).key) if self._jobs else None
@@ -287,10 +281,10 @@ class Reservations(LoopPart):
         """Whether the pod has just been refused and need not wait to reserve. The attempts then stop for a review."""
         if not isinstance(outcome, Unschedulable) or not self._is_on:
             return False
-        if (self._reserved.wait_seconds and not reclaim_delay_of(outcome)) or is_yielding(outcome):
+        if self._reserved.wait_seconds or is_yielding(outcome):
             return False
         if self._has_no_place(outcome.pod):
-            self._note_refusal(outcome, now)
+            self._overdue.refused(outcome.pod, now)
         if is_first := self._overdue.advance(now):
             self._due = 0.0
         return is_first
@@ -532,12 +526,7 @@ class Reservations(LoopPart):
                     self._keep(record.job, current, current.now + OVERDUE_SECONDS)
                 return None
         found = lack or choice.confirm()
-        if first.reclaims_at is not None:
-            found = choice.until_reclaim(found, first.reclaims_at)
-        elif not awaits_opening:
-            found = choice.with_later_place(found, first, self._overdue)
-        if awaits_opening:
-            found = choice.for_opening(found)
+        found = choice.for_opening(found) if awaits_opening else choice.with_later_place(found, first, self._overdue)
         if isinstance(found, NoRoom):
             return found
         draining = devices_to_drain(self._cluster, preemptor, times, found.nodes)

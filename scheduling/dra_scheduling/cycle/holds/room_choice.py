@@ -150,10 +150,6 @@ class ClaimChoice:
                     return RoomToReserve(QuotaToReserve(ceilings, self._needed or ()), may_launch=True)
         return NoRoom.NO_NODES
 
-    def until_reclaim(self, found: RoomToReserve | NoRoom, time: float) -> RoomToReserve | NoRoom:
-        """Return the claims of a job that will reclaim at this time."""
-        return found if isinstance(found, NoRoom) else found._replace(reclaims_at=time)
-
     def for_opening(self, found: RoomToReserve | NoRoom) -> RoomToReserve | NoRoom:
         """Return the claims of a job that waits for closed nodes, without the nodes that it need not keep yet."""
         if isinstance(found, NoRoom):

@@ -53,7 +53,7 @@ a running gang does not wait for its missing member:
   pods: {long: *long, first: {gpus: 2, runs: b, group: g}}
   steps: [{add: {pods: {second: {gpus: 2, group: g}}}, evicts: [long]}]
 
-room that comes free bit by bit goes to the delayed job:
+a delayed job takes room that comes free:
   nodes: *two
   quotas: *quotas
   pods: &bits
@@ -62,21 +62,14 @@ room that comes free bit by bit goes to the delayed job:
     y: *bit
     job: *job
   steps:
-    - {add: {pods: {later: {gpus: 1, queue: other, limit: 60}}}, reserved: {b: job}}
-    - {end: [x], wait: 5}
-    - {end: [y], started: {job: b}, reserved: {}}
+    - {wait: 1, says: {job: "reclaim: delayed until"}, reserved: {}}
+    - {end: [x, y], started: {job: b}}
 
 a delayed job takes victims that have become cheap:
   nodes: *two
   quotas: *quotas
   pods: {<<: *bits, y: {<<: *bit, started: 60}}
   steps: [{wait: 1}, {end: [x], wait: 2, evicts: [y]}]
-
-a delayed job is promised the place of a terminating pod:
-  nodes: *one
-  quotas: *quotas
-  pods: *costly
-  steps: [{change: {pods: {long: {<<: *long, deleting: true}}}, says: {job: nominated to node a}}]
 
 a later job within the quota does not wait for the delay:
   nodes: *one
