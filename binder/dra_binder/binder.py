@@ -135,7 +135,7 @@ class _Run:
         if is_withdrawn(self.request):
             return GiveUp(f"BindRequest {self.request.key} was withdrawn by the scheduler")
         if self.ports.is_late is not None and self.ports.is_late(self.request):
-            return GiveUp(f"BindRequest {self.request.key} came too late, and is revoked by the next scheduler's term")
+            return GiveUp(f"BindRequest {self.request.key} came too late, and the next leader has revoked it")
         progress, promise = self.progress, self.request.spec.promise
         attempt = BindAttempt(progress, self.turns) if promise is None else EvictionAttempt(progress, promise)
         try:

@@ -117,7 +117,7 @@ class EvictionAttempt:
         if progress.member is not None and progress.member.barrier.failure:
             return GiveUp(f"the gang failed: {progress.member.barrier.failure}")
         if self._promise.expires and seconds_between(self._promise.expires, self._ports.clock.now()) >= 0:
-            return GiveUp(f"the promise expired at {self._promise.expires}")
+            return GiveUp(f"its room was kept only until {self._promise.expires}")
         node = progress.request.spec.selected_node
         return Retry(f"node {node} does not exist") if self._ports.view.node(node) is None else None
 

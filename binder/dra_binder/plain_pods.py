@@ -69,7 +69,7 @@ class DirectBind:
     async def _attempt(self) -> Bound | Stop:
         for _ in range(MAX_CONFLICTS):
             if not self._ports.may_write():
-                return Gone("this replica does not lead any more")
+                return Gone("this replica is no longer the leader")
             others = self._ports.other_schedulers
             if others is not None and (obstacle := others.for_room(self._pod, self._node)) is not None:
                 # Deciding again costs no write. An earlier Binding has to be revoked first.

@@ -54,7 +54,7 @@ class Progress:
         if current is None or current.metadata.is_deleting:
             return Gone(f"BindRequest {self.request.key} was deleted")
         if current.metadata.generation != self.request.metadata.generation:
-            return Gone(f"BindRequest {self.request.key} was decided anew")
+            return Gone(f"BindRequest {self.request.key} was replaced by a newer decision")
         if (member := self.request.spare_for) is not None:
             pod, future = self.ports.view.pod(member), Pod(ObjectMeta(name=member.name, namespace=member.namespace))
             self.pod = future if pod is None or pod.spec.node_name else pod

@@ -42,7 +42,7 @@ async def _unmark_all(api: Api) -> bool:
     pages, is_done = list_pages(api, NODES.path, JSON), True
     marked = [one["metadata"]["name"] async for page in pages for one in page["items"] if unmarking_patch(one)]
     if not marked:
-        _log.info("no node has our marks")
+        _log.info("no node has the scheduler's marks")
     for name in marked:
         try:
             if await retry(partial(_unmark, api, NODES.object_path(ObjectKey("", name))), WRITES, asyncio.sleep):

@@ -340,4 +340,4 @@ async def test_a_claim_that_was_made_anew_is_not_given_what_was_decided_for_the_
     metadata = msgspec.structs.replace(former.metadata, uid="uid-of-the-next")
     world.server.put(msgspec.structs.replace(claim("shared", request(count=2)), metadata=metadata))
 
-    assert "made anew" in await refuse(world, world.server.put(msgspec.structs.replace(value, spec=spec)))
+    assert "recreated" in await refuse(world, world.server.put(msgspec.structs.replace(value, spec=spec)))

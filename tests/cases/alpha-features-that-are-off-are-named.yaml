@@ -6,7 +6,7 @@ pending:
   cores: {message: '1 matching device left out, feature DRANodeAllocatableResources is off'}
   derived: {message: 'derivedAttributes needs feature DRADerivedAttributes, which is off'}
   part: {message: 'pool part.example.com/n1: it has compatibility groups, and feature DRADeviceCompatibilityGroups is off'}
-  lists: {message: 'of 1 matching free device a list of values is not read, feature DRAListTypeAttributes is off'}
+  lists: {message: 'lists of values are ignored on 1 matching free device: feature DRAListTypeAttributes is off'}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

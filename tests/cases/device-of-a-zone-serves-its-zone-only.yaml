@@ -14,7 +14,7 @@ assignments:
               - matchExpressions: [{key: topology.kubernetes.io/zone, operator: In, values: [a]}]
   b: {node: n2, devices: {nic: [nic.example.com/zone-a/fabric-0]}}
 pending:
-  c: {message: out of reach of the devices that ResourceClaim default/fabric has}
+  c: {message: cannot access the devices allocated to ResourceClaim default/fabric}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

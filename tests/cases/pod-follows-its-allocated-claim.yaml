@@ -6,7 +6,7 @@ assignments:
   second: {node: n2, devices: {gpu: [gpu.example.com/n2/gpu-0]}}
 pending:
   elsewhere:
-    message: out of reach of the devices that ResourceClaim default/held has
+    message: cannot access the devices allocated to ResourceClaim default/held
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

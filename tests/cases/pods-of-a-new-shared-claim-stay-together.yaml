@@ -6,7 +6,7 @@ assignments:
   b: {node: n1, devices: {gpu: [gpu.example.com/n1/gpu-0]}}
 pending:
   c:
-    message: [out of reach of the devices that ResourceClaim default/shared has, nodeSelector]
+    message: [cannot access the devices allocated to ResourceClaim default/shared, nodeSelector]
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

@@ -65,7 +65,7 @@ the surplus has one row, which does not blame the gang:
 the nearest rack is named:
   run: explain pod j-0 -f
   job: *large
-  says: '3 pods in one rack; the nearest, r1, has room for 2'
+  says: '3 pods in one rack; the best one, r1, has room for 2'
 full racks are not said to lack their label:
   run: simulate
   nodes: {outside: {gpus: 4}}

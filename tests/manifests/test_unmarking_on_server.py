@@ -90,7 +90,7 @@ def test_dra_uninstall_warns_until_the_marks_are_removed(admin):
     assert marks(admin.api) == LEFT
     assert admin.attempt("dra uninstall --without karpenter").stderr == ""
     again = admin.attempt("dra-operator --unmark-nodes")
-    assert (again.returncode, "no node has our marks" in again.stdout + again.stderr) == (0, True)
+    assert (again.returncode, "no node has the scheduler's marks" in again.stdout + again.stderr) == (0, True)
 
 
 def test_helm_removes_the_marks_once_the_operator_is_gone_with_rights_that_end_too(admin):

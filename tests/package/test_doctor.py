@@ -358,8 +358,8 @@ def test_pools_that_hand_out_nothing_and_drivers_without_a_class_are_named(plane
     with existing(plane, *twice, gpus("c", "nic.example.com", "half", count=2)):
         _, lines = doctor(plane.kubeconfig)
 
-    assert has(lines, "devices error", "pool gpu.example.com/twice hands out no devices")
-    assert has(lines, "devices warning", "pool nic.example.com/half hands out no devices")
+    assert has(lines, "devices error", "pool gpu.example.com/twice has no usable devices")
+    assert has(lines, "devices warning", "pool nic.example.com/half has no usable devices")
     assert has(lines, "devices warning", "no DeviceClass selects any", 'device.driver == "nic.example.com"')
 
 

@@ -108,7 +108,7 @@ EXCESS = "the gpu quotas add up to 16, but the cluster has 10"
 async def test_quotas_above_the_capacity_are_found_before_any_job_waits(quotas) -> None:
     assert await said("capacity", ten_gpus(quotas)) == (
         f"warning: {EXCESS}, so not all of them are guaranteed (QuotasExceedCluster)"
-        " => write quotas of that resource that fit the cluster, or add nodes"
+        " => set quotas of that resource that fit the cluster, or add nodes"
     )
 
 

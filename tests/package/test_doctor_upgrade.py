@@ -60,7 +60,7 @@ CASES = {
     "weight": ([WRITTEN, gpus("a", quota=4, limit=8)], "weight of Queue a (gpu) is 1"),
     "a sibling's weight": ([gpus("b", limit=8, overQuotaWeight=2), gpus("a", quota=4, limit=8)], ""),
     "label": ([WRITTEN, namespace("asr", "speech")], "in namespace asr (queue speech, which is missing), the label"),
-    "no queue": ([WRITTEN, *PLAIN], "in namespace default, new pods without a written quota"),
+    "no queue": ([WRITTEN, *PLAIN], "in namespace default, new pods without a quota of their own"),
     "a written default": ([gpus("default-queue", quota=2, limit=2), *PLAIN], ""),
     "no Queues": (PLAIN, ""),
     "placeholder": (list(gpu_manifests({"pods": {"p": {"priority": -5}}})), "in namespace default, pods of negative"),

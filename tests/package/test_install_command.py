@@ -119,7 +119,7 @@ def test_another_namespace_is_named_everywhere_but_not_created() -> None:
         ("--crds --tenants", "--tenants adds a policy"),
         ("--replace kai --without kai", "contradicts"),
         ("--offline", "CRDs of KAI or Karpenter might be replaced"),
-        ("--offline --crds --without kai", "`--without karpenter` to leave ours out, or `--replace karpenter`"),
+        ("--offline --crds --without kai", "`--without karpenter` to leave them out, or `--replace karpenter`"),
         ("--all-devices --without fractions", "need the policy"),
         ("--device-resource a.io/gpu", "needs --all-devices"),
         ("--all-devices --device-resource gpu", "expected an extended resource"),

@@ -23,7 +23,7 @@ from dra_scheduling.wire.guarded_fields import GUARD, GUARDED_ANNOTATION
 
 each_release = pytest.mark.parametrize("release", RELEASES)
 each_scenario = pytest.mark.parametrize("release", having("objects.json"))
-NEWER = "expected format version 1, got 2: it takes a newer dra-scheduler"
+NEWER = "expected format version 1, got 2: it needs a newer dra-scheduler"
 
 
 def stored(kind, release="7b5b4c7d"):

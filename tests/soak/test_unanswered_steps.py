@@ -24,7 +24,7 @@ def test_both_back_offs_of_a_type_get_their_event_in_order_although_no_write_of_
         site.server.store.listeners.append(note)
         site.add_pod("p")
         await asyncio.sleep(60)
-        assert told == ["none is made in a (on-demand)", "none is made"]
+        assert told == ["its type is not used in a (on-demand)", "its type is not used"]
 
     site, kind, pool = SmallSite(gpus=0, DRA_REGISTRATION_TIMEOUT_SECONDS="2"), instance_type(), node_pool(2)
     kind["spec"]["offerings"] = [{"zone": zone, "price": price} for zone, price in zip("abc", "123", strict=True)]

@@ -37,7 +37,7 @@ class DeviceProblems:
             key = PoolKey(value.spec.driver, value.spec.pool.name)
             problem = self._problem_of(key)
             if problem is not None and problem.reason == INVALID:
-                self._report(value, INVALID, f"pool {key} hands out no devices: {problem.text}")
+                self._report(value, INVALID, f"pool {key} has no usable devices: {problem.text}")
         elif isinstance(value, DeviceClass) and (problems := tuple(_selector_problems(value))):
             self._report(value, INVALID_SELECTOR, "; ".join(problems))
         elif isinstance(value, Node):

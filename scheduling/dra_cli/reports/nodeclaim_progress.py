@@ -32,7 +32,7 @@ PLANNED, FAILED, DELETING = "Planned", "Failed", "Deleting"
 AWAITED = {LAUNCHED: "a provider to launch it", REGISTERED: "its node to join", INITIALIZED: "its node to be set up"}
 FAILURES = {LAUNCHED: "The launch failed", REGISTERED: "Its node did not join", INITIALIZED: "Its node was not set up"}
 UNITS = ((86_400, "d"), (3_600, "h"), (60, "m"))
-NOTHING_MISSING = "nothing is missing, and whoever looks after it has not said so yet"
+NOTHING_MISSING = "nothing is missing, but its controller has not updated the status yet"
 ENOUGH = 2
 """A unit is used from so many of it on: 100 minutes are 100m, 130 are 2h."""
 
@@ -124,7 +124,7 @@ def _waits(
 ) -> Iterator[NodeClaimWait]:
     if claim.metadata.is_deleting:
         drained = claim.holds(life_cycle.DRAINED) or node is None
-        awaited = "its machine to be taken away" if drained else f"pods to leave node {claim.status.node_name}"
+        awaited = "its machine to be terminated" if drained else f"pods to leave node {claim.status.node_name}"
         yield NodeClaimWait("", "", awaited)
         return
     phase = next((kind for kind in PHASES if not claim.holds(kind)), None)
@@ -153,7 +153,7 @@ def _backoffs(claim: NodeClaim, around: NodeClaimSurroundings) -> Iterator[str]:
             if is_own and seconds_of(until) > seconds_of(around.now):
                 whom = " for pods with devices" if failure is Failure.DEVICES else ""
                 where = in_offerings(value.status.failed_offerings(failure))
-                yield f"InstanceType {value.name} rests{where} until {until}{whom}"
+                yield f"InstanceType {value.name} is in back-off{where} until {until}{whom}"
 
 
 def _disruption(claim: NodeClaim) -> Iterator[str]:

@@ -75,7 +75,7 @@ def not_all_free(ask: FlatRequest, matching: int, free: int) -> Refusal:
 
 def not_all_supported(ask: FlatRequest, board: SearchSpace) -> Refusal:
     """A request for all devices meets devices that are never handed out."""
-    text = "wants all matching devices, and some of them cannot be handed out"
+    text = "wants all matching devices, and some of them cannot be allocated"
     details = details_of(ask.alternative.criteria, board)
     return _because(_refusal([ask], NOT_SUPPORTED, text, wake=SLICES_OR_CLASSES), *details)
 
@@ -131,7 +131,7 @@ def attribute_missing(ask: FlatRequest, attribute: str, candidates: int, board: 
 
 def with_unread_lists(refusal: Refusal, count: int, attribute: str = "") -> Refusal:
     """The same, and that so many devices have a list of values that is not read while that feature is off."""
-    detail = f"of {devices(count, 'matching', 'free')} a list of values is not read, feature {LIST_ATTRIBUTES} is off"
+    detail = f"lists of values are ignored on {devices(count, 'matching', 'free')}: feature {LIST_ATTRIBUTES} is off"
     return _because(refusal, detail, attribute=attribute) if count else refusal
 
 
@@ -152,12 +152,12 @@ def gave_up(asks: Sequence[FlatRequest], budget: int) -> Refusal:
 
 def out_of_time(asks: Sequence[FlatRequest]) -> Refusal:
     """Time was up before anything was tried."""
-    return _of_claims(asks, OUT_OF_BUDGET, "not looked at in time")
+    return _of_claims(asks, OUT_OF_BUDGET, "the time was up before the search began")
 
 
 def not_in_time(asks: Sequence[FlatRequest]) -> Refusal:
     """Time was up before the search knew."""
-    return _of_claims(asks, OUT_OF_BUDGET, "no answer in time")
+    return _of_claims(asks, OUT_OF_BUDGET, "the search for devices ran out of time")
 
 
 def _need(asks: Sequence[FlatRequest]) -> str:
@@ -317,7 +317,7 @@ def _incompatible(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
 def _uncountable(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
     """Return the pools whose counters nobody can know."""
     return [
-        f"pool {pool.key} hands out nothing that draws from counters: {free_devices.closed}"
+        f"pool {pool.key} cannot allocate devices that consume counters: {free_devices.closed}"
         for _, pool, free_devices in board.pools
         if free_devices.closed and pool.verdict(criteria).usable & pool.profile.consumers
     ][:SHOWN]

@@ -39,7 +39,7 @@ def beyond_admission(cluster: Cluster, pod: Pod) -> Refusal | None:
         return None
     message = (
         f"the pod asks for {more[min(more)]} {min(more)} more than Kueue has admitted for a pod of its set; "
-        "ask for them in the job's template, or submit the pod to a LocalQueue without the marks of admitted pods"
+        "ask for them in the job's template, or submit the pod to a LocalQueue without Kueue's labels for admitted pods"
     )
     return Refusal(reason=NOT_ADMITTED, message=message, wake=ClusterEvent.POD | ClusterEvent.CLAIMS)
 

@@ -100,14 +100,14 @@ class DriverAdmission:
         jobs, at = self._jobs, self._sources.placements
         placed = (at.pods[key] for keys in jobs.drivers.drivers.values() for key in keys if at.commitment_of(key))
         idle = [one for one in placed if not one.metadata.is_deleting and self._is_idle(one)]
-        weight, rule = 2, "those without one may take only half of"
+        weight, rule = 2, "drivers without one may take only half of"
         # Drivers that never get an executor are not to stop other queues or higher priorities altogether.
         if not any(one.queue == job.queue and one.priority >= job.priority for one in map(jobs.job_of, idle)):
-            weight, rule = 1, "it may take only half of what those without one leave of"
+            weight, rule = 1, "it may take only half of what drivers without one leave of"
             idle = list(self._beyond_reclaim(pod, job, [one for one in idle if self._holds_back_first(one, job)]))
         if (what := next(self._of_queues(pod, job, idle, weight), None) or self._of_nodes(pod, idle, weight)) is None:
             return None
-        message = f"waiting until other drivers have an executor: {rule} {what}"
+        message = f"waiting until other drivers of Spark or Ray have an executor: {rule} {what}"
         return Refusal(reason=TOO_MANY_DRIVERS, message=message, wake=_MAY_START | ClusterEvent.SUPPLY)
 
     def _holds_back_first(self, driver: Pod, job: Job) -> bool:

@@ -55,7 +55,7 @@ def place_hold(  # noqa: PLR0913 - the fields of a hold
         until=until,
         pod=_outline(place.pod),
         of_node=place.of_node,
-        allocations={f"the hold {reason}": only_devices(allocations_of(place))},
+        allocations={f"the room held {reason}": only_devices(allocations_of(place))},
         charge=charge,
     )
 

@@ -24,7 +24,7 @@ class ReturnRisk(Enum):
 
     NO_CONTROLLER = "without a controller"
     LAST_RETRY = "could use up the last retry of its Job"
-    UNKNOWN = "not known to come back"
+    UNKNOWN = "not known to be recreated"
 
 
 def return_risk(jobs: JobIndex, pods: Sequence[Pod]) -> ReturnRisk | None:

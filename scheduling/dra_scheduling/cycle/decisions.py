@@ -72,7 +72,7 @@ class CollisionReport(msgspec.Struct, frozen=True):
     def message_for(self, pod: Pod) -> str:
         """Return the message of the Event on one of the pods."""
         ours = f"pod {self.collision.ours.key}"
-        end = f"{ours} stays: {self.spared}; delete one of them" if self.spared else f"{ours} gives way"
+        end = f"{ours} stays: {self.spared}; delete one of them" if self.spared else f"{ours} is evicted"
         return f"This pod {self.collision.text_for(pod)}; {'kubelet rejected one of them' if self.is_rejected else end}"
 
 

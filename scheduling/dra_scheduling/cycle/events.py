@@ -24,7 +24,7 @@ class WriteResult(Enum):
     REFUSED = "Refused"
     """Any other error."""
     DROPPED = "Dropped"
-    """Nothing was written: the pod is gone, or this replica does not lead any more."""
+    """Nothing was written: the pod is gone, or this replica is no longer the leader."""
 
 
 class ObjectChanged(msgspec.Struct, frozen=True):

@@ -95,7 +95,7 @@ def _unclear(devices: Devices) -> Iterator[str]:
         for name, resource in device.node_allocatable_resources.items():
             key = resource.mapping.capacity_key if resource.mapping is not None else ""
             if key and not result.consumed_capacity:
-                yield f"device {result.device_id} is as much {name} as is consumed of its {key}, and nothing is"
+                yield f"device {result.device_id} takes {name} by its consumed {key}, but its allocation has none"
 
 
 def _of_claim(pod: Pod, uses: Sequence[ClaimUse], devices: Devices) -> NodeAllocatableResourceClaimStatus:

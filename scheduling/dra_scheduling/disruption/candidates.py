@@ -149,7 +149,7 @@ def survey(view: DisruptionView, now: float, activity: NodeActivity) -> Iterator
             reason = f"it has the annotation {DO_NOT_DISRUPT}"
             yield Ineligible(claim=claim, message=reason, is_lasting=candidate.is_consolidated(now))
         elif one.retry_at > now:
-            yield Ineligible(claim=claim, message="an attempt was given up a short time ago")
+            yield Ineligible(claim=claim, message="an attempt to remove it was recently abandoned")
         elif (one.awaits_pods or node in counted_on) and (passing := _hindrance(view, claim, one.node, now)):
             yield Ineligible(claim=claim, message=passing)
         else:
@@ -249,7 +249,7 @@ def awaited_use(view: DisruptionView, claim: NodeClaim, node: Node, now: float) 
     holds = view.cluster.holds.on(node.name)
     if holds and not view.moving_from(node.name):
         holds = [one for one in holds if not (one.reservation and one.reservation.is_emptied)]
-    places = (f"a place is held {one.reason}" for one in holds if one.pod or one.reservation)
+    places = (f"room is held {one.reason}" for one in holds if one.pod or one.reservation)
     return next(places, "") or view.held_by_others(node.name)
 
 

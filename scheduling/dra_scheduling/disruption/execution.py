@@ -171,7 +171,7 @@ def _steps_of(view: DisruptionView, claim: NodeClaim, options: WhatIfOptions, no
 
 def _carried_on(view: DisruptionView, claim: NodeClaim, options: WhatIfOptions, now: float) -> Iterator[Step]:
     record = record_of(claim)
-    problem = "what is written about it cannot be read" if record is None else _problem(view, record, now)
+    problem = "its disruption annotation cannot be read" if record is None else _problem(view, record, now)
     if record is None or problem:
         yield from _given_up(view, claim, record, problem, now)
         return
@@ -196,7 +196,7 @@ def _problem(view: DisruptionView, record: DecisionRecord, now: float) -> str:
         if claim is None or is_to_go(claim) or has_failed(claim):
             return f"NodeClaim {name}, which was to replace it, did not come up"
     if record.replacements and not _are_ready(view, record) and now > _deadline(view, record):
-        return "what was to replace it took too long to come up"
+        return "its replacement took too long to come up"
     return ""
 
 
@@ -271,7 +271,7 @@ def _left_over(view: DisruptionView, claim: NodeClaim, now: float) -> Iterator[S
     if all(name in view.cluster.inventory.claims for name in record.replacements):
         yield from (_mark(one, record) for one in staying)
     elif late and not _is_useful(view, claim):
-        yield Remove(claim=claim, reason=GIVEN_UP, notice="other NodeClaims that it was to come with were not made")
+        yield Remove(claim=claim, reason=GIVEN_UP, notice="the rest of the same replacement was not created")
 
 
 def _staying(view: DisruptionView, record: DecisionRecord) -> list[NodeClaim]:
@@ -349,7 +349,7 @@ def _node_of(view: DisruptionView, claim: NodeClaim) -> Node | None:
 
 
 def _mark(claim: NodeClaim, record: DecisionRecord) -> MarkNodeClaim:
-    return MarkNodeClaim(claim=claim, record=record, notice=f"is to go ({record.reason}): {record.message}")
+    return MarkNodeClaim(claim=claim, record=record, notice=f"will be removed ({record.reason}): {record.message}")
 
 
 def _remove(claim: NodeClaim, record: DecisionRecord) -> Remove:

@@ -41,7 +41,7 @@ MOST_TRIALS = 12
 """The simulations for one order of nodes."""
 MOST_KINDS = 3
 """So many kinds of node lead an order in one search."""
-NO_CHEAPER_NODE = "no cheaper node would do"
+NO_CHEAPER_NODE = "no cheaper node fits its pods"
 FORBIDDEN_MERGE = "merging"
 """The first word of the notice about a merge that a budget forbids."""
 SHOWN_NODES = 3
@@ -300,7 +300,7 @@ def blocked_candidates(search: Search) -> Iterator[Ineligible]:
         reason = UNDERUTILIZED if one.moved else EMPTY
         message = one.protection or one.serving
         if not message and not allowances[reason].left(one):
-            message = f"the budgets of NodePool {one.pool.name} allow no node to go now ({reason})"
+            message = f"the budgets of NodePool {one.pool.name} allow no disruption now ({reason})"
         if message and one.is_consolidated(search.now):
             yield Ineligible(claim=one.claim, message=message, is_lasting=True)
 
@@ -362,7 +362,7 @@ def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate], ke
         return _Trial(f"its pods would need {len(opened)} new nodes")
     total = _total(group)
     if total is None:
-        return _Trial("what it costs is not known")
+        return _Trial("its price is unknown")
     host = opened[0]
     names = host.spec.table.names(host.types)
     # Several nodes that end in one of a type that one of them has already had better lose only the others.

@@ -17,9 +17,9 @@ LONGEST_SAVING_SECONDS = 24 * HOUR
 LEAST_PRICE = 1e-6
 """Stands for a price that is unknown or 0: such a node is still worth removing."""
 _RISKS = {
-    ReturnRisk.NO_CONTROLLER: "has no controller, and would not come back",
+    ReturnRisk.NO_CONTROLLER: "has no controller, and would not be recreated",
     ReturnRisk.LAST_RETRY: "could use up the last retry of its Job",
-    ReturnRisk.UNKNOWN: "is not known to come back",
+    ReturnRisk.UNKNOWN: "is not known to be recreated",
 }
 
 

@@ -164,7 +164,7 @@ class SchedulingSimulation:
     def obstacle(self) -> str:
         """What keeps a pod from having such a place, empty if nothing does."""
         for one in self._stuck:
-            return f"pod {one.pod.key} has no other place: {one.message}"
+            return f"pod {one.pod.key} fits on no other node: {one.message}"
         made = {host.spec.name for host in self._planner.opened}
         for move in self.moves:
             if move.node_claim and move.node_claim not in made:

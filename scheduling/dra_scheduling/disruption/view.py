@@ -149,7 +149,7 @@ def held_nodes(cluster: Cluster, among: Iterable[ResourceClaim] | None = None) -
             continue
         for result in allocation.devices.results:
             for node in cluster.pools.reach_of_device(result.device_id).nodes:
-                found.setdefault(node, f"claim {claim.key} holds devices of it, and not only for pods on it")
+                found.setdefault(node, f"claim {claim.key} holds its devices, and not only for the pods on this node")
     return found
 
 

@@ -246,7 +246,7 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
         """Why no member is evicted for another job or to free a node, as in "the pod is ..."; empty if one may be."""
         if self.admitted_by:
             return f"admitted by {self.manager}"
-        return "of a group that cannot be listed" if self.is_unread else ""
+        return "in a group whose kind the scheduler cannot list" if self.is_unread else ""
 
     @property
     def is_gang(self) -> bool:

@@ -100,7 +100,9 @@ class WorkloadLifecycles:
         if written is None:
             return job
         if self._is_unconfirmed(written, members):
-            message = job.key.sentence("is older than its pods; if this lasts, check that the role podgroups runs")
+            message = job.key.sentence(
+                "has not been updated for its pods yet; if this lasts, check that the role podgroups runs"
+            )
             job = replace(job, fault=Refusal(reason=NOT_CREATED, message=message, wake=ClusterEvent.POD))
         if written.stages is None:
             # The scheduler sees an edit of the annotation as soon as the role does.

@@ -49,7 +49,7 @@ MEANINGS = {
     RECLAIM: "Its queue had borrowed, and another queue took back its share.",
     CONSOLIDATE: "It fits elsewhere, and was moved to make room.",
     EvictionCause.QUEUE_DRAINED.value: "Its queue had the stopPolicy HoldAndDrain.",
-    OVERRUN: "It had outrun its queue's maxRunTime or its own estimate, and another job needed the room.",
+    OVERRUN: "It had exceeded its queue's maxRunTime or its own estimate, and another job needed the room.",
     IDLE: "Its GPUs had been idle for longer than its queue's maxIdleTime, and another job needed the room.",
     BY_EVICTION_API: "The Eviction API was called, as for draining a node.",
 }

@@ -152,7 +152,7 @@ def _in_words(pool: str, generation: Generation, problem: str) -> str:
         return f"pool {pool} has {len(generation.slices)} of {counts[0]} slices of generation {generation.number}"
     if generation.clashing:
         return f"pool {pool} has device {min(generation.clashing)} twice"
-    return f"pool {pool} hands out no devices: {problem}"
+    return f"pool {pool} has no usable devices: {problem}"
 
 
 def newest_slices(pool: tuple[ResourceSlice, ...]) -> tuple[ResourceSlice, ...]:

@@ -42,9 +42,9 @@ REASONS = {
     Failure.DEVICES: "DeviceFailure",
 }
 TEXTS = {
-    Failure.LAUNCH: "was not launched: none is made",
-    Failure.REGISTRATION: "did not become a node: none is made",
-    Failure.DEVICES: "came up without its devices: none is made for pods with devices",
+    Failure.LAUNCH: "was not launched: its type is not used",
+    Failure.REGISTRATION: "did not become a node: its type is not used",
+    Failure.DEVICES: "came up without its devices: its type is not used for pods with devices",
 }
 PROOFS = {Failure.LAUNCH: LAUNCHED, Failure.REGISTRATION: REGISTERED, Failure.DEVICES: INITIALIZED}
 """What a NodeClaim says whose machine has not failed."""
@@ -64,7 +64,7 @@ def compared(drivers: tuple[str, ...], expanded: Expanded | None, node: str, sli
     parts = [f"{WORDS[reason]} {in_short(names, MOST_NAMED)}" for reason, names in wrong.items() if names]
     if not parts:
         return Condition(type=DEVICES_AS_PROMISED, status="True", reason=DEVICES_AS_PROMISED)
-    text = f"InstanceType {expanded.name} says otherwise: the node is {' and '.join(parts)}"
+    text = f"InstanceType {expanded.name} does not match: the node is {' and '.join(parts)}"
     first = next(reason for reason, names in wrong.items() if names)
     return Condition(type=DEVICES_AS_PROMISED, status="False", reason=first, message=text)
 

@@ -67,7 +67,7 @@ def _ready(faults: tuple[InstanceTypeFault, ...], *, has_types: bool) -> Conditi
     lacking = [kind for kind, holds in ((VALID, not faults), (CLASS_READY, has_types)) if not holds]
     if not lacking:
         return Condition(type=READY, status="True", reason=READY)
-    return Condition(type=READY, status="False", reason="NotReady", message=f"{' and '.join(lacking)}: see there")
+    return Condition(type=READY, status="False", reason="NotReady", message=f"{' and '.join(lacking)}: see its message")
 
 
 def _capacity(claim: NodeClaim, nodes: Mapping[str, Node]) -> Mapping[str, Quantity]:

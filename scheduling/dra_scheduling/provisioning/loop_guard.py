@@ -90,7 +90,7 @@ def answer_of(host: PlannedNode, asked: PendingPod, context: PlanContext) -> Ref
 
 def _refusal(state: NodeState, kind: str, asked: PendingPod, context: PlanContext) -> Refusal:
     why = answer_of(host_of_node(state), asked, context)
-    text = f"node {state.node.name} was made for it, stands empty, and does not take it"
+    text = f"node {state.node.name} was launched for it and is empty, but does not fit it"
     wake = ClusterEvent.SUPPLY | ClusterEvent.NODE | OF_DEVICES
     if why is None:
         return Refusal(reason="NodeDoesNotHelp", message=text, wake=wake)
@@ -135,8 +135,8 @@ def awaits_tainted_node(
         if answer_of(host, asked, context) is None:
             pool = one.claim.metadata.labels.get(NODE_POOL_LABEL, "")
             message = (
-                f"node {one.state.node.name} was made for it and has {taint_text(one.taint)}, which NodePool {pool} "
-                f"did not give it: the pod waits for that node until {time_of(one.until)}"
+                f"node {one.state.node.name} was launched for it and has {taint_text(one.taint)}, which NodePool "
+                f"{pool} did not give it: the pod waits for that node until {time_of(one.until)}"
             )
             return Refusal(reason=NODE_TAINTED, message=message, wake=ClusterEvent.SUPPLY | ClusterEvent.NODE)
     return None

@@ -23,7 +23,7 @@ REASONS = {
     Failure.DEVICES: "DevicesNotPublished",
 }
 """The messages for pods, the worst first."""
-DEEDS = {Failure.LAUNCH: "launch", Failure.REGISTRATION: "become nodes", Failure.DEVICES: "publish their devices"}
+DEEDS = {Failure.LAUNCH: "launch", Failure.REGISTRATION: "register as nodes", Failure.DEVICES: "publish their devices"}
 
 
 class TypeBackoff(msgspec.Struct, frozen=True, kw_only=True):
@@ -168,6 +168,6 @@ def _end(backed_off: tuple[TypeBackoff, ...]) -> str:
     known = [end for end in ends.values() if end]
     offerings = [one.offering for one in backed_off if one.offering is not None]
     where = in_offerings(offerings) if len(offerings) == len(backed_off) else ""
-    when = f", tried again at {min(known)}" if known else ""
+    when = f", next try at {min(known)}" if known else ""
     why = f" ({answer})" if (answer := last_answer(backed_off)) else ""
     return f"{where}{when}{why}"

@@ -61,7 +61,7 @@ class ExpectedDevices(msgspec.Struct, frozen=True):
             message = f"waiting until {time_of(until)} for node {node} to publish its ResourceSlices again"
             return Refusal(reason="WaitingForResourceSlices", message=message, wake=ANY_DEVICE_CHANGE)
         if node in self.cooldowns.values():
-            message = f"node {node} will fit after the cool-down"
+            message = f"node {node} will fit once the devices of force-deleted pods are released"
             return Refusal(reason="WaitingForCooldown", message=message, wake=ANY_DEVICE_CHANGE)
         return None
 

@@ -81,6 +81,6 @@ def _why(cluster: Cluster, pool: NodePool) -> str:
     if pool.spec.replicas is not None:
         return "it has a fixed number of nodes and makes none for pods"
     if cluster.inventory.is_delegated(pool):
-        return "Karpenter does not say that it is ready"
+        return "Karpenter has not marked it Ready"
     group = pool.spec.template.spec.node_class_ref.group
-    return f"its nodes are made by somebody else, its node class is of group {group}"
+    return f"another program provisions its nodes, since its node class is of group {group}"

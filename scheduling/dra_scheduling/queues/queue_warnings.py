@@ -51,7 +51,7 @@ def model_warnings(tree: QueueTree, queue: str, gaps: Mapping[str, ModelGap]) ->
         path, is_in_force = written.paths[one.name], one in tree.terms(queue).defined
         if gaps.get(one.name) is ModelGap.ABSENT or not is_in_force:
             field = "selectors, which see only DRA devices" if one.selectors else "nodeSelector"
-            kept = "" if is_in_force else "; until one has, the earlier definition holds"
+            kept = "" if is_in_force else "; until one has, the earlier definition applies"
             yield QueueProblem(
                 ModelGap.ABSENT.value, path, f"no ready node has a device of {one.name}: check its {field}{kept}"
             )
@@ -75,13 +75,13 @@ def listing_advice(resource: str) -> str:
 def parent_warning(tree: QueueTree, queue: str) -> str:
     """Return the warning for pods that name a queue with children; empty for any other queue."""
     names = in_short(tree.children(queue), SHOWN_NAMES)
-    return names and f"queue {queue} has child queues ({names}): its own pods have only the quota that these leave"
+    return names and f"queue {queue} has child queues ({names}): pods that name it get only the quota that these leave"
 
 
 def _about_move(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
     if terms.name in tree.repaired.delayed_moves:
         parent = tree.written_terms(terms.name).parent
-        message = f"the move is delayed, since the quota of {parent} does not cover its children's; raise it"
+        message = f"the new parentQueue is delayed, since the quota of {parent} does not cover its children's; raise it"
         yield QueueProblem("MoveDelayed", PARENT_PATH, message)
 
 
@@ -103,7 +103,7 @@ def _about_models(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
     if is_left_out and 0 < terms.allowance(GPU).quota < INFINITE:
         message = (
             f"its gpu quota protects no preemptible pod on {in_short(models, SHOWN_NAMES)}, "
-            "of which other queues have quotas; write its own, even if that is 0"
+            "of which other queues have quotas; set its own, even if that is 0"
         )
         yield QueueProblem("NoQuotaOfModels", terms.paths.get(GPU, "$.spec"), message)
 
@@ -126,7 +126,7 @@ def _about_weight(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
     quota, limit, weight = terms.allowance(GPU)
     if GPU in terms.unweighted and not weight and quota < limit:
         other = next(name for name in tree.children(terms.parent) if writes_weight(tree.stated_terms(name), GPU))
-        message = f"its omitted gpu weight is 0, since its sibling {other} has one: write its own, even if that is 0"
+        message = f"its omitted gpu weight is 0, since its sibling {other} has one: set its own, even if that is 0"
         yield QueueProblem("WeightOmitted", f"{terms.paths[GPU]}.overQuotaWeight", message)
 
 

@@ -64,7 +64,7 @@ class QuotaWaitCause(StrEnum):
 
 
 _REMEDIES = {
-    QuotaWaitCause.QUOTAS_EXCEED_CLUSTER: "write quotas of that resource that fit the cluster, or add nodes",
+    QuotaWaitCause.QUOTAS_EXCEED_CLUSTER: "set quotas of that resource that fit the cluster, or add nodes",
     QuotaWaitCause.QUOTAS_EXCEED_PARENT: "raise the parent's quota, or lower those of its children",
     QuotaWaitCause.OTHER_SCHEDULER: "give those pods to this scheduler, or leave their room out of the quotas",
     QuotaWaitCause.PROTECTED_ABOVE_QUOTA: "end some of those pods, or make them preemptible",
@@ -76,7 +76,7 @@ _REMEDIES = {
     QuotaWaitCause.MAINTENANCE: "declare a run time that ends before it, or wait for its end",
     QuotaWaitCause.DISRUPTION_BUDGET: "let the budget allow a disruption",
     QuotaWaitCause.MIN_RUNTIME: "wait, or shorten the minimum runtime",
-    QuotaWaitCause.GRACE_PERIOD: "wait, and see what keeps a pod that is overdue",
+    QuotaWaitCause.GRACE_PERIOD: "wait, and find out why if a pod stays Terminating",
     QuotaWaitCause.EVICTION_BACKOFF: "wait, or delete the EvictionRecord of that job",
     QuotaWaitCause.EVICTION_REFUSED: "find the webhook or policy that refuses the eviction",
     QuotaWaitCause.EVICTION_OFF: "set DRA_EVICTION to on",
@@ -84,14 +84,14 @@ _REMEDIES = {
     QuotaWaitCause.QUEUE_PAUSED: "remove the stopPolicy",
     QuotaWaitCause.QUEUE_LIMIT: "raise the limit",
     QuotaWaitCause.EARLIER_JOB: "wait, or see why that job waits",
-    QuotaWaitCause.HELD_ROOM: "wait for the end of the hold",
-    QuotaWaitCause.NEW_NODE: "wait, or see how far the NodeClaim is",
+    QuotaWaitCause.HELD_ROOM: "wait until that room is released",
+    QuotaWaitCause.NEW_NODE: "wait, or check the progress of the NodeClaim",
     QuotaWaitCause.UNKNOWN: "read the pod's message, and report a bug if it names no cause",
 }
 _NARROWER_REMEDIES = {
     IN_MAINTENANCE: "wait for its end",
     CAN_USE_ONLY: "lower the quotas to what it can use, set quotas by model, or add devices that suit it",
-    NOT_WORTH_A_MOVE + SO_FAR: "wait, since a move gains more the longer the job waits beside idle devices",
+    NOT_WORTH_A_MOVE + SO_FAR: "wait, since those pods are moved once the idle devices cost more than the move",
     NOT_WORTH_A_MOVE: "wait for those pods to end, or set quotas by model or in whole nodes",
 }
 """By a phrase of the detail, which is all that a Queue stores besides the cause. The first that is found counts."""

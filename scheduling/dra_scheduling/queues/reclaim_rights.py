@@ -52,6 +52,7 @@ from dra_scheduling.queues.share_balance import (
 from dra_scheduling.queues.shortage import NodeLoss, parts_of
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
+_IF_ALL = "if all its pods in the way were evicted"
 _OF_NODES = frozenset(NODE_RESOURCES)
 
 
@@ -160,12 +161,15 @@ class ReclaimRights:
         parts = {name: some[queue] for name, some in self._parts.items() if queue in some}
         return {**deserved, **parts} if self._is_within_quota(self._pairs[victim.queue][0], parts) else deserved
 
-    def _nothing_left(self, queue: str, kept: Amounts) -> Refusal:
+    def _nothing_left(self, queue: str, kept: Amounts, taken: Amounts) -> Refusal:
+        """Return that the queue keeps the victim. With earlier victims `taken`, it may well be above its quota now."""
         is_cut = any(
             kept[name] == some.get(queue) != self._table.deserved(queue)[name] for name, some in self._parts.items()
         )
-        what = "above its part of the remaining nodes" if is_cut else "above its quota left to reclaim"
-        return _refusal("WithinQuota", f"queue {queue} has nothing {what}")
+        what = f"would fall below its {'part of the remaining nodes' if is_cut else 'quota'}"
+        if any(taken.values()):
+            return _refusal("WithinQuota", f"queue {queue} {what} {_IF_ALL}")
+        return _refusal("WithinQuota", f"queue {queue} {what if is_cut else 'has not borrowed what the job needs'}")
 
     @property
     def demand(self) -> Amounts:
@@ -199,7 +203,7 @@ class ReclaimRights:
         own, other = self._pairs[victim.queue]
         rests, over = self._above_quota(victim, taken)
         if not over:
-            return self._nothing_left(other.name, self._kept(victim, other.name, other.deserved))
+            return self._nothing_left(other.name, self._kept(victim, other.name, other.deserved), taken)
         is_unwritten = self._is_unwritten(victim, over)
         # A queue that has to keep to its quota of cpu can ask the same of the job.
         if self._is_within_quota(own, set(over) - _OF_NODES if is_unwritten else over):
@@ -271,7 +275,8 @@ class ReclaimRights:
     ) -> Refusal | None:
         """Return why a job above its quota may not leave the payer with `after`, in what that has above its share."""
         if not after:
-            return _refusal("WithinFairShare", f"queue {other.name} has nothing above its fair share left to reclaim")
+            what = f"would fall below its fair share {_IF_ALL}" if smallest else "is not above its fair share"
+            return _refusal("WithinFairShare", f"queue {other.name} {what}")
         # An earlier victim that fits into the quota again could evict the reclaimer, which is above its own.
         if all(name in smallest and rest + smallest[name] <= other.deserved[name] for name, rest in after.items()):
             return _refusal("WithinQuota", f"queue {other.name} would lose a job that fits into its quota")
@@ -309,7 +314,7 @@ class ReclaimRights:
             rests = plus(plus(self._below[queue].held, taken.get(queue, NO_AMOUNTS), -1), victim.amounts, -1)
             deserved = self._kept(victim, queue, self._table.deserved(queue))
             if all(rests.get(name, 0) + last.get(name, 0) <= deserved[name] for name in at_stake):
-                return self._nothing_left(queue, deserved)
+                return self._nothing_left(queue, deserved, taken.get(queue, NO_AMOUNTS))
         return None
 
     def hardship(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Refusal | None:
@@ -418,7 +423,7 @@ class ReclaimRights:
         saturation = self._table.dominant_share(wanted, own.entitled)
         is_entitled = any(other.entitled[name] for name in after) or not all(own.entitled[name] for name in wanted)
         if saturation > 1 and is_entitled and saturation >= self._table.dominant_share(after, other.entitled):
-            return _refusal("OverFairShare", f"queue {own.name} would exceed its fair share as far as {other.name}")
+            return _refusal("OverFairShare", f"queue {own.name} would be as far above its fair share as {other.name}")
         return None
 
     def _at_stake(self, victim: VictimCharge) -> list[str]:

@@ -111,7 +111,7 @@ def gave_up(question: Question, steps: int, types: Sequence[str]) -> Refusal:
 
 def nothing_left() -> Refusal:
     """No type, or not this one, gives the devices that a claim of the pod was promised."""
-    message = "the instance type does not have what a claim of the pod was promised before"
+    message = "the instance type lacks the devices that were already planned for a claim of the pod"
     return Refusal(reason=TYPE_LOST, message=message, wake=ClusterEvent.NODE | ClusterEvent.CLAIMS)
 
 

@@ -28,7 +28,9 @@ from dra_scheduling.template_devices.seen_devices import NOTHING_TAKEN, Seed, Se
 
 NO_OFFERING = "NoOffering"
 NOT_OFFERED = Refusal(
-    reason=NO_OFFERING, message="the instance type is not offered where the devices are reached", wake=ClusterEvent.NODE
+    reason=NO_OFFERING,
+    message="the instance type is not offered where the devices are accessible",
+    wake=ClusterEvent.NODE,
 )
 
 

@@ -65,9 +65,10 @@ def test_the_advice_to_wait_says_when_an_idle_notebook_gives_way(limit, age, is_
     ended = dra("explain", "pod", "new", "-o", "table", "-f", "-", "--now", time_of(NOW), text=as_list(objects))
     said = " ".join(ended.out.split())
 
-    assert ("may give way in 30m" in said, "a notebook ends only if it is stopped" in said) == (is_said, not is_said), (
-        said
-    )
+    assert ("may be evicted in 30m" in said, "a notebook ends only if it is stopped" in said) == (
+        is_said,
+        not is_said,
+    ), said
 
 
 @pytest.mark.parametrize("limit", ["2h", ""])

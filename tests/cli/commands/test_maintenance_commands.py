@@ -183,7 +183,7 @@ def test_an_overrun_is_marked_and_no_longer_expected_to_end_in_time(ran):
 
     marks = (
         "Over its maxRunTime" in told(limited(ran), "jobs", "-o", "table"),
-        "has outrun its queue's maxRunTime" in told(limited(ran), "explain", "pod", "old", "-o", "table"),
+        "has exceeded its queue's maxRunTime" in told(limited(ran), "explain", "pod", "old", "-o", "table"),
     )
     assert {job["overrun"], bool(window["jobs"]), *marks} == {ran > 2}
 

@@ -48,7 +48,7 @@ UP: Json = {"Launched": True, "Registered": True}
             "Initialized: no node with its provider id is there any more",
         ),
         ({"conditions": {**UP, "Initialized": False}}, "Failed", "Initialized: no node with its provider id is there"),
-        ({"conditions": UP, "deleting": True}, "Deleting", "its machine to be taken away"),
+        ({"conditions": UP, "deleting": True}, "Deleting", "its machine to be terminated"),
     ],
 )
 def test_a_node_claim_says_what_it_waits_for(claim: Json, phase: str, waits: str) -> None:
@@ -63,12 +63,12 @@ def test_a_node_claim_says_what_it_waits_for(claim: Json, phase: str, waits: str
         (
             {"Launched": True, "Registered": "RegistrationTimeout"},
             {"registrationFailures": 1, "registrationRetryAfter": "2031-01-01T00:00:00Z"},
-            ["InstanceType t rests until 2031-01-01T00:00:00Z"],
+            ["InstanceType t is in back-off until 2031-01-01T00:00:00Z"],
         ),
         (
             {**UP, "Initialized": "DRADriverPoolsTimeout"},
             {"deviceFailures": 1, "retryAfter": "2031-01-01T00:00:00Z"},
-            ["InstanceType t rests until 2031-01-01T00:00:00Z for pods with devices"],
+            ["InstanceType t is in back-off until 2031-01-01T00:00:00Z for pods with devices"],
         ),
         (UP, {"deviceFailures": 1, "retryAfter": "2031-01-01T00:00:00Z"}, []),
     ],

@@ -70,7 +70,7 @@ def test_the_heads_of_ray_jobs_leave_room_for_workers() -> None:
 
     said = dra("simulate", "-", "-o", "table", text=as_list(items)).out
     assert "2 of 4 pods placed" in said
-    assert "waiting until other drivers have an executor" in said
+    assert "waiting until other drivers of Spark or Ray have an executor" in said
 
 
 SPARK = {

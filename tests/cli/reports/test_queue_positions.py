@@ -60,7 +60,7 @@ def test_the_tables_have_expected_starts_only_where_run_times_are_known(command:
         ("lone", f"expected to start by {after(5)} (in 5h); position 2 of 3 in queue q\n"),
         (
             "last",
-            "no expected start: the pods with known run times do not make room for it; position 3 of 3 in queue q",
+            "no expected start: the pods with known run times would not free enough; position 3 of 3 in queue q",
         ),
     ],
 )

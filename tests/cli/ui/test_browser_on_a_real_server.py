@@ -141,7 +141,7 @@ def test_a_job_waits_says_why_and_runs_after_an_eviction_without_a_reload(groupe
         world.mirror.until(lambda: "deletionTimestamp" in world.find_pod("victim")["metadata"], "the eviction")
         expect(of_victim.page.locator("#evicted")).to_contain_text("train")
         expect(page.locator("#victims")).to_contain_text("victim")
-        expect(main).to_contain_text("is promised to it")
+        expect(main).to_contain_text("keeps room for it")
         of_victim.close()
         world.remove(PODS, "victim")
         for name in members(world):

@@ -82,7 +82,7 @@ def test_a_waiting_gang_shows_members_place_start_and_reservation():
 
     assert re.search(r"Pods placed 0 of 4 .* Place in line \d.* Expected start in \d", part(example(), path, "figures"))
     assert "h100-b1 , h100-b2" in part(example(), path, "held")
-    assert part(example(), path, "held").count("a reservation, lent until") == 1
+    assert part(example(), path, "held").count("a reservation, open to backfill until") == 1
     assert part(example(), path, "members").count("Waiting") == 4
 
 
@@ -211,7 +211,7 @@ def test_a_pod_that_waits_for_its_victim_has_a_page_and_a_nearest_miss():
 
     page = part(site, "/pods/default/urgent")
 
-    assert "is promised to it" in page
+    assert "keeps room for it" in page
     assert "Nearest miss" in page
     assert part(site, "/pods/default/urgent") == page
 

@@ -40,7 +40,7 @@ def test_both_pods_get_an_event_and_ours_is_evicted(site, operator):
     before = operator.metric(COUNTED)
     collide(site)
 
-    site.told("ours", "SchedulerCollision", "theirs of other", "is overbooked", "gives way")
+    site.told("ours", "SchedulerCollision", "theirs of other", "is overbooked", "is evicted")
     site.told("theirs", "SchedulerCollision", "ours of dra-scheduler")
     site.told("ours", "CollidingPodEvicted")
     assert [is_terminating(site, name) for name in ("ours", "theirs")] == [True, False]

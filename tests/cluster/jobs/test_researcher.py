@@ -130,7 +130,7 @@ def test_the_answers_follow_a_reclaim_and_a_service_of_equal_priority(site, rese
     site.create(workload("notebook", 1, kind="StatefulSet"))
     why = "notebook (Preempt): A service within its queue's quota needed the room, and goes first at equal priority."
     wait_until(lambda: why in researcher.reads("explain job train"), "a preemption")
-    safe = "safe from other jobs, since it serves within its queue's quota"
+    safe = "safe from other jobs, since it is a service within its queue's quota"
     wait_until(lambda: safe in researcher.reads("explain statefulset notebook"), "the notebook")
 
 

@@ -72,7 +72,7 @@ def test_a_type_that_was_corrected_sends_the_pod_to_another_one(scene: Scene) ->
     scene.pod("train", scene.wants("gpu", 2))
     first = scene.waits("train")
     scene.until(first, "DevicesAsPromised", "False", "gpu-1")
-    scene.world.pending("train", f"node {first} was made for it, stands empty")
+    scene.world.pending("train", f"node {first} was launched for it and is empty")
     scene.machine("large", scene.group("gpu", 3), price=9)
     scene.api.patch(path_of(TYPES, kind), {"spec": {"devices": {"groups": [scene.group("gpu", 1)]}}})
 
@@ -93,8 +93,8 @@ def test_a_pod_waits_for_its_node_while_somebody_has_tainted_it_instead_of_a_new
     scene.mend(name, "never")
     scene.until(name, "Initialized", "True")
 
-    message = scene.world.pending("train", "no new node", "was made for it and has")
-    assert f"node {name} was made for it and has untolerated taint agent.example.com/check:NoSchedule" in message
+    message = scene.world.pending("train", "no new node", "was launched for it and has")
+    assert f"node {name} was launched for it and has untolerated taint agent.example.com/check:NoSchedule" in message
     scene.api.patch(node, {"spec": {"taints": None}})
 
     assert scene.runs("train") == [name]

@@ -45,7 +45,7 @@ def test_a_machine_that_never_registers_costs_one_for_each_rest_of_its_type_whil
     until_failed(scene, cheap, 1)
     until_failed(scene, dear, 1)
     scene.until_nothing_remains()
-    scene.world.pending("train", "no new node", "failed to become nodes lately, tried again at")
+    scene.world.pending("train", "no new node", "failed to register as nodes lately, next try at")
     assert len(proxy.writes(CREATE)) - before == 2
     # Nothing changes at the end of the rest.
     rest_until(scene, cheap, 4)
@@ -68,8 +68,8 @@ def test_another_zone_is_tried_before_the_whole_type_is_backed_off(scene: Scene)
         ours = (one for one in events if (one["involvedObject"].get("name"), one["reason"]) == (kind, FAILURE))
         return list(dict.fromkeys(one["message"].partition(": ")[2].partition(" until")[0] for one in ours))
 
-    scene.world.mirror.until(lambda: "none is made" in back_offs(), f"the whole of {kind} to be backed off")
-    assert back_offs() == ["none is made in a (on-demand)", "none is made"]
+    scene.world.mirror.until(lambda: "its type is not used" in back_offs(), f"the whole of {kind} to be backed off")
+    assert back_offs() == ["its type is not used in a (on-demand)", "its type is not used"]
 
     scene.until_nothing_remains()
-    scene.world.pending("train", "failed to become nodes lately, tried again at")
+    scene.world.pending("train", "failed to register as nodes lately, next try at")

@@ -243,7 +243,7 @@ def test_a_trial_tells_what_would_be_made_and_makes_nothing(
         trial.run()
         pod_with(planning, "a")
 
-        ground.pending("a", f"a NodeClaim would serve it (NodePool {planning.pool}, {kind})")
+        ground.pending("a", f"a new node would fit it (NodePool {planning.pool}, {kind})")
         assert planning.claims() == []
     finally:
         planning.leave()

@@ -48,7 +48,7 @@ async def test_the_slice_that_spoils_its_pool_is_told_so(world: World) -> None:
 
     ((name, reason, message),) = world.told()
     assert (name, reason) == ("b", INVALID)
-    assert "n1 hands out no devices" in message
+    assert "n1 has no usable devices" in message
     assert "gpu-0" in message
 
 

@@ -127,7 +127,7 @@ def test_an_annotation_of_a_newer_format_is_logged_and_its_object_kept(world: Wo
     with capture_logs() as logs:
         world.intake.correct(PodGroup, KEY, {"metadata": metadata, "spec": {"minMember": 1}})
 
-    assert [one["problem"] for one in logs] == ["expected format version 1, got 2: it takes a newer dra-scheduler"]
+    assert [one["problem"] for one in logs] == ["expected format version 1, got 2: it needs a newer dra-scheduler"]
     assert world.told == [("changed", "p")]
 
 

@@ -92,7 +92,7 @@ def test_what_it_says_does_not_depend_on_how_far_it_came() -> None:
     for end in (0, 2):
         found = survey(query, N1, index(), Ledger(), is_late=Clock(end).is_late)
         assert isinstance(found, Exhausted)
-        assert found.refusal.message == 'claim "c": no answer in time'
+        assert found.refusal.message == 'claim "c": the search for devices ran out of time'
 
 
 def test_it_is_asked_again_what_it_did_not_find_out_in_time() -> None:
@@ -168,7 +168,7 @@ def test_a_pod_whose_search_time_ends_stops_no_other_pod() -> None:
     new_budget = by_clock(Clock(end=0))
     first, second = (allocate(world, one, new_budget())[0] for one in pods)
     assert isinstance(first, OutOfBudget)
-    assert "no answer in time" in first.message
+    assert "the search for devices ran out of time" in first.message
     assert isinstance(second, Assignment)
 
 
@@ -189,4 +189,4 @@ def test_selectors_are_put_to_devices_as_long_as_there_is_time_and_to_the_others
     answers = [survey(query, N1, made, Ledger(), is_late=Clock(end=10).is_late) for _ in range(3)]
     assert [type(found) for found in answers] == [Exhausted, Exhausted, Chosen]
     assert isinstance(answers[0], Exhausted)
-    assert answers[0].refusal.message == 'claim "c": no answer in time'
+    assert answers[0].refusal.message == 'claim "c": the search for devices ran out of time'

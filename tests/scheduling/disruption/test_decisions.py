@@ -176,7 +176,7 @@ def test_budgets_hold_back_all_but_so_many_empty_nodes() -> None:
     ("notes", "text"),
     [
         ({"karpenter.sh/do-not-disrupt": "true"}, "it has the annotation karpenter.sh/do-not-disrupt"),
-        ({"dra-scheduler.dev/disruption-retry-after": "2026-01-02T00:01:00Z"}, "given up"),
+        ({"dra-scheduler.dev/disruption-retry-after": "2026-01-02T00:01:00Z"}, "abandoned"),
     ],
 )
 def test_a_node_may_forbid_to_be_taken_away(notes: Json, text: str) -> None:
@@ -264,7 +264,7 @@ def test_a_node_whose_devices_somebody_has_who_is_not_on_it_stays(users: list[st
     (found,) = survey(DisruptionView(fleet.cluster), seconds_of(NOW), CALM)
 
     assert (decide(fleet) is not None) is goes
-    assert goes or (isinstance(found, Ineligible) and "claim default/held holds devices of it" in found.message)
+    assert goes or (isinstance(found, Ineligible) and "claim default/held holds its devices" in found.message)
 
 
 @pytest.mark.parametrize(

@@ -50,7 +50,7 @@ def test_a_pod_that_fits_nowhere_else_is_told() -> None:
     for name in ("gpu-1", "gpu-2", "gpu-4", "cpu-8"):
         fleet.remove_kind(name)
 
-    assert told(fleet)["claim-a"].startswith("pod default/one has no other place: ")
+    assert told(fleet)["claim-a"].startswith("pod default/one fits on no other node: ")
 
 
 def test_a_node_of_the_cheapest_type_that_would_do_is_told() -> None:
@@ -58,7 +58,7 @@ def test_a_node_of_the_cheapest_type_that_would_do_is_told() -> None:
     fleet.node("a", "gpu-1")
     fleet.pod("one", "a", gpus=1)
 
-    assert told(fleet) == {"claim-a": "no cheaper node would do"}
+    assert told(fleet) == {"claim-a": "no cheaper node fits its pods"}
 
 
 @pytest.mark.parametrize(("gpus", "reason"), [(0, "Empty"), (1, "Underutilized")])
@@ -68,7 +68,7 @@ def test_a_budget_that_is_shut_is_told(gpus: int, reason: str) -> None:
     if gpus:
         fleet.pod("one", "a", gpus=gpus)
 
-    assert told(fleet) == {"claim-a": f"the budgets of NodePool pool allow no node to go now ({reason})"}
+    assert told(fleet) == {"claim-a": f"the budgets of NodePool pool allow no disruption now ({reason})"}
 
 
 def test_a_budget_that_nodes_use_up_which_are_not_ready_is_not_told() -> None:

@@ -123,7 +123,7 @@ def test_a_budget_that_forbids_a_merge_is_told(budget, most, turn) -> None:
 
     said = told(fleet, first=turn * TURN)
 
-    assert said.pop("large") == "no cheaper node would do"
+    assert said.pop("large") == "no cheaper node fits its pods"
     assert len(said) == 8
     assert set(said.values()) == {
         (

@@ -64,9 +64,9 @@ def needless(**pod):
 @pytest.mark.parametrize(
     ("owners", "retries", "why"),
     [
-        ((), 6, "pod default/p has no controller, and would not come back"),
-        ((WORKFLOW,), 6, "pod default/p is not known to come back"),
-        ((JOB,), 0, "pod default/p is not known to come back"),
+        ((), 6, "pod default/p has no controller, and would not be recreated"),
+        ((WORKFLOW,), 6, "pod default/p is not known to be recreated"),
+        ((JOB,), 0, "pod default/p is not known to be recreated"),
         ((JOB,), 1, "pod default/p could use up the last retry of its Job"),
         ((JOB,), 2, None),
     ],

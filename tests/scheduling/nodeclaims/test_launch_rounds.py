@@ -100,7 +100,7 @@ def test_when_all_offerings_have_failed_the_pod_is_told_why_and_waits():
 
     claim = cloud.ordered()
 
-    assert f"failed to launch lately, tried again at {until} ({ANSWER})" in cloud.told[-1]
+    assert f"failed to launch lately, next try at {until} ({ANSWER})" in cloud.told[-1]
     assert claim.metadata.creation_timestamp >= until
 
 

@@ -5,7 +5,7 @@
   nodes: {n1: {labels: {pool: default, type: plain, karpenter.sh/initialized: "true"}, taints: ["agent.example.com/check=running:NoSchedule"]}}
   pods: {p: {}}
   refuses:
-    p: "no new node: node n1 was made for it and has untolerated taint agent.example.com/check=running:NoSchedule, which NodePool default did not give it: the pod waits for that node until 2030-01-01T00:35:00Z"
+    p: "no new node: node n1 was launched for it and has untolerated taint agent.example.com/check=running:NoSchedule, which NodePool default did not give it: the pod waits for that node until 2030-01-01T00:35:00Z"
   then:
   - nodes: {n1: {labels: {pool: default, type: plain, karpenter.sh/initialized: "true"}}}
     binds: {p: n1}
@@ -15,7 +15,7 @@
   makes: [{pods: [p]}]
   then:
   - launched: {p: {type: gpu, node: n1, ready: true, taints: ["x:NoExecute"], registered: "2030-01-01T00:20:00Z"}}
-    refuses: {p: "node n1 was made for it and has untolerated taint x:NoExecute, which NodePool default did not give it"}
+    refuses: {p: "node n1 was launched for it and has untolerated taint x:NoExecute, which NodePool default did not give it"}
 - name: after the deadline of the gate another node is made
   types: {plain: {}}
   nodeclaims: {old: {is: {type: plain}, pods: [p], node: n1, conditions: {Launched: true, Registered: "since 2029-12-31T23:00:00Z", Initialized: true}}}

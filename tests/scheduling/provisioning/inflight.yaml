@@ -240,7 +240,7 @@
   makes: [{pods: [p]}]
   then:
   - launched: {p: {type: gpu, node: n1, ready: true, publishes: []}}
-    refuses: {p: [node n1 was made for it, InstanceType gpu]}
+    refuses: {p: [node n1 was launched for it, InstanceType gpu]}
   - slices: [{node: n1, pool: n1, devices: [d]}]
     binds: {p: n1}
 - name: a ready node that publishes something else does not lead to one after the other
@@ -250,8 +250,8 @@
   then:
   - launched: {p: {type: gpu, node: n1, ready: true, publishes: []}}
     slices: [{node: n1, pool: n1, devices: [{name: x, is: {gen: 1}}]}]
-    refuses: {p: [node n1 was made for it, compare what its drivers publish]}
-  - refuses: {p: node n1 was made for it}
+    refuses: {p: [node n1 was launched for it, compare what its drivers publish]}
+  - refuses: {p: node n1 was launched for it}
 - name: a node that others took is made once more
   types: {gpu: {devices: {a: 1}}}
   pods: {p: {wants: [r]}}
@@ -273,7 +273,7 @@
   makes: [{pods: [p], types: [gpu, big]}]
   then:
   - launched: {p: {type: gpu, node: n1, ready: true, publishes: []}}
-    refuses: {p: [node n1 was made for it, InstanceType gpu]}
+    refuses: {p: [node n1 was launched for it, InstanceType gpu]}
   - types: {gpu: {}}
     makes: [{pods: [p], types: [big]}]
 - name: a pod whose shared claim got a device in another zone gets a node there

@@ -196,9 +196,9 @@ def test_a_pod_that_is_left_to_karpenter_does_not_speak_for_a_gang_of_its_like()
     [
         ({"replicas": 2}, "fixed number"),
         ({"deleting": True}, "being deleted"),
-        ({"status": {"conditions": []}}, "Karpenter does not say that it is ready"),
-        ({"status": {"conditions": [{"type": "Ready", "status": "False"}]}}, "does not say that it is ready"),
-        ({"metadata": {"generation": 3}}, "does not say that it is ready"),
+        ({"status": {"conditions": []}}, "Karpenter has not marked it Ready"),
+        ({"status": {"conditions": [{"type": "Ready", "status": "False"}]}}, "has not marked it Ready"),
+        ({"metadata": {"generation": 3}}, "has not marked it Ready"),
     ],
 )
 def test_a_pool_that_karpenter_would_leave_out_gets_none(pool: Json, why: str) -> None:

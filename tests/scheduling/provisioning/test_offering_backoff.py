@@ -7,7 +7,7 @@ from dra_cases.turns import Play
 
 MADE = {"pods": ["p"], "node": "n1", "conditions": {"Launched": True, "Initialized": True}}
 READY = {"pool": "default", "type": "t", "karpenter.sh/initialized": "true"}
-SAID = "no new node: node n1 was made for it, stands empty, and does not take it: "
+SAID = "no new node: node n1 was launched for it and is empty, but does not fit it: "
 DEVICES = 'claim "gpu" request "r" (class a): no device matches: compare what its drivers publish with InstanceType t'
 
 

@@ -138,7 +138,7 @@ def test_batch_jobs_do_not_reclaim_through_a_service_that_they_outrank() -> None
 
 
 def test_the_message_names_the_part() -> None:
-    assert "queue lab has nothing above its part of the remaining nodes" in played(drained(3)).says["s2"]
+    assert "queue lab would fall below its part of the remaining nodes" in played(drained(3)).says["s2"]
 
 
 @pytest.mark.parametrize("queue", ["apps", "other"])
@@ -157,7 +157,7 @@ def test_room_that_is_reserved_for_a_waiting_job_does_not_stop_the_service(queue
 def test_the_guard_is_named_and_can_be_turned_off() -> None:
     world = drained(nodes={"c": CORDONED})
 
-    assert "too many are missing at once" in wait_of(played(world), "s0").detail
+    assert "too many nodes are missing at once" in wait_of(played(world), "s0").detail
     assert len(played(world, fault_limit_percent=100).victims) == 1
 
 

@@ -166,7 +166,7 @@
   candidates: {nc: {}}
   steps:
   - {gives: {t1: [~t/x]}}
-  - {gives: {}, stay: [t1], pruned: {t2: was promised before}}
+  - {gives: {}, stay: [t1], pruned: {t2: were already planned}}
 - name: what a claim of the plan asks for follows the types that are left
   slices:
   - {pool: p1, node: {zone: [a, b]}, devices: [{name: d, is: {kind: x}}]}

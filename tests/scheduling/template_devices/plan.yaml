@@ -6,7 +6,7 @@
   gives: {}
 - name: a NodeClaim without instance types can serve nothing
   types: {}
-  says: the instance type does not have what a claim of the pod was promised
+  says: the instance type lacks the devices that were already planned
 - name: a device is enough for one request
   slices: [{devices: [d1, d2, d3]}]
   gives: {t: [p/d1]}

@@ -125,7 +125,7 @@
   offerings: {t1: [{zone: b}, {zone: a}], t2: [{zone: b}]}
   gives: {t1: [pa/a1]}
   needs: {zone: [a]}
-  pruned: {t2: not offered where the devices are reached}
+  pruned: {t2: not offered where the devices are accessible}
 - name: a zone where the types are to be had comes before one with more devices
   slices:
   - {pool: pa, node: {zone: a}, devices: [a1, a2]}

@@ -110,7 +110,7 @@
   nodes: *gpu
   quotas: {left: 1, p: {parent: left}, q: 1}
   pods: {l: *p, h: *q}
-  says: queue left has nothing above its quota
+  says: queue left has not borrowed what the job needs
 - name: W16 a leaf within its quota pays for its department
   decidedOtherwise: *levels
   nodes: *gpu

@@ -132,7 +132,7 @@ def final_failure(machine: Json) -> tuple[str, str] | None:
     old = ((machine.get("status") or {}).get("deprecated") or {}).get("v1beta1") or {}
     if not old.get("failureReason") and not old.get("failureMessage"):
         return None
-    return old.get("failureReason", ""), old.get("failureMessage") or "its provider has given the Machine up"
+    return old.get("failureReason", ""), old.get("failureMessage") or "its provider has marked the Machine as failed"
 
 
 def why_pending(machine: Json) -> tuple[str, str]:

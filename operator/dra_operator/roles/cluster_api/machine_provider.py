@@ -153,7 +153,7 @@ class ClusterApiProvider(MachineProvider):
         for kind in (None, *wanted):
             if kind not in made and name in (self._clones[kind] if kind else self._machines).objects:
                 what = f"{kind.kind if kind else 'Machine'} {self._namespace}/{name}"
-                raise LaunchFailedError(f"{what} exists and is not ours", reason="NameTaken")
+                raise LaunchFailedError(f"{what} exists, but this provider did not create it", reason="NameTaken")
         # Half of a machine from before the pattern changed does not go with the other half.
         traits = objects.traits_for(pattern, order)
         stale = [

@@ -86,7 +86,7 @@ class Unusable(msgspec.Struct, frozen=True, kw_only=True):
             return
         yield {"type": VALID, "status": "False", "reason": "ValidationFailed", "message": self.problem}
         if self.kind is NodePool:
-            yield {"type": READY, "status": "False", "reason": "NotReady", "message": f"{VALID}: see there"}
+            yield {"type": READY, "status": "False", "reason": "NotReady", "message": f"{VALID}: see its message"}
 
 
 class StepWriter:

@@ -144,4 +144,4 @@ def _undefined_counters(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
 def _closed(value: ResourceSlice, path: str, problem: str, grade: Callable[[str, str], Remark] = error) -> SliceRemark:
     """Return the remark that a field of the slice keeps its whole pool from use."""
     key = PoolKey(value.spec.driver, value.spec.pool.name)
-    return SliceRemark(value.metadata.name, grade(path, f"pool {key} hands out no devices: {problem}"))
+    return SliceRemark(value.metadata.name, grade(path, f"pool {key} has no usable devices: {problem}"))

@@ -88,7 +88,7 @@ async def _examine(
         try:
             pattern = machine_deployments.pattern_of(pattern_name, deployments.get(pattern_name), templates, name)
         except UnusablePatternError as error:
-            found.append(Diagnosis(Health.ERROR, error.message, f"mend that, or the offerings of {users}"))
+            found.append(Diagnosis(Health.ERROR, error.message, f"correct that, or the offerings of {users}"))
             continue
         warnings = (*_warnings(pattern, version), *dict.fromkeys(_of_zones(pattern, offerings, home)))
         who = f"MachineDeployment {pattern_name}"
@@ -114,7 +114,10 @@ async def _templates(management: ExaminedCluster, settings: Settings) -> tuple[l
 
 def _warnings(pattern: MachinePattern, server_version: str) -> Iterator[tuple[str, str]]:
     if replicas := pattern.deployment["spec"].get("replicas"):
-        yield f"has replicas: {replicas}, whose machines are not ours", "use a copy at zero replicas as the pattern"
+        yield (
+            f"has replicas: {replicas}, whose machines this scheduler does not manage",
+            "use a copy at zero replicas as the pattern",
+        )
     if AUTOSCALED in (pattern.deployment["metadata"].get("annotations") or {}):
         yield "is scaled by cluster-autoscaler, so a pod may get two nodes", f"remove its annotation {AUTOSCALED}"
     bootstrap, taint = pattern.bootstrap, UNREGISTERED_TAINT

@@ -148,7 +148,7 @@ def _of_pools(driver: str, slices: Sequence[ResourceSlice], features: Features) 
     for one in slices:
         index.apply(one)
     for reason, problems in grouped_by(index.problems(), lambda one: one[1].reason).items():
-        lines = [f"pool {key} hands out no devices: {problem.text}" for key, problem in problems]
+        lines = [f"pool {key} has no usable devices: {problem.text}" for key, problem in problems]
         message = lines[0] + (f" (and {counted(len(lines) - 1, 'more pool')})" if lines[1:] else "")
         if reason == INCOMPLETE:
             remedy = f"if this lasts, restart the driver {driver} on that node"

@@ -207,4 +207,4 @@ def of_nodes(state: Cluster, settings: Settings, now: float, *, gates: bool) -> 
         yield Diagnosis(Health.NOTE if gates else Health.WARNING, message + end, DELEGATE, tuple(served))
     if stuck:
         message = f"NodeClaim {some_of(stuck)} is not initialized: it takes no pods, and Karpenter never removes it"
-        yield Diagnosis(Health.WARNING, message, "mend the node's driver, or delete the NodeClaim", tuple(stuck))
+        yield Diagnosis(Health.WARNING, message, "repair the node's driver, or delete the NodeClaim", tuple(stuck))

@@ -87,7 +87,7 @@ async def _of_policy(
         if left := tuple([name for name in names if not await _has_other_engine(cluster, opt_in, name)]):
             is_served = await serves_mutating_policies(cluster)
             why = f"{missing[0]} {OPT_IN_POLICY} is missing" if is_served else f"the server serves no {missing[0]}"
-            message = f"namespace {some_of(left)} has the label {OPT_IN_LABEL}, but {why}: its pods are not ours"
+            message = f"namespace {some_of(left)} has the label {OPT_IN_LABEL}, but {why}: the label has no effect"
             remedy = INSTALL.format(installation.policy_remedy("optIn.enabled")) if is_served else OWN_ENGINE
             return Diagnosis(Health.WARNING, message, remedy, left)
     elif (written := opt_in_name_of(parts["MutatingAdmissionPolicy"] or {})) is not None:
@@ -95,7 +95,7 @@ async def _of_policy(
         if written not in ours:
             message = f"MutatingAdmissionPolicy {OPT_IN_POLICY} gives pods to {written}"
             return Diagnosis(Health.WARNING, f"{message}, but the scheduler is {','.join(sorted(ours))}", RENAME)
-    return Diagnosis(Health.OK, f"new pods in namespace {some_of(names)} are ours", details=names)
+    return Diagnosis(Health.OK, f"new pods in namespace {some_of(names)} go to this scheduler", details=names)
 
 
 async def _has_other_engine(cluster: ExaminedCluster, opt_in: OptIn, namespace: str) -> bool:

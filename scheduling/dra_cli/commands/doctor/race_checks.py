@@ -90,12 +90,14 @@ def races_in(
         if (rivals := _rivals(some, used))
     ]
     if terms.node_selector and not own:
-        message = "no node has the labels that our pods get at admission, and only taints that they tolerate"
+        message = (
+            "no node has the labels that this scheduler's pods get at admission, and only taints that they tolerate"
+        )
         found.append(
             Diagnosis(Health.WARNING, message, "label the nodes, or correct optIn.nodeSelector and optIn.tolerations")
         )
     elif bare := _untainted(nodes.values(), terms):
-        message = f"our pods are sent to {some_of(bare)}, where no taint of ours keeps other schedulers away"
+        message = f"this scheduler's pods are sent to {some_of(bare)}, where no taint keeps other schedulers away"
         found.append(Diagnosis(Health.WARNING, message, _tainting(terms), bare))
     if any(one.status is Health.WARNING for one in found):
         return found
@@ -121,7 +123,7 @@ def _untainted(nodes: Iterable[Node], terms: OptInTerms) -> tuple[str, ...]:
 def _tainting(terms: OptInTerms) -> str:
     taint = next((one for one in terms.tolerations if not one.effect or one.effect in REFUSING_EFFECTS), None)
     if taint is None:
-        return f"taint the selected nodes with NoSchedule, and let our pods tolerate that ({BY_ADMISSION})"
+        return f"taint the selected nodes with NoSchedule, and let this scheduler's pods tolerate that ({BY_ADMISSION})"
     labels = ",".join(f"{key}={value}" for key, value in terms.node_selector.items())
     return f"run `kubectl taint nodes -l {labels} {taint.key}={taint.value}:{taint.effect or 'NoSchedule'}`"
 
@@ -163,7 +165,7 @@ class _Remedies(NamedTuple):
             strays = _rivals(self.ours, shared)
             steps.append(f"give {_some_pods(strays) if strays else 'our pods'} their selector and toleration ({how})")
         named = some_of(sorted(set[str]().union(*taints.values())))
-        return f"if the nodes with the taint {named} are meant for us, {', and '.join(steps)}"
+        return f"if the nodes with the taint {named} are meant for this scheduler, {', and '.join(steps)}"
 
 
 def _some_pods(pods: Iterable[Pod]) -> str:
@@ -173,16 +175,20 @@ def _some_pods(pods: Iterable[Pod]) -> str:
 def _set_up(used: Collection[Node], others: Iterable[Pod], terms: OptInTerms, remedies: _Remedies) -> Diagnosis:
     """Return what keeps other schedulers from our devices, where none competes for them now."""
     if terms.all_devices:
-        return Diagnosis(Health.OK, "one scheduler for the devices: every new pod that asks for one is ours")
+        return Diagnosis(Health.OK, "one scheduler for the devices: this one gets every new pod that asks for a device")
     with_devices = [one for one in others if asks_for_devices(one, terms)]
     kinds = {one.spec.tolerations: one for one in with_devices}.values() or [Pod(ObjectMeta())]
     if used and all(any(untolerated(node.spec.taints, pod)) for node in used for pod in kinds):
-        return Diagnosis(Health.OK, f"own nodes: taints keep other schedulers off our {counted(len(used), 'node')}")
+        return Diagnosis(
+            Health.OK, f"own nodes: taints keep other schedulers off this scheduler's {counted(len(used), 'node')}"
+        )
     if schedulers := sorted({one.spec.scheduler_name for one in with_devices}):
         return Diagnosis(
-            Health.NOTE, f"{some_of(schedulers)} gives out devices too, so far on no node of ours", remedies.both(())
+            Health.NOTE,
+            f"{some_of(schedulers)} gives out devices too, so far on no node that this scheduler uses",
+            remedies.both(()),
         )
-    return Diagnosis(Health.OK, "no workload of another scheduler competes for a node with ours")
+    return Diagnosis(Health.OK, "no workload of another scheduler competes for a node with this scheduler's pods")
 
 
 def _open_nodes(pod: Pod, nodes: Iterable[Node]) -> set[str]:
@@ -235,8 +241,9 @@ def _race(
     places = ((one.key, one.spec.node_name) for one in with_devices or pods)
     where = tuple(sorted(f"{key} on {node}" if node else f"{key} (pending)" for key, node in places))
     message = (
-        f"{scheduler} competes for {'devices' if with_devices else 'CPU and memory'} on nodes that our pods use or "
-        f"wait for ({some_of(where)}): it ignores reservations and gangs, and both may give out the same room"
+        f"{scheduler} competes for {'devices' if with_devices else 'CPU and memory'} on nodes that this scheduler's "
+        f"pods use or wait for ({some_of(where)}): it ignores reservations and gangs, "
+        "and both may give out the same room"
     )
     if terms.all_devices and not with_devices:
         return Diagnosis(Health.NOTE, message, remedies.own_nodes(pods), where)

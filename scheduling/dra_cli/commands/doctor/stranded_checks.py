@@ -11,7 +11,7 @@ from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
 from dra_scheduling.model.shards import DEFAULT_SHARD
 
 REMEDY = (
-    "start the scheduler. Or uninstall it and make these pods anew, since a pod's scheduler cannot be changed: "
+    "start the scheduler. Or uninstall it and recreate these pods, since a pod's scheduler cannot be changed: "
     "docs/start/trial.md#6-go-back"
 )
 

@@ -97,7 +97,7 @@ CHANGES = (
     ChangedMeaning(
         (0, 20),
         _without_quota,
-        "in namespace {}, new pods without a written quota have only what the quotas leave, and borrow the rest",
+        "in namespace {}, new pods without a quota of their own have only what the quotas leave, and borrow the rest",
         "give them a queue with a quota, or set DRA_QUOTA_REMAINDER=false",
     ),
     ChangedMeaning(

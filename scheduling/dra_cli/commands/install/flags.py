@@ -32,7 +32,7 @@ def _add_install(install: argparse.ArgumentParser) -> None:
         help="leave out all CRDs of this program, or the admission policies for fractions of GPUs and for opting in "
         "(may be repeated)",
     )
-    meaning = "print our CRDs even where this program has installed its own (may be repeated)"
+    meaning = "print this project's CRDs even where this program has installed its own (may be repeated)"
     add_repeated(install, "--replace", choices=OTHER_OWNERS, help=meaning)
     meaning = "ask no cluster; --without or --replace must then name kai and karpenter"
     install.add_argument("--offline", action="store_true", help=meaning)
@@ -49,9 +49,9 @@ def _add_install(install: argparse.ArgumentParser) -> None:
     beside.add_argument("--all-devices", action="store_true", help=meaning)
     meaning = "with --all-devices, an extended resource such as example.com/*, in place of the common accelerators"
     add_repeated(beside, "--device-resource", metavar="NAME", help=f"{meaning} (may be repeated)")
-    meaning = "add this node selector to the new pods that we schedule (may be repeated)"
+    meaning = "add this node selector to the scheduler's new pods (may be repeated)"
     add_repeated(beside, "--own-nodes", metavar="KEY=VALUE", type=_label, help=meaning)
-    meaning = "let the new pods that we schedule tolerate this taint (may be repeated)"
+    meaning = "let the scheduler's new pods tolerate this taint (may be repeated)"
     add_repeated(beside, "--own-taint", metavar="KEY[=VALUE]:EFFECT", type=_toleration, help=meaning)
 
 

@@ -55,7 +55,7 @@ def _risk(definitions: Sequence[str], advice: str) -> str:
     owners = sorted({owner_of(name.partition(".")[2]) for name in definitions})
     names = " or ".join(OWNER_NAMES[one] for one in owners)
     without, replace = (" ".join(f"--{flag} {one}" for one in owners) for flag in ("without", "replace"))
-    return f"so CRDs of {names} might be replaced. {advice} `{without}` to leave ours out, or `{replace}` to print them"
+    return f"so CRDs of {names} might be replaced. {advice} `{without}` to leave them out, or `{replace}` to print them"
 
 
 async def serves_mutating_policies(cluster: ExaminedCluster) -> bool:

@@ -15,7 +15,7 @@ def _add_uninstall(command: argparse.ArgumentParser) -> None:
 UNINSTALL = Command(
     name="uninstall",
     summary="print what is installed, for kubectl delete",
-    description="Prints the operator, the CRDs, and those of our PriorityClasses that no workload uses. With the\n"
+    description="Prints the operator, the CRDs, and those of its PriorityClasses that no workload uses. With the\n"
     "CRDs go all Queues, PodGroups and recorded GPU hours. It warns of workloads that still name this scheduler.\n"
     "It refuses while NodePools or NodeClaims are left, or a finalizer would hold a CRD. Nothing is changed.",
     examples=(

@@ -39,8 +39,8 @@ MACHINES = (
     "--all`, or keep the nodes (docs/operate/install.md)"
 )
 BESIDE_KARPENTER = (
-    "these have or may launch machines. Keep Karpenter's with `dra uninstall --without karpenter`. End ours while the "
-    "operator runs, by name and not with --all, or keep the nodes (docs/operate/install.md)"
+    "these have or may launch machines. Keep Karpenter's with `dra uninstall --without karpenter`. Delete the rest "
+    "while the operator runs, by name and not with --all, or keep the nodes (docs/operate/install.md)"
 )
 UNMARK = "Once the operator is gone, run `dra-operator --unmark-nodes`"
 RECREATE = "Once the admission policy is gone, make them anew: docs/start/trial.md#6-go-back"
@@ -107,7 +107,7 @@ def _without_used_classes(installed: Iterable[Json], sources: Sequence[PodSource
 async def _warn_of_workloads(cluster: ExaminedCluster, sources: Sequence[PodSource]) -> None:
     waiting = [one for one in sources if one.scheduler not in {"", KUBE_SCHEDULER_NAME}]
     if given := sorted({one.workload for one in waiting if one.is_by_admission}):
-        _warn(f"pods that admission gave to us will wait for ever: {some_of(given)}. {RECREATE}")
+        _warn(f"pods that admission gave to this scheduler will wait for ever: {some_of(given)}. {RECREATE}")
     names = (await installation_in(cluster, None, is_expected=True)).settings_of(Role.SCHEDULER).scheduler_name
     if naming := sorted({one.workload for one in waiting if one.scheduler in names and not one.is_by_admission}):
         _warn(f"these workloads still name this scheduler. {RENAME}:")
@@ -134,10 +134,10 @@ async def _warn_of_marks(cluster: ExaminedCluster) -> None:
     try:
         marked = [one["metadata"]["name"] for one in await _items(cluster, NODES.path) if unmarking_patch(one)]
     except ApiError as error:
-        _warn(f"could not check the nodes for our marks ({error}). {UNMARK}")
+        _warn(f"could not check the nodes for the scheduler's marks ({error}). {UNMARK}")
         return
     if marked:
-        _warn(f"our marks keep autoscalers or pods away from {some_of(marked)}. {UNMARK}")
+        _warn(f"the scheduler's marks keep autoscalers or pods away from {some_of(marked)}. {UNMARK}")
 
 
 def _problems(contents: Iterable[Json], machines: set[str], advice: str) -> Iterator[InputProblem]:

@@ -289,7 +289,7 @@ def jobs_ending(trial: JobTrial, room: Room) -> Proposal:
     if yielding:
         idle = sorted({cluster.jobs.name_of(key).seen_from(namespace) for key in yielding})
         wait = span_text(max(yielding.values()) - cluster.clock.now)
-        remark += f"; if still idle, {in_short(idle, SHOWN)} may give way in {wait}, by maxIdleTime"
+        remark += f"; if still idle, {in_short(idle, SHOWN)} may be evicted in {wait}, by maxIdleTime"
     text = f"wait for the end of {in_short(names, SHOWN)}{where}{remark}"
     return Proposal(RemedyKind.JOBS_END, text, room.change, tuple(names))
 

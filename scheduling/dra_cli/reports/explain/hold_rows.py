@@ -49,7 +49,7 @@ def held_for(cluster: Cluster, job: JobKey, pods: Sequence[Pod], now: float) -> 
     for found in filter(None, (cluster.placements.promise_of(pod.metadata.uid) for pod in pods)):
         place, terms = found.assignment, found.assignment.promise
         if terms is not None:
-            reason = f"promised to pod {place.pod.key}, once its victims have gone ({terms.reason})"
+            reason = f"kept for pod {place.pod.key}, once its victims have terminated ({terms.reason})"
             rows.append(
                 HoldRow(
                     node=place.node,
@@ -99,6 +99,6 @@ def what_is_held(hold: Hold) -> str:
         return f"room in {', '.join(queues + pools)}"
     if hold.reservation:
         until = hold.reservation.terms.lent_until
-        return "a reservation" + ("" if until is None else f", lent until {time_of(until)}")
+        return "a reservation" + ("" if until is None else f", open to backfill until {time_of(until)}")
     devices = sorted({one.device for each in hold.allocations.values() for one in held_by("", each).everything})
     return ", ".join((*(("room for a pod",) if hold.pod else ()), *devices))

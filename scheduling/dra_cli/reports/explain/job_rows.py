@@ -149,7 +149,7 @@ def promise_text(cluster: Cluster, pod: Pod) -> str:
     node, terms = own.assignment.node, own.assignment.promise
     rest = "volumes to be detached" if placements.awaits_detach(pod.key) else "resources to be released"
     awaited = f"the eviction of {left}" if left else rest
-    return f"Node {node} is promised to it until {terms.expires}; it waits for {awaited} ({terms.reason})"
+    return f"Node {node} keeps room for it until {terms.expires}; it waits for {awaited} ({terms.reason})"
 
 
 def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) -> GangVerdict:

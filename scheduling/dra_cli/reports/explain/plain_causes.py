@@ -51,9 +51,9 @@ def nodes_cause(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup], who: st
     if (name := refusal.facts.resource) and (wanted := pod_requests(pod).get(name)):
         return f"{who} {_room_shortage(cluster, (name, wanted), refusal, groups, is_busy=not lasting)}"
     if refusal.reason == OUT_OF_BUDGET:
-        return "the search for its devices has not found an answer in time"
+        return "the search for its devices ran out of time"
     said = refusal.after_name or in_words(as_reason(refusal), Wording.NO_REQUEST)
-    return f"no node takes {'its pods' if who == EACH_POD else who}; the nearest is {group.view.node}: {said}"
+    return f"no node takes {'its pods' if who == EACH_POD else who}; the best candidate is {group.view.node}: {said}"
 
 
 def gang_cause(refusal: GangRefusal, view: NodeView | None) -> str:
@@ -62,7 +62,7 @@ def gang_cause(refusal: GangRefusal, view: NodeView | None) -> str:
     if obstacle.kind is ObstacleKind.MEMBER:
         return obstacle.detail
     if refusal.gave_up:
-        return "the search for a place for the whole gang has not found an answer in time"
+        return "the search for nodes for the whole gang ran out of time"
     if obstacle.kind is not ObstacleKind.ROOM or obstacle.wanted == 1 or refusal.placed > 0 or refusal.later:
         return f"the gang {refusal.text(is_job_known=True)}"
     limit = f" (limited by {obstacle.detail})" if obstacle.detail else ""
@@ -71,7 +71,7 @@ def gang_cause(refusal: GangRefusal, view: NodeView | None) -> str:
     if domain is None:
         return f"it needs {obstacle.wanted} pods at once{each}; there is room for {obstacle.pods}{limit}"
     who, level = f"subgroup {domain.subgroup}" if domain.subgroup else "it", _noun(domain.level)
-    which = "that of its running pods" if domain.has_members else "the nearest"
+    which = "that of its running pods" if domain.has_members else "the best one"
     room = f"{which}, {domain.name}, has room for {obstacle.pods}{limit}"
     return f"{who} needs {obstacle.wanted} pods in one {level}{each}; {room}"
 
@@ -134,7 +134,7 @@ def _device_shortage(view: NodeView, groups: Sequence[NodeGroup]) -> str:
     elif count.tainted:
         left = f"{view.node} has {_had(count)}, and {count.tainted} with a taint that it does not tolerate"
     elif most >= count.wanted:
-        left = f"{view.node}, the nearest node where it may run, has {_had(count) or 'none'}"
+        left = f"{view.node}, the best node where it may run, has {_had(count) or 'none'}"
     else:
         left = f"no node has more than {most}" if most else NO_SUCH_DEVICE
     return shortage_text(_need(view, count), left, count.wanted)
@@ -149,7 +149,7 @@ def _room_shortage(
     if largest < amount:
         return shortage_text(need, f"no node has more than {amount_text(name, largest)}")
     if not is_busy:
-        return shortage_text(need, "none of the nodes that suit it otherwise is that large")
+        return shortage_text(need, "no node that it may run on is that large")
     is_everywhere = all(any(one.message == refusal.message for one in group.view.refusals) for group in groups)
     free = max(one.found or 0 for group in groups for one in group.view.refusals if one.message == refusal.message)
     left = free_text(free, amount_text(name, free))

@@ -27,7 +27,7 @@ from kube_cel.quantity import NANO_PER_UNIT
 
 SHOWN_OF_OTHERS = 5
 _TOO_FAR = "no expected start: the forecast does not reach that far"
-_NO_ROOM = "no expected start: the pods with known run times do not make room for it"
+_NO_ROOM = "no expected start: the pods with known run times would not free enough"
 
 
 class PositionRow(Value, frozen=True, kw_only=True):

@@ -42,7 +42,7 @@ REMEDIES = {
     "NodeSelectorMismatch": "the node gets the labels of the pod's node selector",
     "NodeAffinityMismatch": "the node meets the pod's required node affinity",
     "HostPortTaken": "the host ports of the pod become free on the node",
-    "AnnouncedTwice": "the node's pods of the other way end, or it is annotated as having separate devices",
+    "AnnouncedTwice": "the pods that got GPUs from the other of the two end, or the node's devices are separate",
     "TooManyPods": "another pod leaves the node",
     "InsufficientResource": "that much becomes free on it, or it gets larger",
     "FeatureNotDeclared": "its kubelet has the feature, by an upgrade or a feature gate",
@@ -77,7 +77,7 @@ POD_REMEDIES = {
     "VolumeClaimNotFound": "the PersistentVolumeClaim is created in the pod's namespace",
     "VolumeClaimUnusable": "the claim or StorageClass that the message names is replaced",
     "VolumeClaimUnbound": (
-        "the claim gets a volume, or a class with WaitForFirstConsumer (dra simulate --launch plays provisioners)"
+        "the claim gets a volume, or a class with WaitForFirstConsumer (dra simulate --launch simulates provisioners)"
     ),
     "VolumeClaimInUse": "the other pod is gone, or each pod has its own claim",
 }
@@ -187,7 +187,7 @@ def _selectors(trial: ChangeTrial) -> Iterator[str]:
         for number in range(of_class, len(texts)):
             rest = selection((*texts[:number], *texts[number + 1 :]))
             if trial.serves(place.changed(criteria=device_criteria(rest, looks_for.tolerations, looks_for.capacity))):
-                yield f"{place.called} goes without its selector {shortened_selector(texts[number].expression)}"
+                yield f"{place.called} drops its selector {shortened_selector(texts[number].expression)}"
 
 
 def shortened_selector(expression: str) -> str:
@@ -201,7 +201,7 @@ def _constraints(trial: ChangeTrial) -> Iterator[str]:
         for number, rule in enumerate(claim.rules):
             rules = (*claim.rules[:number], *claim.rules[number + 1 :])
             if trial.serves(_with(trial.claims, index, replace(claim, rules=rules))):
-                yield f"{subject(claim.title)} goes without {rule.kind.value} {rule.attribute}"
+                yield f"{subject(claim.title)} drops {rule.kind.value} {rule.attribute}"
 
 
 def _counts(trial: ChangeTrial) -> Iterator[str]:

@@ -404,7 +404,7 @@ def _with_remedies(
 ) -> WaitSummary:
     job, room = trial.cluster.jobs.job_of(trial.lead), nearest_room(trial, groups)
     if room and room.domain and not any(one.fits for one in groups):
-        nearest = f"All must be in one {level_of(job)}, and the nearest is {room.domain}"
+        nearest = f"All must be in one {level_of(job)}, and the best candidate is {room.domain}"
         summary = replace(summary, cause=f"{summary.cause}. {nearest}")
     if flavor := flavor_cause(trial):
         summary = replace(summary, cause=f"{summary.cause}. {flavor}")
@@ -454,10 +454,10 @@ def _in_cooldown(trial: JobTrial, cooling: Sequence[Hold]) -> WaitSummary:
     last = cooling[-1]
     end = "" if last.until is None else f", at {time_of(last.until)}"
     if trial.is_spent:
-        start = f"there is room when the cool-downs end{end}, or sooner"
-        return WaitSummary(subject="", cause="devices are in cool-down", start=start)
-    cause = f"devices on node {last.node} are in cool-down, {why_it_is_held(last)}"
-    start, is_first = f"when the cool-down ends{end}", trial.starts(TrialChange(holds=cooling))
+        start = f"there is room when those devices are released{end}, or sooner"
+        return WaitSummary(subject="", cause="devices are blocked after a forced deletion", start=start)
+    cause = f"devices on node {last.node} are blocked after a forced deletion, {why_it_is_held(last)}"
+    start, is_first = f"when those devices are released{end}", trial.starts(TrialChange(holds=cooling))
     return WaitSummary(subject="", cause=cause, start=start if is_first else f"{start}, but {RIVALS}")
 
 

@@ -23,7 +23,7 @@ from dra_scheduling.victims.settings import EvictionMode
 BORROWS_TITLE = "Borrows, may be evicted"
 _OF_EQUALS = "a service or a higher priority in its own queue"
 _SAFE = {
-    Protection.QUOTA: "it serves within its queue's quota",
+    Protection.QUOTA: "it is a service within its queue's quota",
     Protection.CLASS: "it is not preemptible",
     Protection.INFRASTRUCTURE: "it is a node agent or a system pod",
 }
@@ -146,6 +146,6 @@ def _limits(snapshot: Snapshot, pods: Sequence[Pod], queue: ViewedQueue | None) 
     """Yield when even a protected job gives way."""
     limits = snapshot.cluster.run_limits
     if (end := min(map(limits.written_end if snapshot.is_partial else limits.end_of_run, pods))) < inf:
-        yield f"from {time_of(end)} on it is over its maxRunTime, and gives way to any job"
+        yield f"from {time_of(end)} on it is over its maxRunTime, and can be evicted for any job"
     if queue and queue.max_idle_time:
-        yield f"it gives way to any job once its GPUs have been idle for {written_duration(queue.max_idle_time)}"
+        yield f"it can be evicted for any job once its GPUs have been idle for {written_duration(queue.max_idle_time)}"

@@ -9,7 +9,7 @@ from dra_scheduling.cluster.idle_jobs import Idleness, IdleStage
 from dra_scheduling.model.pods import Pod
 
 OVERRUN_TITLE = "Over its maxRunTime"
-OVERRUN_TEXT = "has outrun its queue's maxRunTime, and may be evicted once another job needs the room"
+OVERRUN_TEXT = "has exceeded its queue's maxRunTime, and may be evicted once another job needs the room"
 IDLE_TITLE = "Idle GPUs"
 
 

@@ -81,7 +81,7 @@ def reach_refusal(claims: ResolvedClaims, meets: Callable[[NodeSelectorTerm], bo
     for item in claims.claims:
         selector = item.allocation.node_selector if item.allocation is not None else None
         if selector is not None and not any(map(meets, selector.node_selector_terms)):
-            message = f"out of reach of the devices that ResourceClaim {item.claim.key} has"
+            message = f"cannot access the devices allocated to ResourceClaim {item.claim.key}"
             return Refusal(
                 reason="ClaimAllocatedElsewhere", message=message, wake=ClusterEvent.NODE | ClusterEvent.CLAIMS
             )

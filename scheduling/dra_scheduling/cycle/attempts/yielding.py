@@ -57,7 +57,7 @@ def contest_for(
 
 def yield_text(scheduler: str) -> str:
     """Return why a job that fits is not placed."""
-    return f"yields to pods of {scheduler} that may be on their way to the same room; if that lasts, see `dra doctor`"
+    return f"waits for pods of {scheduler} that may be about to take the same room; if that lasts, see `dra doctor`"
 
 
 class Yielding(LoopPart):

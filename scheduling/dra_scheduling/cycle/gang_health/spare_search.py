@@ -81,7 +81,9 @@ class SpareTrial:
         if place.node == hold.node and _devices((devices,)) == _devices(hold.allocations.values()):
             # The member's claims stay the holders, so that a share counts once.
             return hold
-        return replace(hold, node=place.node, of_node=place.of_node, allocations={f"the hold {hold.reason}": devices})
+        return replace(
+            hold, node=place.node, of_node=place.of_node, allocations={f"the room held {hold.reason}": devices}
+        )
 
     def _hints(self, pod: Pod) -> NodeHints:
         node = self._holds[pod.metadata.uid].node

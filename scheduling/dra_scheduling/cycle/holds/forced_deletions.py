@@ -119,7 +119,7 @@ class CooldownHolds(LoopPart):
         if node is None:
             return outcome
         first = by_node[node]
-        where = f"devices on node {node} are in cool-down"
+        where = f"devices on node {node} are blocked after a forced deletion"
         whole = f"{where} until {time_of(first.until)}: {_why(first.pod)}"
         return add_remark(outcome, worded(RemarkKind.HELD, where, whole))
 

@@ -44,7 +44,7 @@ def remark_on_held_place(cluster: Cluster, outcomes: Sequence[Outcome]) -> Refus
     if hold is None:
         return None
     end = "" if hold.until is None else f" until {time_of(hold.until)}"
-    whose = f"a place on node {hold.node} is held {hold.reason}"
+    whose = f"room on node {hold.node} is held {hold.reason}"
     return worded(RemarkKind.HELD, whose, whose + end)
 
 

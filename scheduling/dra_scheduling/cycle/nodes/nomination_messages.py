@@ -81,21 +81,21 @@ def is_tied_to_plan(outcome: Refused) -> bool:
 
 def plan_only(pod: Pod, claim: NodeClaim) -> Unschedulable:
     """Return the message for a pod whose NodeClaim is planned and not created."""
-    message = f"a NodeClaim would serve it ({_pool_and_types(claim)}), and none is made with DRA_NODECLAIMS=plan"
+    message = f"a new node would fit it ({_pool_and_types(claim)}), but none is created with DRA_NODECLAIMS=plan"
     return _without_node(pod, NOMINATED, message)
 
 
 def not_launched(pod: Pod, claim: NodeClaim) -> Unschedulable:
     """Return the message for a pod whose NodeClaim could not be launched, until another one is made."""
     why = launch_answer(claim)
-    message = f"no new node: NodeClaim {claim.name} was not launched, another one is made after a pause"
+    message = f"no new node: NodeClaim {claim.name} was not launched, and another is created after a back-off"
     facts = ReasonFacts(answer=why, lead=NO_NEW_NODE_LEAD)
     return _without_node(pod, "NotLaunched", f"{message}: {why}" if why else message, facts)
 
 
 def plan_failed(pod: Pod) -> Unschedulable:
     """Return the message for a pod whose plan ended with a defect."""
-    return _without_node(pod, "PlanFailed", "no new node: the plan failed, the log of the scheduler says why")
+    return _without_node(pod, "PlanFailed", "no new node: the plan failed, and the scheduler's log says why")
 
 
 def combine(outcome: R, refused: Refused) -> R:

@@ -28,13 +28,13 @@ class MissingGang(NamedTuple):
     @property
     def brief(self) -> str:
         """The hint for a pod's condition."""
-        return f"its Job runs in part: to make a gang, annotate it {self.annotation}"
+        return f"only part of its Job runs: to start all pods together, annotate it {self.annotation}"
 
     def text(self, verb: str) -> str:
         """Return the whole hint, for a Job that `runs` or `can run` in part."""
         return (
-            f"Indexed Job {self.job} is no gang, so it {verb} in part and holds devices meanwhile: "
-            f'if its pods need each other, create it with the annotation {self.annotation}; else with "1"'
+            f"Indexed Job {self.job} is not a gang, so it {verb} with only some of its pods, which hold devices: "
+            f'if its pods need each other, create it with the annotation {self.annotation}; otherwise with "1"'
         )
 
 

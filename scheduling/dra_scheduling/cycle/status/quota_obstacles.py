@@ -476,7 +476,7 @@ class _Trial:
         if not (nodes or faults.nodes):
             return None
         is_guarded = self._cluster.jobs.serves(self._pods[0]) and MissingNodes(self._cluster).guarded
-        remark = ", and too many are missing at once to share the loss" if is_guarded else ""
+        remark = ", and too many nodes are missing at once to reclaim from other queues" if is_guarded else ""
         self._lifted.enter_context(self._cluster.shares.assuming(self._demand))
         # With the cordon, a pod also tolerates the conditions that report a fault.
         self._pods = _tolerating(self._pods, (*UNAVAILABLE, *sorted(faults.marks.taints)))
@@ -564,7 +564,9 @@ class _Trial:
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
             nodes, named = in_short(sorted({one.node for one in pods}), SHOWN), _named(one.pod for one in pods)
-            detail = f"node {nodes} announces its GPUs twice, and {named} got some the other way"
+            detail = (
+                f"node {nodes} has both a device plugin and DRA, and the one that the job does not use serves {named}"
+            )
             return _Obstacle(QuotaWaitCause.ANNOUNCED_TWICE, detail)
 
         gone = self._remove(set(closing).__contains__)
@@ -584,10 +586,12 @@ class _Trial:
             gone = self._remove(lambda one: one.job.queue in borrowing and terms.ran_before(one.pod))
         else:
             gone = self._remove(lambda one: one.job.queue in queues and not _is_of_others(one))
-        why = "since before the upgrade" if tree.has_remainder else "and DRA_QUOTA_REMAINDER is off"
+        why = "from pods older than DRA_QUOTA_REMAINDER" if tree.has_remainder else "with DRA_QUOTA_REMAINDER off"
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
-            detail = f"its room is held without a quota by {_named(one.pod for one in pods)}, {why}"
+            detail = (
+                f"its room is held without a quota by {_named(one.pod for one in pods)}, and cannot be reclaimed {why}"
+            )
             return _Obstacle(QuotaWaitCause.FORMER_TERMS, detail)
 
         return gone and (lambda room: blame(gone(room)))
@@ -609,7 +613,7 @@ class _Trial:
             return bool(stays) and is_above(one.job.queue)
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
-            detail = f"{_named(one.pod for one in pods)} may not be evicted, although no quota covers all such pods"
+            detail = f"{_named(one.pod for one in pods)} may not be evicted, although protected pods exceed the quota"
             return _Obstacle(QuotaWaitCause.PROTECTED_ABOVE_QUOTA, detail)
 
         gone = self._remove(is_in_the_way)

@@ -122,7 +122,7 @@ def _closed_by(way: str, name: str, node: str = "") -> Refusal:
 
 
 def _asks_both_ways(name: str, node: str = "") -> Refusal:
-    message = f"a device plugin and DRA both announce {name}, and the pod asks of both"
+    message = f"a device plugin and DRA both announce {name}, and the pod needs devices from both"
     return _announced_twice(message, node, WAKE & ~ClusterEvent.ROOM | ClusterEvent.SUPPLY)
 
 

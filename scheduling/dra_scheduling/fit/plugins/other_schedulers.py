@@ -14,7 +14,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Waiting
 
 YIELDING = "YieldingToScheduler"
-_CONTESTED = refused(YIELDING, "a pod of another scheduler may be on its way there")
+_CONTESTED = refused(YIELDING, "another scheduler may be about to bind a pod there")
 
 
 def is_yielding(outcome: object) -> bool:

@@ -107,7 +107,7 @@ class KueueWorkloads:
             return None
         message = JobKey(*pod_set.workload, KUEUE_WORKLOAD).sentence(
             f'has no admission left for this pod: its pod set "{pod_set.name}" is limited to {count}; '
-            "submit the pod to a LocalQueue, without the marks that Kueue gives to admitted pods"
+            "submit the pod to a LocalQueue, without Kueue's labels for admitted pods"
         )
         return Refusal(reason=NOT_ADMITTED, message=message, wake=ClusterEvent.POD)
 
@@ -268,7 +268,7 @@ class KueueWorkloads:
         if self._is_unread:
             return replace(job, fault=unread_group(KUEUE_WORKLOAD))
         if workload is None:
-            message = job.key.sentence("has pods with the marks of Kueue, but their Workload has not been seen")
+            message = job.key.sentence("has pods with Kueue's labels, but their Workload has not been seen")
             return replace(job, fault=Refusal(reason=NOT_ADMITTED, message=message, wake=ClusterEvent.POD))
         requests = dict(_open_requests(workload, self._members.get(job.key, ())))
         root = job.root if job.key.kind == KUEUE_WORKLOAD else _raised(job.root, _counts(workload, {}))

@@ -32,7 +32,7 @@ def version_problem(version: object) -> str:
     """Return why this release cannot read a format version, empty if it can."""
     if version is None or str(version) == str(FORMAT_VERSION):
         return ""
-    return f"expected format version {FORMAT_VERSION}, got {str(version)[:20]}: it takes a newer dra-scheduler"
+    return f"expected format version {FORMAT_VERSION}, got {str(version)[:20]}: it needs a newer dra-scheduler"
 
 
 def json_problem(text: str | bytes) -> str:

@@ -370,7 +370,7 @@ class GangPlan:
 
     def _failure(self, subject: str) -> tuple[Refusal, ...]:
         _, refusals = self._obstacle
-        message, reason = f"{subject} gets nodes for its whole minimum or none", NOT_PLANNED
+        message, reason = f"{subject} gets new nodes only if its whole minimum fits", NOT_PLANNED
         if self._tries_left <= 0:
             message, reason = f"{message}, and not all domains could be tried", OUT_OF_BUDGET
         elif not refusals:

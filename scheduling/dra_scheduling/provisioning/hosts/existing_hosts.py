@@ -39,7 +39,7 @@ from dra_scheduling.template_devices import DeviceHostType, Published, TemplateA
 
 WRITTEN = Refusal(
     reason="NodeClaimIsWritten",
-    message="it may still become a node that cannot take the pod",
+    message="it may still launch as an instance type that cannot take the pod",
     wake=ClusterEvent.SUPPLY | ClusterEvent.NODE,
 )
 

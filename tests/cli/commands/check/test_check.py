@@ -30,7 +30,7 @@ COMPLETE = "pool: {name: p, generation: 1, resourceSliceCount: 1}"
 HALF = "pool: {name: p, generation: 1, resourceSliceCount: 2}, devices: [{name: a}]"
 PAIR = "pool: {name: p, generation: 1, resourceSliceCount: 2}"
 COUNTERS = "sharedCounters: [{name: s, counters: {memory: {value: 8Gi}}}]"
-CLOSED = "pool gpu.example.com/p hands out no devices: "
+CLOSED = "pool gpu.example.com/p has no usable devices: "
 MANY = ", ".join(f"{{name: d{number}}}" for number in range(129))
 ONE = "requests: [{name: r, exactly: {deviceClassName: gpu}}]"
 POD = """
@@ -222,11 +222,11 @@ def test_a_name_of_the_domain_of_kubernetes_is_called_reserved() -> None:
     [
         (
             [HALF],
-            "warning ResourceSlice s0 $.spec.pool: pool gpu.example.com/p hands out no devices: it is being updated",
+            "warning ResourceSlice s0 $.spec.pool: pool gpu.example.com/p has no usable devices: it is being updated",
         ),
         (
             [HALF] * 2,
-            "error ResourceSlice s1 $.spec.devices[0].name: pool gpu.example.com/p hands out no devices: it has two",
+            "error ResourceSlice s1 $.spec.devices[0].name: pool gpu.example.com/p has no usable devices: it has two",
         ),
         (
             [COMPLETE],

@@ -70,8 +70,8 @@ def summary(pods, seconds, gpus=3, effort=COMMAND_EFFORT, **world):
 @pytest.mark.parametrize(("gpus", "left"), [(1, 10), (2, 20), (3, 30)])
 def test_a_job_that_only_cooldowns_keep_out_starts_when_enough_of_them_have_ended(gpus, left):
     assert summary({"next": {"gpus": gpus}}, (30, 10, 20)) == {
-        "Why": f"devices on node n are in cool-down, {HOLD['reason']}",
-        "Start": f"when the cool-down ends, at {time_of(NOW + left)}",
+        "Why": f"devices on node n are blocked after a forced deletion, {HOLD['reason']}",
+        "Start": f"when those devices are released, at {time_of(NOW + left)}",
     }
 
 
@@ -83,14 +83,14 @@ def test_the_end_of_a_cooldown_is_not_promised_to_a_job_behind_another():
 
 def test_no_cooldown_is_named_if_the_effort_ends_before_the_one_that_is_enough_is_found():
     assert summary({"next": {"gpus": 1}}, (30, 10, 20), effort=2) == {
-        "Why": "devices are in cool-down",
-        "Start": f"there is room when the cool-downs end, at {time_of(NOW + 30)}, or sooner",
+        "Why": "devices are blocked after a forced deletion",
+        "Start": f"there is room when those devices are released, at {time_of(NOW + 30)}, or sooner",
     }
 
 
 @pytest.mark.parametrize(
     ("is_repair", "priority", "start"),
-    [(True, 9, "after the eviction of"), (False, 9, "when the cool-down"), (True, 0, "when the cool-down")],
+    [(True, 9, "after the eviction of"), (False, 9, "when those devices"), (True, 0, "when those devices")],
 )
 def test_only_a_repair_with_victims_does_not_wait_for_a_cooldown(is_repair, priority, start):
     member = {"gpus": 1, "group": "gang", "priority": priority}
@@ -113,11 +113,11 @@ def test_a_member_that_asks_for_more_than_the_others_is_no_repair_and_waits_for_
 
     found = summary(pods, (10, 10), gpus=5, groups={"gang": {"min": 2, "queue": "team"}}, quotas={"team": 5})
 
-    assert found["Start"].startswith("when the cool-down")
+    assert found["Start"].startswith("when those devices")
 
 
 def test_a_cooldown_whose_end_would_not_be_enough_is_not_blamed():
-    assert "cool-down" not in str(summary({"next": {"gpus": 4}}, (10,)))
+    assert "forced deletion" not in str(summary({"next": {"gpus": 4}}, (10,)))
 
 
 def test_a_faulty_hold_is_named_by_its_path():

@@ -22,7 +22,7 @@ def test_a_pod_yields_only_to_pods_that_could_take_its_room(gpus):
     text = said({"gpus": 1}, {"ours": {"gpus": 1}, "theirs": {"gpus": gpus} | THEIRS})
 
     assert "Why: it fits on n now" in text
-    assert ("yields to pods of default-scheduler" in text, "dra doctor" in text) == (bool(gpus), bool(gpus))
+    assert ("waits for pods of default-scheduler" in text, "dra doctor" in text) == (bool(gpus), bool(gpus))
 
 
 @pytest.mark.parametrize("gpus", [2, 3])
@@ -30,7 +30,7 @@ def test_the_members_of_a_gang_count_together(gpus):
     asks = {"gpus": 1, "by": "plugin"}
     pods = dict.fromkeys(("ours", "second"), asks | {"group": "g"}) | {"theirs": asks | THEIRS}
 
-    assert ("yields" in said({"has": {GPU_NAME: gpus}}, pods, groups={"g": {"min": 2}})) == (gpus == 2)
+    assert ("waits for pods of" in said({"has": {GPU_NAME: gpus}}, pods, groups={"g": {"min": 2}})) == (gpus == 2)
 
 
 def test_a_pod_that_keeps_losing_is_told_so():

@@ -91,7 +91,7 @@ def test_where_no_single_claim_suffices_all_of_them_do() -> None:
         (
             [device("a", attributes={"new": False})],
             [request("gpu", GPU, NEW)],
-            f'claim "c" request "gpu" goes without its selector {NEW}',
+            f'claim "c" request "gpu" drops its selector {NEW}',
         ),
         (devices(3), [request(count=4)], 'claim "c" request "gpu" asks for 3 instead of 4'),
     ],
@@ -106,7 +106,7 @@ def test_a_constraint_that_stands_in_the_way_is_named() -> None:
     published = [device(f"d{number}", attributes={"numa": number}) for number in range(2)]
     rule = match_attribute(f"{GPU}/numa")
     wanted = claim("c", request(), request("other"), constraints=[rule])
-    assert changes(told(published, wanted)) == ('claim "c" goes without matchAttribute gpu.example.com/numa',)
+    assert changes(told(published, wanted)) == ('claim "c" drops matchAttribute gpu.example.com/numa',)
 
 
 def test_a_change_that_helps_on_one_of_the_nodes_that_say_the_same_is_found() -> None:
@@ -114,7 +114,7 @@ def test_a_change_that_helps_on_one_of_the_nodes_that_say_the_same_is_found() ->
     published = [device("a", attributes={"new": False})]
     story = told(published, holder("other", "a"), claim("c", request("gpu", GPU, NEW)), nodes=2)
     assert [group.names for group in story.nodes] == [("n0", "n1")]
-    assert changes(story) == (f'claim "c" request "gpu" goes without its selector {NEW}',)
+    assert changes(story) == (f'claim "c" request "gpu" drops its selector {NEW}',)
     assert story.nearest_miss is not None
     assert story.nearest_miss.node == "n1"
 

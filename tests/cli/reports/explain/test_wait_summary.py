@@ -52,7 +52,7 @@ def test_a_gang_gets_its_cause_its_nearest_rack_and_advice_for_all_its_pods():
     assert title == "Job default/job: 2 of 2 pods pending"
     assert why == (
         "Why: each pod needs 4 devices of class gpu.nvidia.com on one node; at most 3 are free. "
-        "All must be in one rack, and the nearest is r1"
+        "All must be in one rack, and the best candidate is r1"
     )
     assert start.startswith("Start: ")
     # With 3 devices one pod would fit, and in no rack both.
@@ -109,7 +109,7 @@ def test_the_nearest_node_is_one_that_the_pod_wants():
 
     _, why, *rest = said(world, output="wide")
 
-    assert "the nearest is n2: " in why
+    assert "the best candidate is n2: " in why
     assert "taint" in why
     assert "Note: to change its pods, recreate Job job" in rest
     assert json.loads("".join(said(world, output="json")))["nearestMiss"]["node"] == "n2"
@@ -120,7 +120,7 @@ def test_a_wanted_node_without_devices_does_not_speak_for_all_nodes():
     world.spec["nodeSelector"] = {"kubernetes.io/hostname": "n2"}
     del world.slices[2]
 
-    assert said(world)[1].endswith("on one node; n2, the nearest node where it may run, has none")
+    assert said(world)[1].endswith("on one node; n2, the best node where it may run, has none")
 
 
 def test_a_misspelt_queue_gets_the_near_name_first():

@@ -202,7 +202,7 @@
   slices: [{count: 2, counters: [[s, {m: 8}]]}, {count: 2, devices: [{name: d1, draws: {s: {m: 1}}}, {name: plain, is: {p: 1}}]}]
   taken: [a/n1/gone]
   claims: [[{name: r0, count: 2}]]
-  says: 'pool a/n1 hands out nothing that draws from counters: device gone is taken but no longer published'
+  says: 'pool a/n1 cannot allocate devices that consume counters: device gone is taken but no longer published'
 - name: with the counters of a pool closed its plain devices are still had
   slices: [{count: 2, counters: [[s, {m: 8}]]}, {count: 2, devices: [{name: d1, draws: {s: {m: 1}}}, {name: plain}]}]
   taken: [a/n1/gone]

@@ -61,7 +61,7 @@
 - name: all with a tainted device
   slices: [{devices: [{name: d1, taints: [k=v:NoSchedule]}]}]
   claims: [[{name: r0, count: all}]]
-  says: "some of them cannot be handed out (1 matching device left out for taints that are not tolerated: k=v:NoSchedule)"
+  says: "some of them cannot be allocated (1 matching device left out for taints that are not tolerated: k=v:NoSchedule)"
 - name: all while taints are off
   features: {DRADeviceTaints: false}
   slices: [{devices: [{name: d1, taints: [k=v:NoSchedule]}]}]

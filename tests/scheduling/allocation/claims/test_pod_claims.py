@@ -188,7 +188,7 @@ def test_a_node_out_of_reach_of_an_allocated_device_is_refused_with_the_claim() 
 
     assert reach_refusal(outcome, node_meeting("n1", {})) is None
     assert refusal is not None
-    assert refusal.message == "out of reach of the devices that ResourceClaim default/shared has"
+    assert refusal.message == "cannot access the devices allocated to ResourceClaim default/shared"
 
 
 def test_devices_without_a_node_selector_are_in_reach_everywhere() -> None:

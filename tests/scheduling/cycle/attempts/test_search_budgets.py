@@ -63,7 +63,10 @@ def test_no_time_at_all_is_no_refusal() -> None:
     outcome, _ = allocate(cluster, waiting(cluster, "a"), by_clock(ticking(0, LATE))())
 
     assert isinstance(outcome, OutOfBudget)
-    assert outcome.message == 'the search ran out of time: 0/1 nodes fit: on 1: claim "gpu": not looked at in time'
+    assert (
+        outcome.message
+        == 'the search ran out of time: 0/1 nodes fit: on 1: claim "gpu": the time was up before the search began'
+    )
 
 
 def test_nodes_that_were_not_looked_at_are_next_time() -> None:

@@ -73,7 +73,7 @@ def assert_waits_for(world, seconds, name="ours"):
 def test_the_pod_of_a_dead_scheduler_keeps_the_last_room_for_the_stated_time(by):
     world = world_of({"a": node(by)}, {"theirs": asks(by) | THEIRS, "ours": asks(by)})
     assert_waits_for(world, SECONDS)
-    assert "yields to pods of default-scheduler" in world.says["ours"]
+    assert "waits for pods of default-scheduler" in world.says["ours"]
 
 
 @WAYS

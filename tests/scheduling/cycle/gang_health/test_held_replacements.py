@@ -85,7 +85,7 @@ def test_the_replacement_of_a_failed_member_gets_its_place(by, restart):
         gang.start_anew([])
     gang.step(50)
     assert gang.placed == {}
-    assert "a place on node n is held for the replacement of pod default/m0 until " in gang.says["rival"]
+    assert "room on node n is held for the replacement of pod default/m0 until " in gang.says["rival"]
     gang.adds("new")
     gang.step()
     assert (gang.placed, len(gang.scheduler.cluster.holds)) == ({"new": "n"}, 0)

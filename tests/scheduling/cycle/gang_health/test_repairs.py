@@ -191,7 +191,7 @@ def test_a_spare_in_the_rack_is_held_from_the_loss_on(loss, restart):
     rack.arrives("rival", RIVAL | {"count": 2})
     assert rack.step(20) == []
     assert (rack.held, list(rack.placed.values())) == (["n2"], ["n3"])
-    assert any("a place on node n2 is held for the replacement of pod default/m1" in one for one in rack.says.values())
+    assert any("room on node n2 is held for the replacement of pod default/m1" in one for one in rack.says.values())
     rack.is_replaced()
     assert rack.step() == []
     assert (rack.placed["new"], rack.held) == ("n2", [])

@@ -145,7 +145,7 @@ the first drivers of many queues leave room, but not for ever:
   steps:
     - add: {pods: {d3: {<<: *d3, queue: r}, d4: {<<: *d4, queue: s}}}
       started: {d3: a}
-      says: {d4: "half of what those without one leave of the cpu"}
+      says: {d4: "half of what drivers without one leave of the cpu"}
     - {wait: 715}
     - {wait: 15, started: {d4: a}}
 

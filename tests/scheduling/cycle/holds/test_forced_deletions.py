@@ -86,7 +86,7 @@ def after(events: tuple[Event, ...], seconds: float = SECONDS) -> World:
 def test_after_a_forced_deletion_the_next_pod_waits_and_is_told_why(case: str) -> None:
     world = after(FORCED[case])
 
-    assert "in cool-down until 2026-01-01T00:00:45Z: pod default/old was deleted while" in said(world.decide())
+    assert "forced deletion until 2026-01-01T00:00:45Z: pod default/old was deleted while" in said(world.decide())
     assert world.pause() == SECONDS
     world.now += SECONDS
     assert names(world.decide(), Assignment) == ["new"]
@@ -120,7 +120,7 @@ def test_a_cooldown_of_zero_holds_nothing() -> None:
 def test_a_node_is_planned_only_for_pods_beyond_the_devices_in_cooldown() -> None:
     world = after(FORCED["pod first"])
     world.put(node_pool(), instance_type(gpus=1))
-    assert "no new node: node n1 will fit after the cool-down" in said(world.rest())
+    assert "no new node: node n1 will fit once the devices of force-deleted pods are released" in said(world.rest())
 
     world.put(claim("more", request()), pod("second", claims={"gpu": "more"}))
     decisions = world.rest()
@@ -133,7 +133,7 @@ def test_a_snapshot_keeps_the_cooldown() -> None:
 
     world.resume()
 
-    assert "cool-down" in said(world.decide())
+    assert "forced deletion" in said(world.decide())
     assert world.pause() == SECONDS
 
 

@@ -75,7 +75,7 @@ def test_a_pod_that_fits_when_the_hold_ends_gets_no_node() -> None:
 
     world.put(claim("second", request()), pod("next", claims={"gpu": "second"}))
 
-    assert "no new node: node n1 will fit after the cool-down" in said(world.rest())
+    assert "no new node: node n1 will fit once the devices of force-deleted pods are released" in said(world.rest())
 
 
 def test_a_gang_for_which_the_held_device_is_not_enough_evicts_at_once() -> None:

@@ -88,7 +88,7 @@ def test_a_node_with_a_foreign_taint_is_waited_for_until_the_gates_deadline_and_
         told += [one.message for one in made.conditions]
         assert made.node_claims == ()
         now = min(core.next_time() or deadline, now + 60.0, deadline)
-    assert any("node n was made for it and has untolerated taint x:NoSchedule" in message for message in told)
+    assert any("node n was launched for it and has untolerated taint x:NoSchedule" in message for message in told)
     assert any(f"waits for that node until {time_of(deadline)}" in message for message in told)
 
     core.decide(deadline)

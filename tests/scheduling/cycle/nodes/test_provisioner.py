@@ -214,7 +214,7 @@ def test_a_pod_whose_node_claims_cannot_be_launched_waits_longer_each_time(world
     assert pauses[:3] == [1.0, 1.0, 2.0]
     assert pauses == sorted(pauses)
     assert pauses[-1] == 301.0
-    assert "was not launched, another one is made after a pause: InsufficientCapacity" in told[-1]
+    assert "was not launched, and another is created after a back-off: InsufficientCapacity" in told[-1]
 
 
 def test_an_old_node_claim_that_names_the_pod_does_not_hide_its_new_one(world: World) -> None:
@@ -258,7 +258,7 @@ def test_a_trial_tells_what_would_be_made_and_makes_nothing() -> None:
     plans = world.rest()
 
     assert plans.node_claims == ()
-    assert "a NodeClaim would serve it (NodePool general, large)" in said(plans)
+    assert "a new node would fit it (NodePool general, large)" in said(plans)
     assert world.cluster.inventory.claims == {}
 
 

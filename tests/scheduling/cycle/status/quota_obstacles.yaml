@@ -46,7 +46,7 @@
 - name: a guest that ran before the upgrade
   world: {pods: {x: {gpus: 8, runs: n, started: 9000, metadata: &guest {annotations: {dra-scheduler.dev/guest: "true"}}}}}
   cause: FormerTerms
-  detail: held without a quota by pod default/x, since before the upgrade
+  detail: held without a quota by pod default/x, and cannot be reclaimed from pods older than DRA_QUOTA_REMAINDER
   mended: {pods: {x: {started: 1000}}}
 - name: a pod without a queue that ran before the upgrade
   world: {quotas: {default-queue: -1}, pods: {x: {gpus: 8, runs: n, started: 9000}}}
@@ -56,7 +56,7 @@
   world: {pods: {x: {gpus: 8, runs: n, metadata: *guest}}}
   settings: {remainder: false}
   cause: FormerTerms
-  detail: DRA_QUOTA_REMAINDER is off
+  detail: with DRA_QUOTA_REMAINDER off
   mended: {}
 - name: the default queue without the remainder
   world: {quotas: {default-queue: -1}, pods: {x: {gpus: 8, runs: n}}}
@@ -247,7 +247,7 @@
     nodes: &twice {n: {has: {nvidia.com/gpu: 8}}}
     pods: {x: {gpus: 1, queue: a, runs: n, by: plugin}, job: {by: template}}
   cause: AnnouncedTwice
-  detail: node n announces its GPUs twice, and pod default/x got some the other way
+  detail: node n has both a device plugin and DRA, and the one that the job does not use serves pod default/x
   mended: {pods: {x: {by: template}}}
 - name: a pod with a claim that stays beside borrowers, on a node that announces its GPUs twice
   world:
@@ -255,7 +255,7 @@
     quotas: {c: 0}
     pods: {x: {gpus: 1, queue: a, runs: n, by: template}, y: {gpus: 7, queue: c, runs: n, by: template}, job: {by: plugin}}
   cause: AnnouncedTwice
-  detail: pod default/x got some
+  detail: does not use serves pod default/x
   mended: {pods: {x: null}}
 - name: a pod of the other way that leaves too few GPUs in any case
   world:

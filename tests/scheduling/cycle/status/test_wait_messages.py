@@ -318,7 +318,7 @@ def reserved_for(job):
 
 
 RESERVED = reserved_for("big")
-HELD = worded(RemarkKind.HELD, "a place on node b1 is held for the replacement of pod default/other")
+HELD = worded(RemarkKind.HELD, "room on node b1 is held for the replacement of pod default/other")
 
 
 def with_a_hold(flaw, remark, tmp_path):

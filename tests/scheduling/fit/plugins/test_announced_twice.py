@@ -127,7 +127,7 @@ def test_a_pod_that_asks_both_ways_waits():
     wanted, _ = of_dra("both")
     both = pod("both", container(limits={GPU: "1"}), claims={"gpu": "both"})
 
-    assert "the pod asks of both" in said(world_with(offering(), CLASS, SLICE, wanted, both).rest())
+    assert "the pod needs devices from both" in said(world_with(offering(), CLASS, SLICE, wanted, both).rest())
 
 
 @pytest.mark.parametrize("driver", [CHANNELS, "gpu.amd.com"])

@@ -86,7 +86,7 @@ def test_capacity_that_is_not_consumed_is_no_part_of_the_node() -> None:
     assert taken(pod("p"), devices, result("a", memory="1")) == {"pods": 1}
     refusal = taken(pod("p"), devices, result("a"))
     assert isinstance(refusal, Refusal)
-    assert "is as much cpu as is consumed of its cores, and nothing is" in refusal.message
+    assert "takes cpu by its consumed cores, but its allocation has none" in refusal.message
 
 
 def test_of_a_device_that_is_gone_nobody_knows_what_it_takes() -> None:

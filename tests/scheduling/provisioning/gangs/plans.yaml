@@ -16,7 +16,7 @@ pods: {p: {group: g, wants: [r], count: 3}}
 - name: a NodePool that cannot launch all launches none, and serves a lone pod instead
   pools: &two {default: {limits: {cpu: 16}}}
   pods: {p: &three {group: g, wants: [r], count: 3}, solo: {wants: [r]}}
-  says: "PodGroup default/g gets nodes for its whole minimum or none; pod p-0"
+  says: "PodGroup default/g gets new nodes only if its whole minimum fits; pod p-0"
   makes: [one]
   bound: 1
 - name: the surplus gets what there is

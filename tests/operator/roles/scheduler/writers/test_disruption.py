@@ -156,7 +156,7 @@ async def test_a_node_is_replaced_and_deleted_and_people_are_told(world: World) 
         ("claim-a", "Disrupting"),
         ("claim-a", "Disrupted"),
     ]
-    assert "Node is to go (Underutilized): for 1 instead of 3.5 an hour" in world.recorder.told[0][2]
+    assert "Node will be removed (Underutilized): for 1 instead of 3.5 an hour" in world.recorder.told[0][2]
 
 
 async def test_no_node_goes_while_the_server_has_pods_on_it_that_have_not_been_seen(world: World) -> None:
