@@ -90,6 +90,14 @@ class ClockDeadlines:
         return lambda: self._clock() >= end
 
 
+class ReclaimerFirstError(Exception):
+    """What ended an attempt before it could return `Overtaken`."""
+
+    def __init__(self, pod: Pod) -> None:
+        super().__init__(pod.key)
+        self.pod = pod
+
+
 class OldPromisedJobs:
     """What `PromisedJobs` had before the book of holds."""
 

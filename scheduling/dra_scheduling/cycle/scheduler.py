@@ -141,9 +141,9 @@ class Scheduler(OldScheduler):
             self._advance(now)
         if self.cluster.idle_jobs.pods and self._renews_proof(event, now):
             return
-        if self._loop.attempts.refused and changes_cluster(event):
+        if self._loop.reporting.refused and changes_cluster(event):
             # Earlier refusals hold no longer.
-            self._loop.attempts.refused.clear()
+            self._loop.reporting.refused.clear()
         try:
             self._take_in(event, now)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this event alone

@@ -7,7 +7,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.cycle.attempts.job_attempts import LEAST_STEPS
+from dra_scheduling.cycle.attempts.node_plan import plan_nodes
+from dra_scheduling.cycle.attempts.ready_jobs import LEAST_STEPS
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
 from dra_scheduling.cycle.wiring import Wiring
 
@@ -190,7 +191,7 @@ def _is_plan_due(loop: Wiring, cycle: Cycle) -> bool:
 def provision(loop: Wiring, cycle: Cycle) -> None:
     """Work on the plan for new nodes until it is made, or the search steps are spent."""
     if loop.plan is None and loop.provisioner is not None:
-        loop.plan = loop.attempts.planned(loop.provisioner, loop.vanished, cycle.now)
+        loop.plan = plan_nodes(loop.attempts, loop.reporting, loop.provisioner, loop.vanished, cycle.now)
     cycle.most_pods = spent = 0
     while loop.plan is not None and spent < cycle.search_steps:
         try:
@@ -203,7 +204,7 @@ def provision(loop: Wiring, cycle: Cycle) -> None:
 def allocate(loop: Wiring, cycle: Cycle) -> None:
     """Try the jobs that are ready, in the order of their queues."""
     _wake_preemptors(loop, cycle.now)
-    cycle.decisions = loop.attempts.allocate_ready(cycle.now, cycle.most_pods, cycle.search_steps)
+    cycle.decisions = loop.ready_jobs.allocate(cycle.now, cycle.most_pods, cycle.search_steps)
 
 
 @_step(lambda loop, cycle: loop.disruptor and loop.disruptor.is_due(cycle.now))

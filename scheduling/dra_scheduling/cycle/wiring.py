@@ -7,10 +7,14 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.scoring import DEVICE_WASTE, scoring_named
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import StatementDecisions
+from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
 from dra_scheduling.cycle.attempts.job_attempts import JobAttempts
 from dra_scheduling.cycle.attempts.lost_room import LostRoom
 from dra_scheduling.cycle.attempts.mix_learning import MixLearning
+from dra_scheduling.cycle.attempts.ready_jobs import ReadyJobs
+from dra_scheduling.cycle.attempts.reporting import Reporting
 from dra_scheduling.cycle.attempts.yielding import Yielding
+from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts
 from dra_scheduling.cycle.background.searches import Background, BackgroundSearches
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event
@@ -19,6 +23,7 @@ from dra_scheduling.cycle.evictions.detaching_volumes import DetachingVolumes
 from dra_scheduling.cycle.evictions.drained_queues import QueueDrains
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.faulty_devices import FaultEvictions
+from dra_scheduling.cycle.evictions.group_claim_releases import GroupReleases
 from dra_scheduling.cycle.evictions.outranked_reclaims import MOST_RIVALS
 from dra_scheduling.cycle.evictions.overrun_jobs import OverrunJobs
 from dra_scheduling.cycle.evictions.preempt import Preemption
@@ -40,6 +45,7 @@ from dra_scheduling.cycle.holds.reservations import Reservations
 from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
 from dra_scheduling.cycle.nodes.awaited_launches import AwaitedLaunches
 from dra_scheduling.cycle.nodes.disrupt import Disruptor
+from dra_scheduling.cycle.nodes.nodes_and_victims import NodesAndVictims
 from dra_scheduling.cycle.nodes.provisioner import NewNodes, Provisioner
 from dra_scheduling.cycle.part import LoopParts
 from dra_scheduling.cycle.pending.cache_expiry import CacheExpiry
@@ -153,19 +159,30 @@ class Wiring:
         if cluster.inbound is not None:
             yielding = Yielding(cluster, cluster.inbound, pods.queue, known.yielding)
             lost = LostRoom(cluster, cluster.inbound, pods.queue, known.lost_room)
+        provisioner = self.provisioner
         self.attempts = JobAttempts(
-            cluster,
-            pods,
-            self.provisioner,
-            forced,
-            self.preemption,
+            cluster=cluster,
+            pods=pods,
+            equal_jobs=EqualJobs(
+                cluster,
+                pods.queue,
+                preemption,
+                yielding=yielding.since if yielding else (),
+                has_plans=provisioner is not None,
+            ),
+            background=BackgroundAttempts(cluster, pods.queue, self.searches, deadlines, promises),
+            preemption=preemption,
+            releases=GroupReleases(cluster, forced, promises),
             reservations=self.reservations,
-            searches=self.searches,
-            yielding=yielding,
-            lost=lost,
-            deadlines=deadlines,
+            cooldowns=forced,
             reporter=reporter,
+            provisioner=provisioner,
+            nodes_and_victims=NodesAndVictims(cluster, provisioner, preemption, reporter) if provisioner else None,
+            yielding=yielding,
+            lost_room=lost,
         )
+        self.reporting = Reporting(self.attempts)
+        self.ready_jobs = ReadyJobs(self.attempts, self.reporting)
 
         self.launches = AwaitedLaunches(cluster, settings.autoscaler, known.launches, reporter)
         delayed = DelayedRepairs(cluster, pods, preemption, deadlines, reporter)
@@ -279,7 +296,7 @@ class Wiring:
     def wake(self, change: ClusterEvent | None, now: float) -> None:
         """Let the pods that wait for such a change try again; earlier refusals hold no longer."""
         if change:
-            self.attempts.refused.clear()
+            self.reporting.refused.clear()
             self.pods.queue.wake(change, now)
 
     def _awaits_node(self, pod: Pod, now: float) -> bool:

@@ -289,7 +289,7 @@ def test_a_replica_that_gets_ready_costs_one_attempt_for_all_that_wait(monkeypat
     world = ServiceWorld(
         [*cluster(gpus=9, quota=8), *deployment("R" * 8, "U" + "P" * 7, replicas=8)], restarts=False, rolls=False
     )
-    attempts = counted(monkeypatch, JobAttempts, "_attempt")
+    attempts = counted(monkeypatch, JobAttempts, "_begin")
     world.put(*deployment("", "R", replicas=8))
     assert len(attempts) == 1
 
@@ -306,7 +306,7 @@ def test_a_pod_of_another_queue_adds_up_no_rollout(monkeypatch):
 def test_a_trial_with_stand_ins_wakes_nobody(monkeypatch):
     groups = leader_worker_set(("R", "v1", 1), ("R", "v1", 1), ("P", "v2", 2))
     world = ServiceWorld([*cluster(gpus=4, quota=4, other=1), *groups, training("t", "P")], restarts=False, rolls=False)
-    attempts, state = counted(monkeypatch, JobAttempts, "_attempt"), world.played.cluster
+    attempts, state = counted(monkeypatch, JobAttempts, "_begin"), world.played.cluster
     with standing_in(state, [state.pod(ObjectKey("default", "llm-0-1"))]):
         pass
     world.put(manifest("v1 Namespace", "other"))

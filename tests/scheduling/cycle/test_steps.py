@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from dra_builders.values import node
 from dra_operating.planning import World, pods_of
 from dra_operating.supply import cpu_pod, instance_type, node_pool
-from dra_scheduling.cycle.attempts.job_attempts import LEAST_STEPS
+from dra_scheduling.cycle.attempts.ready_jobs import LEAST_STEPS
 from dra_scheduling.cycle.decisions import NodeClaimOrder
 from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler import Scheduler

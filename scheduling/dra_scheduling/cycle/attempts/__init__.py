@@ -1,1 +1,1 @@
-"""One attempt for one pending job: a free place, else the promised one, else victims or a new node."""
+"""Attempts for pending jobs. Start with `job_attempts`, which shows the whole way of one job."""

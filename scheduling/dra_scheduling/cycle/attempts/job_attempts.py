@@ -1,474 +1,295 @@
-"""Makes an attempt for each ready job: a free place, else the promised one, else the place of victims.
+"""One job's attempt. `JobAttempts._schedule` shows its whole way, and the methods below it are the steps, in order.
 
-The queue holds pods. When a member of a gang is taken, the other pending members are decided with it. Pods that no node
-takes are gathered for a plan of new nodes, and tried once more before it.
+`ready_jobs` chooses the job, `reporting` turns its outcomes into decisions, and `node_plan` finds new nodes for the
+jobs that were refused.
 """
 
-from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
-from contextlib import closing
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass
 from functools import partial
 from math import inf
-from typing import cast
 
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.refusals import ClusterEvent
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints
 from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job, other_members
+from dra_scheduling.cycle.attempts.attempt import Attempt, AttemptResult, Deferred, Overtaken, Tried
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
 from dra_scheduling.cycle.attempts.lost_room import LostRoom
-from dra_scheduling.cycle.attempts.reclaimers_first import ReadyReclaimers, ReclaimerFirstError
+from dra_scheduling.cycle.attempts.reclaimers_first import ReadyReclaimers
 from dra_scheduling.cycle.attempts.stalled_rollouts import remark_on_rollout
 from dra_scheduling.cycle.attempts.yielding import Yielding
-from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts, ForegroundSearch
-from dra_scheduling.cycle.background.plan_search import find_plan
+from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts, JobSearch
 from dra_scheduling.cycle.background.search_results import FoundVictims
-from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError
-from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
+from dra_scheduling.cycle.background.searches import TooLongError
 from dra_scheduling.cycle.evictions.group_claim_releases import GroupReleases
 from dra_scheduling.cycle.evictions.neighbouring_promises import beside_promises
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_messages import add_remark, remarks_on
-from dra_scheduling.cycle.holds.lent_holds import NOTHING_LENT, lent_by_trial, lent_to, passing_reservations
+from dra_scheduling.cycle.holds.lent_holds import NOTHING_LENT, lent_to, passing_reservations
 from dra_scheduling.cycle.holds.reservations import Reservations
-from dra_scheduling.cycle.nodes.batch_window import is_for_nodes
 from dra_scheduling.cycle.nodes.nodes_and_victims import NodesAndVictims
-from dra_scheduling.cycle.nodes.provisioner import FindPlan, Provisioner
-from dra_scheduling.cycle.pending.equivalence import kind_of
-from dra_scheduling.cycle.pending.job_order import JobOrder, in_job_order
+from dra_scheduling.cycle.nodes.provisioner import Provisioner
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
-from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
-from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
-from dra_scheduling.cycle.search_policy import CALL_PART, RETRIES_SECONDS, attempt_budget, foreground_deadline
-from dra_scheduling.cycle.timers import SearchDeadlines
+from dra_scheduling.cycle.search_policy import attempt_budget
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning import nominated_nodeclaim, plan_in_steps
-from dra_scheduling.provisioning.pending_changes import ExpectedDevices
-from dra_scheduling.state.assignments import (
-    Assignment,
-    Nominated,
-    Outcome,
-    Promise,
-    Refused,
-    Unschedulable,
-    Waiting,
-    reclaim_delay_of,
-)
-from dra_scheduling.victims.actions import find_victims
+from dra_scheduling.provisioning import nominated_nodeclaim
+from dra_scheduling.state.assignments import Assignment, Outcome, Promise, Refused, reclaim_delay_of
 from dra_scheduling.victims.preemptor import next_step, refused_among
-from dra_scheduling.victims.settings import EvictionMode, Prefer
-
-LEAST_STEPS = 25
-"""What a pod costs at least, in search steps."""
-MOST_RECLAIMERS = 8
-"""So many jobs may go ahead of one borrower."""
+from dra_scheduling.victims.settings import Prefer
 
 
+@dataclass(frozen=True, kw_only=True, slots=True)
 class JobAttempts:
-    """The attempts of one loop: for the pods that the queue hands out, each put back according to its outcome."""
+    """The parts of the loop that an attempt asks. This class remembers nothing itself."""
 
-    def __init__(  # noqa: PLR0913 - the parts of the loop
+    cluster: Cluster
+    pods: PendingPods
+    background: BackgroundAttempts
+    preemption: Preemption
+    releases: GroupReleases
+    reservations: Reservations
+    equal_jobs: EqualJobs
+    cooldowns: CooldownHolds
+    reporter: CycleReporter
+    # These two are None unless this scheduler creates nodes.
+    provisioner: Provisioner | None
+    nodes_and_victims: NodesAndVictims | None
+    # These two are None unless it looks at the pods of other schedulers.
+    yielding: Yielding | None
+    lost_room: LostRoom | None
+
+    def attempt(
         self,
-        cluster: Cluster,
-        pods: PendingPods,
-        provisioner: Provisioner | None,
-        forced: CooldownHolds,
-        preemption: Preemption,
-        *,
-        reservations: Reservations,
-        searches: BackgroundSearches,
-        deadlines: SearchDeadlines,
-        reporter: CycleReporter,
-        yielding: Yielding | None = None,
-        lost: LostRoom | None = None,
-    ) -> None:
-        self._yielding, self._lost = yielding, lost
-        self.cluster = cluster
-        self._pods, self._provisioner, self._forced = pods, provisioner, forced
-        self._deadlines, self._reporter = deadlines, reporter
-        self._reservations, self._searches = reservations, searches
-        self._order = JobOrder(cluster, pods.queue)
-        self._equal = EqualJobs(
-            cluster,
-            pods.queue,
-            preemption,
-            yielding=yielding.since if yielding else (),
-            has_plans=provisioner is not None,
-        )
-        self.refused: dict[str, Unschedulable] = {}
-        """By pod UID, the refusals since the last change of the cluster."""
-        self._lent = NOTHING_LENT
-        """By pod UID, the held places of the job that has its attempt."""
-        self._reclaimers: ReadyReclaimers | None = None
-        """The jobs that may go ahead of it."""
-        self._preemption, self._promises = preemption, preemption.promises
-        self._background = BackgroundAttempts(cluster, pods.queue, searches, deadlines, self, self._promises.retries)
-        self._releases = GroupReleases(cluster, forced, self._promises)
-        self._both = None if provisioner is None else NodesAndVictims(cluster, provisioner, preemption, reporter)
-
-    def planned(
-        self, provisioner: Provisioner, vanished: VanishedSlices, now: float
-    ) -> Generator[int, None, Decisions]:
-        """Yield the steps of a plan for the pods that were gathered, each tried on the nodes once more."""
-        found: dict[str, Outcome] = {}
-        searches, find = self._searches, cast("FindPlan", plan_in_steps)
-        if searches.has_plan:
-            # They have had no attempt since their plan began.
-            known = {one.pod.metadata.uid: one for one in provisioner.take_these(searches.by_key[PLAN].uids)}
-            for pod in self._pods.queue.pop_these(known):
-                found[pod.metadata.uid] = replace(known[pod.metadata.uid], pod=pod)
-        else:
-            yield from self._last_attempts(provisioner, found, now)
-        if searches.patience is not None:
-            find = partial(find_plan, searches, foreground_deadline(self._deadlines, searches.patience))
-        if self._both is not None:
-            self._both.postpone(now)
-        outcomes = found.values()
-        left = [one for one in outcomes if isinstance(one, Refused) and is_for_nodes(self.cluster, one)]
-        kept = {one.pod.metadata.uid for one in left}
-        of_nodes = decided(*self._considered([one for one in outcomes if one.pod.metadata.uid not in kept], now))
-        try:
-            with self._reporter.timed(Phase.PLAN), lent_by_trial(self.cluster, [one.pod for one in left]):
-                expected = ExpectedDevices(vanished.awaited, self._forced.sources)
-                plans = yield from provisioner.plan(left, expected, now, find)
-        except TooLongError:
-            provisioner.gather_again(left, now)
-            for one in left:
-                self._pods.settle(one, now)
-            return self._completed(of_nodes)
-        missed = searches.by_key[PLAN].missed if searches.is_planning else ClusterEvent.NOTHING
-        searches.end(PLAN)
-        for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
-            self._settle(condition, now)
-            if isinstance(condition, Refused) and self._preemption.may_help(condition):
-                self._promises.retries[condition.pod.metadata.uid] = now
-        provisioner.outdate(missed)
-        self._pods.queue.wake(missed, now)
-        if any(provisioner.planned.only_node(one.pod) for one in plans.conditions):
-            self._pods.queue.wake(ClusterEvent.DOMAINS, now)
-        conditions = (*of_nodes.conditions, *plans.conditions)
-        return self._completed(replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions))
-
-    def _last_attempts(self, provisioner: Provisioner, found: dict[str, Outcome], now: float) -> Iterator[int]:
-        """Yield the steps of trying the pods of a plan on the nodes. Once that takes long, their last refusals hold."""
-        known = {} if self._searches.patience is None else provisioner.gathered
-        is_long = foreground_deadline(self._deadlines, self._searches.patience)
-        for pod in in_job_order(self.cluster, self._pods.queue.pop_these(provisioner.take(now)), found):
-            uid = pod.metadata.uid
-            if uid in self.refused:
-                found.setdefault(uid, self.refused[uid])
-            elif uid not in found and not (uid in known and is_long()):
-                yield self._attempt(pod, found, now, may_defer=uid not in known)
-            if uid not in found and uid in known and self._pods.queue.state_of(uid) is EntryState.TAKEN:
-                found[uid] = replace(known[uid], pod=pod)
-
-    def allocate_ready(self, now: float, limit: int, steps: int) -> Decisions:
-        """Return what becomes of up to `limit` ready pods and their gangs. `search_policy` says when a call ends."""
-        self._pods.follow_sharing(now)
-        due = self._pods.queue.next_time()
-        if due is None or due > now:
-            return NO_DECISIONS
-        if self._promises.end_without_victims(now):
-            self.refused.clear()
-            self._pods.queue.wake(self.cluster.holds.take_freed(), now)
-        with self.cluster.reservations.keeping_answers():
-            return self._allocate_woken(now, limit, steps)
-
-    def _allocate_woken(self, now: float, limit: int, steps: int) -> Decisions:
-        self._equal.wake(now)
-        outcomes: dict[str, Outcome] = {}
-        admitted = self._pods.queue.admit_limited(now)
-        with self._reporter.timed(Phase.ALLOCATE):
-            attempt = partial(self._attempt_in_order, outcomes, admitted, now, steps)
-            if (last := attempt(limit)) in self._pods.queue.round.tried:
-                self._go_through_retries(attempt, outcomes, limit)
-        self._pods.queue.rate_limit(one for one in admitted if one.uid not in outcomes)
-        orders = () if self._both is None else self._both.orders(now, is_planning=self._searches.is_planning)
-        for nominated in (one for order in orders for one in order.nominated):
-            outcomes.pop(nominated.pod.metadata.uid, None)
-            self._settle(nominated, now)
-        reported = self._considered(outcomes.values(), now)
-        # A retry that waits for the background has no outcome.
-        self._pods.queue.end_call((*outcomes, last), now)
-        decisions = decided(*reported, *self._equal.retold(reported))
-        return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
-
-    def _go_through_retries(self, attempt: Callable[[int], str], outcomes: dict[str, Outcome], limit: int) -> None:
-        """Go on to the pods behind the retries. If that takes too long, the next call skips the jobs refused here."""
-        queue, first, is_over = self._pods.queue, len(outcomes), self._deadlines.start(RETRIES_SECONDS)
-        while queue.ready and (left := limit - sum(type(one) is Assignment for one in outcomes.values())) > 0:
-            # In a new order each time: the old one passes over the delayed jobs behind one that was refused.
-            if not attempt(left):
-                return
-            if is_over():
-                queue.round.sit_out(list(outcomes)[first:])
-                return
-
-    def _attempt_in_order(
-        self, outcomes: dict[str, Outcome], admitted: list[QueueEntry], now: float, steps: int, limit: int
-    ) -> str:
-        """Add outcomes until a limit is reached. Return the last pod's UID if its retry placed nothing, else ""."""
-        queue, retried = self._pods.queue, ""
-        is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
-        attempt: Callable[[Pod, dict[str, Outcome], float], int] = self._attempt
-        if self.cluster.queues and self._preemption.settings.mode is EvictionMode.ON:
-            ready = ReadyReclaimers(self.cluster, self._order, outcomes, now)
-            attempt = partial(self._after_reclaimers, ready) if ready.may_matter else attempt
-        with closing(self._order.take(now, limit, outcomes)) as pods:
-            for pod in pods:
-                uid = pod.metadata.uid
-                if uid not in outcomes and not self._equal.passes_over(pod):
-                    steps -= max(attempt(pod, outcomes, now), LEAST_STEPS)
-                    admitted += self._count_attempt(pod, outcomes.get(uid), now)
-                self._equal.follow_holds(now)
-                entry, outcome = queue.entry(pod), outcomes.get(uid)
-                is_retry = (entry is not None and entry.tries > 0) or uid in queue.round.tried
-                # A member is ready again if its gang was placed without it.
-                is_placed = type(outcome) is Assignment or queue.state_of(uid) is EntryState.READY
-                retried = uid if is_retry and not is_placed else ""
-                if is_late := is_over():
-                    queue.rate_limiter.note_timeout(entry.tenant if entry else "")
-                if self._reservations.reserves_at_once(outcome, now):
-                    return ""
-                if is_late or steps <= 0:
-                    return retried
-        return "" if self._order.pods_left else retried
-
-    def _after_reclaimers(self, ready: ReadyReclaimers, pod: Pod, outcomes: dict[str, Outcome], now: float) -> int:
-        """Like `_attempt`, but the jobs that would reclaim the pod's place have theirs first."""
-        steps, cluster = 0, self.cluster
-        # Only its model can make a promised place a borrowed one that nobody has looked at.
-        is_promised = not cluster.queues.models and cluster.placements.promise_of(pod.metadata.uid) is not None
-        for _ in range(0 if is_promised or self._pods.queue.is_repair(pod) else MOST_RECLAIMERS):
-            self._reclaimers = ready
-            try:
-                return steps + self._attempt(pod, outcomes, now)
-            except ReclaimerFirstError as error:
-                first = error.pod
-            finally:
-                self._reclaimers = None
-            steps += sum(self._attempt(one, outcomes, now) for one in self._order.take_early(first))
-        return steps + self._attempt(pod, outcomes, now)
-
-    def _count_attempt(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:
-        """Count the attempt towards a flood of its tenant; return the rate-limited pods that this makes ready."""
-        queue = self._pods.queue
-        entry = queue.entry(pod)
-        if entry is None or not queue.rate_limiter.is_crowded(entry.tenant) or isinstance(outcome, Waiting):
-            return []
-        if outcome is None and pod.metadata.uid not in self._searches.by_key:
-            return []
-        kind = kind_of(self.cluster, pod) if isinstance(outcome, Assignment) else None
-        return queue.count_attempt(entry.tenant, kind, now)
-
-    def _completed(self, decisions: Decisions) -> Decisions:
-        return self._promises.added_to(self._releases.added_to(decisions))
-
-    def _attempt(self, pod: Pod, outcomes: dict[str, Outcome], now: float, *, may_defer: bool = True) -> int:
-        """Add the outcomes of the pod's attempt by UID, none after a defect or if it is deferred; return its steps."""
-        self._reservations.before_attempt(pod, now)
-        self._reporter.allocating(pod)
-        budget = attempt_budget(self._deadlines)
-        try:
-            others = other_members(self.cluster, pod)
-            members = (pod, *filter(self._pods.queue.may_try, others)) if others else (pod,)
-            pods = next_step(self.cluster, members) if others else members
-            if (cluster := self.cluster).holds:
-                with (
-                    lent_to(cluster, members) as self._lent,
-                    passing_reservations(cluster, members, self._lent.values()),
-                ):
-                    found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)
-                self._promises.keep_for_moved(self._lent)
-            else:
-                self._lent = NOTHING_LENT
-                found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)
-            self._equal.after_attempt(pod, found, now)
-            of_rollout = remark_on_rollout(cluster, found)
-        except TooLongError:
-            self._pods.queue.suspend([one for one in pods if may_defer and one.metadata.uid not in outcomes], now)
-            return 0
-        except ReclaimerFirstError:
-            raise
-        except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
-            self._promises.withdraw(self._promises.held_by((pod,)))
-            self.cluster.forget(pod.metadata.uid)
-            self._pods.queue.back_off(pod.metadata.uid, 1, now)
-            self._reporter.failed(Phase.ALLOCATE, error, (pod,))
-            return 0
-        remarks = (*remarks_on(self.cluster, found), of_rollout, self._lost.remark(found) if self._lost else None)
-        for outcome in found:
-            self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
-            explained = self._forced.explained(outcome)
-            for remark in remarks:
-                explained = add_remark(explained, remark)
-            outcomes[outcome.pod.metadata.uid] = explained
-            if isinstance(outcome, Assignment):
-                # Before the next attempt, so that the next job in queue order can reserve.
-                self._reservations.note(outcome, now)
-        if pod.metadata.uid not in outcomes:
-            # The minimum was met without it, so it has another attempt as surplus.
-            self._pods.queue.requeue((pod,), now)
-        return steps
-
-    def has_place(self, pods: Sequence[Pod]) -> bool:
-        """Whether a place is held or promised for the job of this attempt, or a node was made for it."""
-        return bool(self._lent or self._promises.held_by(pods) or any(self.cluster.nodes_made_for(pods[0])))
-
-    def tried(self, pods: Sequence[Pod]) -> Sequence[Pod]:
-        """Return the pods for which places are sought: of a job with promises, those that may use them."""
-        return self._promises.in_promised_subgroups(pods) if self._promises.held_by(pods) else pods
-
-    def victims_ahead(
-        self, pods: Sequence[Pod], budget: SearchBudget, now: float, refused: Sequence[Refused]
-    ) -> FoundVictims | None:
-        """Return the victims that `decide` would find, None if it would not search. Nothing is promised."""
-        may_search = not self._promises.held_by(pods) and self._may_evict(refused)
-        if not may_search or self._prefers_node(refused, now) or self._fits_soon(refused, budget, TO_THE_END):
-            return None
-        return self._preemption.look_ahead(refused, now, budget.is_late)
-
-    def decide(
-        self, pods: Sequence[Pod], budget: SearchBudget, now: float, search: ForegroundSearch | None
-    ) -> tuple[Sequence[Outcome], int]:
-        """Return a job's outcomes and the steps: a free place, else the promised one, else the place of victims."""
-        promises = self._promises
-        if held := promises.held_by(pods):
-            if waiting := promises.while_under_way(pods, now):
-                return waiting, 0
-            held = self._valid(held, pods, budget, now)
-        tried = promises.in_promised_subgroups(pods) if held else pods
-        places = beside_promises(self.cluster, held, search or TO_THE_END, now) if held else search or TO_THE_END
-        places = places if self._yielding is None else self._yielding.around(places)
-        if self._reclaimers is not None and not self._lent:
-            places = self._reclaimers.around(places)
-        found, steps = allocate_job(self.cluster, tried, budget, self.hints, places)
-        if held and not any(map(is_yielding, found)):
-            found = promises.after_attempt(held, pods, found, now)
-        if not found or isinstance(found[0], Assignment):
-            return found, steps
-        found = self._releases.after_attempt(found, now)
-        refused = refused_among(self.cluster, found)
-        if not self._may_evict(refused):
-            return found, steps
-        searched, more = self._with_victims(pods, refused, budget, now, search)
-        return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
-
-    def _valid(self, held: list[Promise], pods: Sequence[Pod], budget: SearchBudget, now: float) -> list[Promise]:
-        """Return the promises that the job keeps: they still hold, and no victims have turned up that leave sooner."""
-        held = self._promises.valid(held, now)
-        other = self._preemption.instead_of_turns(pods, now, budget.is_late)
-        if other.victims is not None:
-            self._promises.withdraw(held)
-            return []
-        if other.retry_at < inf:
-            self._promises.retries[pods[0].metadata.uid] = other.retry_at
-        return held
-
-    def _with_victims(
-        self,
-        pods: Sequence[Pod],
-        refused: Sequence[Refused],
-        budget: SearchBudget,
+        pod: Pod,
+        outcomes: dict[str, Outcome],
         now: float,
-        search: ForegroundSearch | None,
-    ) -> tuple[Sequence[Outcome], int]:
-        """Return the outcomes of the refused pods after a search for victims, if one is due, and its steps."""
-        lost = self._lost and self._lost.delay(pods, now)
-        end = lost.until if lost else max(self._pods.evicts_from(one.pod) for one in refused)
-        if self._prefers_node(refused, now):
-            return self._preemption.before_new_node(refused, now, budget.is_late) if end <= now else (refused, 0)
-        if now < end:
-            return self._preemption.delayed(refused, end, lost.lost_to if lost else ""), 0
-        if self._fits_soon(refused, budget, search or TO_THE_END):
-            return self._preemption.needless(refused), 0
-        find = find_victims if search is None else search.find_victims
-        nodes_come_first = self._both.nodes_come_first if self._both else None
-        searched, steps = self._preemption.search(refused, now, budget.is_late, find, nodes_come_first)
-        has_none = all(isinstance(one, Refused) and not reclaim_delay_of(one) for one in searched)
-        if self._both and not self._searches.is_planning and has_none:
-            self._both.without_victims(refused, now)
-        return searched, steps
+        *,
+        may_defer: bool = True,
+        reclaimers: ReadyReclaimers | None = None,
+    ) -> AttemptResult:
+        """Return the result of trying the pod's job, and add its outcomes to `outcomes`, by UID.
 
-    def _may_evict(self, refused: Sequence[Refused]) -> bool:
-        # Only the BindRequest of a real pod can carry evictions.
-        if not any(map(self._preemption.may_help, refused)) or all(is_stand_in(one.pod) for one in refused):
-            return False
-        if self.cluster.lone_leader and self.cluster.jobs.job_of(refused[0].pod).key == self.cluster.lone_leader:
-            return False
-        return self._provisioner is None or not any(nominated_nodeclaim(self.cluster, one.pod) for one in refused)
+        A job that is deferred or meets a defect has no outcomes. Only one of the `reclaimers` can overtake it.
+        """
+        self.reservations.before_attempt(pod, now)
+        self.reporter.allocating(pod)
+        try:
+            result = self._schedule(self._begin(pod, now), reclaimers, may_defer=may_defer)
+        except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
+            self._back_off_after_defect(pod, error, now)
+            return Tried(())
+        if isinstance(result, Tried):
+            for one in result.outcomes:
+                outcomes[one.pod.metadata.uid] = one
+            if pod.metadata.uid not in outcomes:
+                # The gang's minimum was met without this pod. It would stay pending without an attempt as surplus.
+                self.pods.queue.requeue((pod,), now)
+        elif isinstance(result, Deferred):
+            self.pods.queue.suspend([one for one in result.pods if may_defer and one.metadata.uid not in outcomes], now)
+        return result
 
-    def _prefers_node(self, refused: Sequence[Refused], now: float) -> bool:
-        """Whether a new node is tried before the eviction of any pod but a placeholder."""
-        if self._provisioner is None or self._preemption.settings.prefer is Prefer.EVICT:
-            return False
-        return not self._provisioner.has_given_up(refused[0], now)
+    def _schedule(self, job: Attempt, reclaimers: ReadyReclaimers | None, *, may_defer: bool) -> AttemptResult:
+        """Return what becomes of one job."""
+        with self._lending_held_places(job) if self.cluster.holds else nullcontext(job) as job:  # noqa: PLR1704
+            # 1. May it start? It gets no search while it has to wait for one in the background. Usually it gets
+            #    one, with a time limit. `_place` asks about gates, pauses and limits, before it looks at any node.
+            allowed = self.background.searches_for(job, may_defer=may_defer)
+            for search in allowed.searches:
+                # 2. A free place, or 3. the place that was promised to it.
+                result = self._await_promise(job) or self._place(job, search, reclaimers)
+                if isinstance(result, Tried) and result.refused and self._may_evict(result.refused):
+                    if self.prefers_node(result.refused[0], job.now):
+                        # 4. A new node. The job stays refused, so that the next plan in `node_plan` includes it.
+                        result = self._before_new_node(job, result)
+                    else:
+                        # 5. Victims, whose place is promised to the job.
+                        result = self._find_victims(job, result, search)
+                if not isinstance(result, Deferred):
+                    self.background.finish(allowed, search, result, job.now)
+                    break
+            else:
+                return self.background.defer(allowed, job, self._victims_in_background)
+        if isinstance(result, Overtaken):
+            return result
+        # 6. A reservation. One ends here if its job starts. A refused job may get one once `reporting` has seen it.
+        self._note_result(job, result)
+        # 7. The reason to wait.
+        return self._with_reasons(result)
 
-    def _fits_soon(self, refused: Sequence[Refused], budget: SearchBudget, search: PlaceSearch) -> bool:
-        """Whether the job fits once the devices in cool-down are free."""
-        cluster = self.cluster
-        holds = cluster.holds.awaited(is_repair=self._pods.queue.is_repair(refused[0].pod))
-        if not holds:
-            return False
-        with cluster.statement() as trial:
-            cluster.holds.lift(holds)
-            return bool(search.place_job(cluster, trial, [one.pod for one in refused], budget, self.hints).assignments)
+    def _begin(self, pod: Pod, now: float) -> Attempt:
+        """Return the attempt of the pod's job. The queue holds pods, but a gang's members are decided together."""
+        budget, members = attempt_budget(self.background.deadlines), (pod,)
+        if not (others := other_members(self.cluster, pod)):
+            return Attempt(members, members, budget, now, self._hints, NOTHING_LENT)
+        gang = (pod, *filter(self.pods.queue.may_try, others))
+        return Attempt(gang, next_step(self.cluster, gang), budget, now, self._hints, NOTHING_LENT)
 
-    def hints(self, pod: Pod) -> NodeHints:
+    @contextmanager
+    def _lending_held_places(self, job: Attempt) -> Iterator[Attempt]:
+        """Yield the attempt with the places that are held for the job, which are free within the block."""
+        with lent_to(self.cluster, job.members) as lent, passing_reservations(self.cluster, job.members, lent.values()):
+            yield replace(job, lent=lent, hints=partial(self._hints, lent=lent)) if lent else job
+
+    def _hints(self, pod: Pod, lent: Mapping[str, Hold] = NOTHING_LENT) -> NodeHints:
         """Return the nodes that the pod tries first, last or alone."""
-        only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)
-        held, failed = self._lent.get(pod.metadata.uid), self._pods.failed_nodes.get(pod.metadata.uid, ())
+        only = None if self.provisioner is None else self.provisioner.planned.only_node(pod)
+        held, failed = lent.get(pod.metadata.uid), self.pods.failed_nodes.get(pod.metadata.uid, ())
         if only is None and held is None and not failed:
             return NO_HINTS
         return NodeHints(nominated=() if held is None else (held.node,), failed=failed, only=only)
 
-    def _considered(self, outcomes: Iterable[Outcome], now: float) -> list[Assignment | PodCondition]:
-        """Return what is decided about these pods; those that are to be planned for first are left out."""
-        found: list[Assignment | PodCondition] = []
-        for outcome in outcomes:
-            reported = outcome if self._provisioner is None else self._provisioner.consider(outcome, now)
-            reported = self._promises.condition_of(outcome) or reported
-            self._settle(reported or outcome, now, is_reported=reported is not None)
-            if isinstance(outcome, Unschedulable):
-                self.refused[outcome.pod.metadata.uid] = outcome
-            if isinstance(reported, Assignment) and self.cluster.queues:
-                was_promised = reported.was_promised or self._promises.is_withdrawn(reported.pod)
-                queue = self.cluster.jobs.queue_to_keep(reported.pod)
-                limit = self.cluster.run_limits.annotation_for(reported.pod)
-                grant = self.cluster.charges.grant_for(reported.pod)
-                reported = replace(reported, queue=queue, run_limit=limit, grant=grant, was_promised=was_promised)
-            is_shown = self._yielding is None or self._yielding.is_reported(outcome, now)
-            if reported is not None and is_shown:
-                found.append(reported)
-        self._reservations.note_attempts(found, partial(self._awaits_search, now=now))
-        return found
+    def _await_promise(self, job: Attempt) -> Tried | None:
+        """Return that the job waits if its promise is still being written, or its victims are half evicted."""
+        promises = self.preemption.promises
+        waiting = promises.while_under_way(job.pods, job.now) if promises.held_by(job.pods) else ()
+        return Tried(waiting) if waiting else None
 
-    def _awaits_search(self, outcome: Unschedulable, now: float) -> bool:
-        """Whether the job's search for victims is still to come: after a plan for new nodes, a delay or a pause."""
-        if outcome.delay and (outcome.delay.has_failed_binds or outcome.delay.lost_to):
-            # Its evictions have been in vain, and it would go on lending its room for up to an hour.
+    def _place(self, job: Attempt, search: PlaceSearch, reclaimers: ReadyReclaimers | None) -> AttemptResult:
+        """Return the job's places, else why it has none. The room that was promised to it counts as free."""
+        cluster, promises, pods = self.cluster, self.preemption.promises, job.pods
+        if promised := self._kept_promises(job):
+            pods, search = promises.in_promised_subgroups(pods), beside_promises(cluster, promised, search, job.now)
+        if self.yielding is not None:
+            search = self.yielding.around(search)
+        if reclaimers is not None and not job.lent:
+            search = reclaimers.around(search)
+        try:
+            found, steps = allocate_job(cluster, pods, job.budget, job.hints, search)
+        except TooLongError:
+            return Deferred(job.pods)
+        if found and isinstance(found[0], Overtaken):
+            return found[0]
+        # A job that yields to another scheduler does fit. It would lose its promise if that counted as a refusal.
+        if promised and not any(map(is_yielding, found)):
+            found = promises.after_attempt(promised, job.pods, found, job.now)
+        if not found or isinstance(found[0], Assignment):
+            return Tried(found, steps)
+        found = self.releases.after_attempt(found, job.now)
+        return Tried(found, steps, refused_among(cluster, found))
+
+    def _kept_promises(self, job: Attempt) -> list[Promise]:
+        """Return the job's promises. They end if they are void, or if victims have turned up that leave sooner."""
+        promises = self.preemption.promises
+        if not (promised := promises.held_by(job.pods)):
+            return []
+        promised = promises.valid(promised, job.now)
+        sooner = self.preemption.instead_of_turns(job.pods, job.now, job.budget.is_late)
+        if sooner.victims is not None:
+            promises.withdraw(promised)
+            return []
+        if sooner.retry_at < inf:
+            promises.retries[job.pods[0].metadata.uid] = sooner.retry_at
+        return promised
+
+    def _may_evict(self, refused: Sequence[Refused]) -> bool:
+        """Whether evictions could help the job, and it is allowed to ask for any."""
+        cluster = self.cluster
+        # A stand-in represents a pod that does not exist yet. It has no BindRequest that could carry the evictions.
+        if not any(map(self.preemption.may_help, refused)) or all(is_stand_in(one.pod) for one in refused):
             return False
-        if not self._is_final(outcome) or self._prefers_node((outcome,), now):
-            return True
-        pods = outcome.pod, *other_members(self.cluster, outcome.pod)
-        return any(self._preemption.backoffs.is_put_off(pod.metadata.uid, now) for pod in pods)
+        # This leader starts alone only to show its gang to an autoscaler. Victims would go for a gang that may not fit.
+        if cluster.lone_leader and cluster.jobs.job_of(refused[0].pod).key == cluster.lone_leader:
+            return False
+        # A node is being launched for the job. It would get both that node and the place of victims.
+        return self.provisioner is None or not any(nominated_nodeclaim(cluster, one.pod) for one in refused)
 
-    def _settle(self, outcome: Outcome | Nominated, now: float, *, is_reported: bool = True) -> None:
-        """Put the pod where its outcome says. One whose outcome is not reported yet is planned for first."""
-        self._pods.settle(outcome, now)
-        if not is_stand_in(outcome.pod):
-            self._reporter.decided(outcome)
-        if is_reported and not is_yielding(outcome):
-            self._reservations.note(outcome, now)
+    def prefers_node(self, refused: Refused, now: float) -> bool:
+        """Whether a new node is tried before any pod is evicted, except for placeholders and idle jobs."""
+        if self.provisioner is None or self.preemption.settings.prefer is Prefer.EVICT:
+            return False
+        return not self.provisioner.has_given_up(refused, now)
 
-    def _is_final(self, outcome: Unschedulable) -> bool:
-        """Whether the search for victims was neither deferred nor cut short."""
-        unfinished = self._preemption.backoffs.unfinished
-        pods = (outcome.pod, *other_members(self.cluster, outcome.pod)) if unfinished else ()
-        return not outcome.is_delayed and unfinished.isdisjoint(pod.metadata.uid for pod in pods)
+    def _before_new_node(self, job: Attempt, tried: Tried) -> Tried:
+        """Return the job promised the place of placeholders or idle jobs, which costs less than a node, or refused."""
+        if job.now < self._evicts_from(job, tried.refused)[0]:
+            return tried
+        return tried.updated(*self.preemption.before_new_node(tried.refused, job.now, job.budget.is_late))
+
+    def _find_victims(self, job: Attempt, tried: Tried, search: JobSearch) -> Tried | Deferred:
+        """Return the job promised the place of victims, or refused with the reason why it has none."""
+        preemption, both, refused, now = self.preemption, self.nodes_and_victims, tried.refused, job.now
+        start, lost_to = self._evicts_from(job, refused)
+        if now < start:
+            return tried.updated(preemption.delayed(refused, start, lost_to))
+        try:
+            if self._fits_after_cooldown(job, refused, search):
+                return tried.updated(preemption.needless(refused))
+            nodes_come_first = both.nodes_come_first if both else None
+            found, steps = preemption.search(refused, now, job.budget.is_late, search.find_victims, nodes_come_first)
+        except TooLongError:
+            return Deferred(job.pods)
+        has_none = all(isinstance(one, Refused) and not reclaim_delay_of(one) for one in found)
+        if both and has_none and not self.background.searches.is_planning:
+            # Neither new nodes nor victims are enough on their own. Without this, a gang that needs both never starts.
+            both.without_victims(refused, now)
+        return tried.updated(found, steps)
+
+    def _evicts_from(self, job: Attempt, refused: Sequence[Refused]) -> tuple[float, str]:
+        """Return from when on the job may evict, and the scheduler that took the room of its last victims, if any.
+
+        Evictions are in vain if the job's binds fail, or if another scheduler takes the room. Without a pause, the
+        same victims would restart and be evicted again and again.
+        """
+        if lost := self.lost_room and self.lost_room.delay(job.pods, job.now):
+            return lost.until, lost.lost_to
+        return max(self.pods.evicts_from(one.pod) for one in refused), ""
+
+    def _fits_after_cooldown(self, job: Attempt, refused: Sequence[Refused], search: PlaceSearch) -> bool:
+        """Whether the job fits once the devices in cool-down are free. Victims would then go for nothing."""
+        cluster, pods = self.cluster, [one.pod for one in refused]
+        if not (holds := cluster.holds.awaited(is_repair=self.pods.queue.is_repair(pods[0]))):
+            return False
+        with cluster.statement() as trial:
+            cluster.holds.lift(holds)
+            return bool(search.place_job(cluster, trial, pods, job.budget, job.hints).assignments)
+
+    def _victims_in_background(self, job: Attempt, refused: Sequence[Refused]) -> FoundVictims | None:
+        """Return the victims that step 5 would find, or None if it would not search. Nothing is promised."""
+        if self.preemption.promises.held_by(job.pods) or not self._may_evict(refused):
+            return None
+        if self.prefers_node(refused[0], job.now) or self._fits_after_cooldown(job, refused, TO_THE_END):
+            return None
+        return self.preemption.look_ahead(refused, job.now, job.budget.is_late)
+
+    def _note_result(self, job: Attempt, tried: Tried) -> None:
+        """Tell the parts whose answers to the next job depend on this one."""
+        if job.lent:
+            self.preemption.promises.keep_for_moved(job.lent)
+        self.equal_jobs.after_attempt(job.members[0], tried.outcomes, job.now)
+        for outcome in tried.outcomes:
+            self.reporter.allocated(outcome, tried.steps if outcome is tried.outcomes[0] else 0)
+            if isinstance(outcome, Assignment):
+                # The job may have had a reservation, which can now pass to the next job in the order. If that waited
+                # for the end of the call, later jobs would take the free room first.
+                self.reservations.note(outcome, job.now)
+
+    def _with_reasons(self, tried: Tried) -> Tried:
+        """Return refusals with what the nodes do not say: cool-downs, holds, a stalled rollout, another scheduler."""
+        found = tried.outcomes
+        if not found or isinstance(found[0], Assignment):
+            return tried
+        of_rollout = remark_on_rollout(self.cluster, found)
+        remarks = *remarks_on(self.cluster, found), of_rollout, self.lost_room.remark(found) if self.lost_room else None
+        explained = [self.cooldowns.explained(one) for one in found]
+        for remark in filter(None, remarks):
+            explained = [add_remark(one, remark) for one in explained]
+        return Tried(explained, tried.steps)
+
+    def _back_off_after_defect(self, pod: Pod, error: Exception, now: float) -> None:
+        promises = self.preemption.promises
+        promises.withdraw(promises.held_by((pod,)))
+        self.cluster.forget(pod.metadata.uid)
+        self.pods.queue.back_off(pod.metadata.uid, 1, now)
+        self.reporter.failed(Phase.ALLOCATE, error, (pod,))
+
+
+keep_old_names(__name__)

@@ -10,11 +10,14 @@ from collections.abc import Collection, Container, Iterator, Sequence
 from functools import partial
 from itertools import islice
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import HintsOf, NodeHints
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.cycle.allocate import PlaceSearch, other_members
+from dra_scheduling.cycle.attempts.attempt import Overtaken
 from dra_scheduling.cycle.evictions.outranked_reclaims import MOST_RIVALS, TRIAL_STEPS
 from dra_scheduling.cycle.pending.job_order import JobOrder
 from dra_scheduling.gangs.job_placement import JobPlacement
@@ -28,14 +31,6 @@ from dra_scheduling.victims.search.trials import Trials
 
 MOST_PODS = 16
 """So many of each queue's ready pods are looked at."""
-
-
-class ReclaimerFirstError(Exception):
-    """Ends an attempt before anything is decided. `pod` is to have its attempt first."""
-
-    def __init__(self, pod: Pod) -> None:
-        super().__init__(pod.key)
-        self.pod = pod
 
 
 class ReadyReclaimers:
@@ -53,11 +48,11 @@ class ReadyReclaimers:
         return bool(self._table.contended or self._table.tree.models)
 
     def around(self, search: PlaceSearch) -> PlaceSearch:
-        """Return a search that raises `ReclaimerFirstError` for a place that would be reclaimed."""
+        """Return a search that returns `Overtaken` instead of a place that would be reclaimed."""
         return _Unclaimed(self, search)
 
-    def check(self, placed: Sequence[Assignment], budget: SearchBudget) -> None:
-        """Raise if a job fits instead of these places but not beside them, and has the right to them."""
+    def check(self, placed: Sequence[Assignment], budget: SearchBudget) -> Overtaken | None:
+        """Return who goes first if a job fits instead of these places but not beside them, and has a right to them."""
         cluster, job_of = self._cluster, self._cluster.jobs.job_of
         job = job_of(placed[0].pod)
         if (
@@ -65,16 +60,18 @@ class ReadyReclaimers:
             or not self._may_have_rivals(job.queue, placed)
             or cluster.charges.why_protected(placed[0].pod, job, placed)
         ):
-            return
+            return None
         with cluster.statement() as trial:
             for one in placed:
-                # Its promise, which is charged already.
+                # A promise of the pod is charged to its queue already. Its place would count twice.
                 cluster.forget(one.pod.metadata.uid)
             victim = VictimCharge(queue=job.queue, amounts=cluster.charges.demand_at(placed))
             for first, rival in islice(self._rivals(victim), MOST_RIVALS):
                 if self._would_reclaim(trial, rival, victim, placed, budget):
-                    # A higher priority in its own queue would preempt it in turn.
-                    raise ReclaimerFirstError(first if job_of(first).priority > job_of(rival).priority else rival)
+                    # The rival's queue may have a more important job. That would preempt the rival at once.
+                    by = first if job_of(first).priority > job_of(rival).priority else rival
+                    return Overtaken(pod=placed[0].pod, message="", reasons=(), wake=ClusterEvent.NOTHING, by=by)
+        return None
 
     def _may_have_rivals(self, queue: str, placed: Sequence[Assignment]) -> bool:
         """Whether the job may borrow something scarce while another queue has a ready pod. Most need no trial."""
@@ -145,9 +142,8 @@ class _Unclaimed(PlaceSearch):
 
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
         outcome, steps = self._search.decide_pod(cluster, pod, budget, hints)
-        if isinstance(outcome, Assignment):
-            self._reclaimers.check((outcome,), budget)
-        return outcome, steps
+        overtaken = self._reclaimers.check((outcome,), budget) if isinstance(outcome, Assignment) else None
+        return overtaken or outcome, steps
 
     def place_job(
         self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
@@ -156,5 +152,9 @@ class _Unclaimed(PlaceSearch):
         found = self._search.place_job(cluster, trial, pods, budget, hints)
         if found.assignments:
             trial.rollback(start)
-            self._reclaimers.check(found.assignments, budget)
+            if overtaken := self._reclaimers.check(found.assignments, budget):
+                return JobPlacement(refusals=(overtaken,))
         return found
+
+
+keep_old_names(__name__)

@@ -16,25 +16,24 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 from itertools import islice
-from typing import Protocol
 
+from msgspec import Struct
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import IsLate, SearchBudget
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cluster.statement import Statement
-from dra_scheduling.cycle.allocate import (
-    TO_THE_END,
-    PlaceSearch,
-    allocate_job,
-)
+from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job
+from dra_scheduling.cycle.attempts.attempt import Attempt, Deferred, Overtaken, Tried
 from dra_scheduling.cycle.background import result_checks
 from dra_scheduling.cycle.background.result_checks import checked_places, checked_victims, job_basis, places_in
 from dra_scheduling.cycle.background.search_results import BackgroundResult, FoundVictims
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, LongSearch, TooLongError, search_key
+from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
 from dra_scheduling.cycle.pending.scheduling_queue import FREES_ROOM, RETRY_INTERVAL, SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
 from dra_scheduling.cycle.search_policy import attempt_budget, foreground_deadline
@@ -52,12 +51,33 @@ from dra_scheduling.victims.settings import EvictionSettings
 MOST_GUARDS = 8
 """Of the jobs that wait for the background, so many keep others from their room."""
 MAY_FIT_NOW = FREES_ROOM | ClusterEvent.SLICES
-Decided = tuple[Sequence[Outcome], int]
-"""The outcomes of an attempt, and its steps."""
+VictimsFor = Callable[[Attempt, Sequence[Refused]], FoundVictims | None]
 
 
-class ForegroundSearch(PlaceSearch):
-    """A search in the loop. It raises `TooLongError` once it `is_long`, unless the background's `finding` holds."""
+class JobSearch(PlaceSearch):
+    """The searches of an attempt for places and for victims. These run until they end or the budget is spent."""
+
+    has_used_finding = False
+    """Whether the job's refusal or its victims are those that were found in the background."""
+
+    def find_victims(
+        self,
+        occupants: Occupants,
+        preemptor: Preemptor,
+        settings: EvictionSettings,
+        now: float,
+        turn: SearchAttempt,
+        is_late: IsLate,
+    ) -> SearchResult:
+        """Return what the function of that name returns."""
+        return find_victims(occupants, preemptor, settings, now, turn, is_late)
+
+
+class ForegroundSearch(JobSearch):
+    """The searches with a time limit. They use the background's `finding` as far as it is still true.
+
+    Once a search `is_long`, it is cancelled by `TooLongError`, and the step that began it returns `Deferred`.
+    """
 
     def __init__(
         self,
@@ -72,7 +92,6 @@ class ForegroundSearch(PlaceSearch):
         self._was_long = False
         self._is_thorough = bool(finding and finding.victims and finding.victims.places and not finding.refusals)
         """Whether the job may fit without the victims by now. Another copy would again miss what is freed meanwhile."""
-        self.has_used_finding = False
 
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
         """Return what the nodes say to the pod, and the steps."""
@@ -151,94 +170,86 @@ class ForegroundSearch(PlaceSearch):
         return JobPlacement(refusals=result_checks.refusals_of(self._result.refusals, pods))
 
 
-class Attempts(Protocol):
-    """What the background asks of `JobAttempts`, about the job whose attempt it is."""
+class AllowedSearches(Struct, frozen=True):
+    """The searches that an attempt gets. The second, if any, is made only if the first takes too long."""
 
-    def decide(self, pods: Sequence[Pod], budget: SearchBudget, now: float, search: ForegroundSearch | None) -> Decided:
-        """Return the job's outcomes and the steps. Without a `search` it takes as long as the budget allows."""
-
-    def victims_ahead(
-        self, pods: Sequence[Pod], budget: SearchBudget, now: float, refused: Sequence[Refused]
-    ) -> FoundVictims | None:
-        """Return the victims that `decide` would find."""
-
-    def tried(self, pods: Sequence[Pod]) -> Sequence[Pod]:
-        """Return the pods for which places are sought."""
-
-    def has_place(self, pods: Sequence[Pod]) -> bool:
-        """Whether room is set aside for the job."""
-
-    def hints(self, pod: Pod) -> NodeHints:
-        """Return the nodes that the pod tries first, last or alone."""
+    searches: tuple[JobSearch, ...]
+    key: str = ""
+    may_defer: bool = False
+    """Whether the job's search goes to the background if none of these ends in time."""
+    ended: LongSearch | None = None
+    """The job's search in the background, if its result is being taken over."""
 
 
-@dataclass(slots=True)
+_NO_TIME_LIMIT, _WAIT = AllowedSearches((JobSearch(),)), AllowedSearches(())
+
+
+@dataclass(frozen=True, slots=True)
 class BackgroundAttempts:
-    """The attempts under a foreground time limit: long ones are deferred, and their results taken over."""
+    """The time limit of attempts: long searches are deferred, and their results taken over."""
 
     cluster: Cluster
     queue: SchedulingQueue
     searches: BackgroundSearches
     deadlines: SearchDeadlines
-    attempts: Attempts
-    retries: dict[str, float]
-    """By pod UID, when a refused job is to have another attempt."""
+    promises: PromisedJobs
 
-    def decide(self, pods: Sequence[Pod], budget: SearchBudget, now: float, *, may_defer: bool) -> Decided:
-        """Return a job's outcomes and the steps. Raises `TooLongError` if it is to wait for the background."""
-        searches, decide = self.searches, self.attempts.decide
+    def searches_for(self, job: Attempt, *, may_defer: bool) -> AllowedSearches:
+        """Return the searches that the job may make now; none if it has to wait for the background."""
+        searches, pods = self.searches, job.pods
         if searches.patience is None:
-            return decide(pods, budget, now, None)
+            return _NO_TIME_LIMIT
         own = searches.by_key.get(key := search_key(self.cluster, pods))
         is_long = foreground_deadline(self.deadlines, searches.patience, searches.part_for(key, pods))
-        if searches.by_key and self._has_to_wait(key, pods, replace(budget, is_late=is_long)):
+        if searches.by_key and self._has_to_wait(key, job, is_long):
             searches.keep_behind(pods if own is None else ())
-            raise TooLongError
-        try:
-            if own is None:
-                return decide(pods, budget, now, ForegroundSearch(is_long, is_hard=searches.has_twins(pods)))
-            if own.has_ended and may_defer:
-                return self._take_over(key, pods, budget, now, is_long)
-        except TooLongError:
-            pass
-        if may_defer:
-            self._defer(key, pods, now)
-        raise TooLongError
+            return _WAIT
+        if own is None:
+            return AllowedSearches((ForegroundSearch(is_long, is_hard=searches.has_twins(pods)),), key, may_defer)
+        if not (own.has_ended and may_defer):
+            return AllowedSearches((), key, may_defer)
+        finding = current_result(self.cluster, own, self._placed_pods(job), job.hints)
+        first = ForegroundSearch(is_long, finding, settled=searches.early.still_true)
+        # In a busy cluster every result may be out of date when it arrives. Without a last search in the loop, the job
+        # would go back to the background for ever.
+        return AllowedSearches((first, JobSearch()) if own.is_last else (first,), key, may_defer, own)
 
-    def _take_over(self, key: str, pods: Sequence[Pod], budget: SearchBudget, now: float, is_long: IsLate) -> Decided:
-        """Decide about a job whose search in the background has ended."""
-        own, attempts = self.searches.by_key[key], self.attempts
-        finding = current_result(self.cluster, own, attempts.tried(pods), attempts.hints)
-        search = ForegroundSearch(is_long, finding, settled=self.searches.early.still_true)
-        try:
-            found, steps = attempts.decide(pods, budget, now, search)
-            missed = own.missed if search.has_used_finding else ClusterEvent.NOTHING
-        except TooLongError:
-            if not own.is_last:
-                raise
-            (found, steps), missed = attempts.decide(pods, budget, now, None), ClusterEvent.NOTHING
-        refused = [one for one in found if isinstance(one, Refused)]
-        self.searches.end(key, is_in_vain=bool(refused))
+    def finish(self, allowed: AllowedSearches, search: JobSearch, result: Tried | Overtaken, now: float) -> None:
+        """End the job's search in the background, if it had one and is decided now."""
+        if allowed.ended is None or isinstance(result, Overtaken):
+            return
+        missed = allowed.ended.missed if search.has_used_finding else ClusterEvent.NOTHING
+        refused = [one for one in result.outcomes if isinstance(one, Refused)]
+        self.searches.end(allowed.key, is_in_vain=bool(refused))
         self.searches.sort_by_turns()
         if any(one.wake & missed for one in refused):
-            self.retries[refused[0].pod.metadata.uid] = now + RETRY_INTERVAL
-        return found, steps
+            # The refusal is from before a change that could help. Nothing else would wake the job for that change.
+            self.promises.retries[refused[0].pod.metadata.uid] = now + RETRY_INTERVAL
 
-    def _has_to_wait(self, key: str, pods: Sequence[Pod], budget: SearchBudget) -> bool:
-        if self.searches.is_blocked(key, pods[0]):
+    def defer(self, allowed: AllowedSearches, job: Attempt, victims_for: VictimsFor) -> Deferred:
+        """Return that the job waits, and hand its searches to the background if that is `allowed`."""
+        if allowed.may_defer:
+            entry = self.queue.entry(job.pods[0])
+            # A snapshot forgets on which nodes a pod's last search gave up. With a single budget, each search would
+            # give up on the same nodes again.
+            budget = attempt_budget(self.deadlines, 0 if entry is None or job.pods[1:] else entry.spent_budgets)
+            victims = partial(victims_for, replace(job, budget=budget))
+            search = partial(search_in_full, self.cluster, self._placed_pods(job), budget, job.hints, victims)
+            self.searches.defer(allowed.key, job.pods, search)
+        return Deferred(job.pods)
+
+    def _placed_pods(self, job: Attempt) -> Sequence[Pod]:
+        """Return the pods for which places are sought: of a job with promises, those that may use them."""
+        return self.promises.in_promised_subgroups(job.pods) if self.promises.held_by(job.pods) else job.pods
+
+    def _has_to_wait(self, key: str, job: Attempt, is_long: IsLate) -> bool:
+        pod = job.pods[0]
+        if self.searches.is_blocked(key, pod):
             return True
-        if self.attempts.has_place(pods) or key in self.searches.by_key or self.queue.is_repair(pods[0]):
+        has_place = job.lent or self.promises.held_by(job.pods) or any(self.cluster.nodes_made_for(pod))
+        if has_place or key in self.searches.by_key or self.queue.is_repair(pod):
             return False
-        return would_overtake(self.cluster, self.queue, self.searches, pods[0], budget)
-
-    def _defer(self, key: str, pods: Sequence[Pod], now: float) -> None:
-        """Hand the searches of the job's attempt to the background."""
-        entry, attempts = self.queue.entry(pods[0]), self.attempts
-        # A snapshot forgets on which nodes a pod's last search gave up, so the next one has to get past these again.
-        budget = attempt_budget(self.deadlines, 0 if entry is None or pods[1:] else entry.spent_budgets)
-        victims_for = partial(attempts.victims_ahead, pods, budget, now)
-        search = partial(search_in_full, self.cluster, attempts.tried(pods), budget, attempts.hints, victims_for)
-        self.searches.defer(key, pods, search)
+        return would_overtake(self.cluster, self.queue, self.searches, pod, replace(job.budget, is_late=is_long))
 
 
 def search_in_full(
@@ -316,3 +327,6 @@ def would_overtake(
         if any(static_refusal(one, cluster.nodes[node].node) is None for one in members):
             return True
     return False
+
+
+keep_old_names(__name__)

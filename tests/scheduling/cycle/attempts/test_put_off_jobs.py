@@ -5,7 +5,7 @@ import pytest
 from dra_cases.backlogs import Backlog, RandomBacklog
 from dra_cases.gpu_clusters import objects
 from dra_scheduling.cycle import search_policy
-from dra_scheduling.cycle.attempts import job_attempts
+from dra_scheduling.cycle.background import attempt_search
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.search_policy import FEW_PROMISES, FEW_SETS, LONGEST_TURN
 from dra_scheduling.victims.actions import SearchResult
@@ -105,7 +105,7 @@ def test_a_search_that_runs_out_of_steps_goes_on_only_after_minutes(monkeypatch)
         queues.append(preemptor.job.queue)
         return SearchResult(message="no victims found within the search limit", searched={"reclaim": 1}, steps=100)
 
-    monkeypatch.setattr(job_attempts, "find_victims", cut_short)
+    monkeypatch.setattr(attempt_search, "find_victims", cut_short)
     world.put(*objects({"quotas": {"c": 0, "a": {"quota": 0, "weight": 0}}}))
     world.settle(LONGEST_TURN)
     before = queues.count("b")
