@@ -57,7 +57,7 @@ class DeviceResource(Value, frozen=True):
 
 
 class QueueCharges(Protocol):
-    """What queues hold and ask for. The figures of a queue include its descendants, and are never changed in place."""
+    """What queues use and ask for. The figures of a queue include its descendants, and are never changed in place."""
 
     @property
     def revision(self) -> int:
@@ -70,10 +70,10 @@ class QueueCharges(Protocol):
         """Return the cluster's capacity, less what pods of other schedulers take."""
 
     def charged(self, queue: str, /) -> Amounts:
-        """Return what the queue holds now, terminating pods included."""
+        """Return what the queue uses now, terminating pods included."""
 
     def staying(self, queue: str, /) -> Amounts:
-        """Return what the queue holds once terminating pods and chosen victims are gone and promises are kept."""
+        """Return what the queue uses once terminating pods and chosen victims are gone and promises are kept."""
 
     def non_preemptible(self, queue: str, /) -> Amounts:
         """Return the part of the charge that may not be evicted."""

@@ -40,7 +40,7 @@ class _Day:
 
 
 class DailyMeter:
-    """A meter that continues the latest stored day. It holds totals, so a write that is repeated adds nothing."""
+    """A meter that continues the latest stored day. It keeps totals, so a write that is repeated adds nothing."""
 
     def __init__(self, latest: DailyUsageStatus, sample: ModelSample, now: float) -> None:
         since, until = int(seconds_of(latest.since) or now), int(seconds_of(latest.until) or now)

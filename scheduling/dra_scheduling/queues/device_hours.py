@@ -26,7 +26,7 @@ _PLAIN = re.compile(r"[\w./()-]*", re.ASCII)
 
 
 class DeviceTimeMeter:
-    """A meter that continues a stored record. It holds totals, so a write that is repeated adds nothing."""
+    """A meter that continues a stored record. It keeps totals, so a write that is repeated adds nothing."""
 
     def __init__(self, stored: DeviceUsageStatus, in_use: DevicesInUse, now: float) -> None:
         self._until, self._devices = int(now), devices_of(in_use)

@@ -62,7 +62,7 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         return not self.above_share(leaf, demand, self.deserved(leaf))
 
     def is_within_share(self, queue: str, held: Amounts | None = None) -> bool:
-        """Whether the queue holds no more than it is `entitled` to: what is staying, unless `held` is given."""
+        """Whether the queue uses no more than it is `entitled` to: what is staying, unless `held` is given."""
         return self.dominant_share(self.charges.staying(queue) if held is None else held, self.entitled(queue)) <= 1
 
     def uncounted(self, demand: Amounts) -> Container[str]:
@@ -72,7 +72,7 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
     def above_share(self, queue: str, demand: Amounts, share: Amounts, held: Amounts | None = None) -> str:
         """Return the first resource in which the demand takes the queue above a share; empty if there is none.
 
-        `share` is the queue's `deserved`, `entitled` or `fair_share`. It holds what is staying, unless `held` is given.
+        `share` is the queue's `deserved`, `entitled` or `fair_share`. It uses what is staying, unless `held` is given.
         """
         held = self.charges.staying(queue) if held is None else held
         for name, amount in self.tree.models.judged(demand).items():
@@ -89,7 +89,7 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         return resource not in NODE_RESOURCES or resource not in self.uncounted(demand)
 
     def guarantees(self, queue: str, names: Iterable[str], held: Amounts) -> bool:
-        """Whether a quota that the queue has written covers what it holds of one of these resources.
+        """Whether a quota that the queue has written covers what it uses of one of these resources.
 
         An omitted cpu or memory does not count: pods without devices would void the device quotas of all other queues.
         """
@@ -111,7 +111,7 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         return found
 
     def dominant_share(self, held: Amounts, entitled: Amounts) -> float:
-        """Return the largest part of its entitlement that a queue holds; an unlimited one counts as the cluster."""
+        """Return the largest part of its entitlement that a queue uses; an unlimited one counts as the cluster."""
         largest = 0.0
         for resource, amount in held.items():
             base = entitled.get(resource, 0)
@@ -166,7 +166,7 @@ class FairShares:
         if self._more:
             self._divided = plus(self._divided, self._more)
         granules = self._granules()
-        # What guests hold is missing from the quota of the default queue.
+        # What guests use is missing from the quota of the default queue.
         touched = [one for name in touched if (one := DEFAULT_QUEUE if name == GUEST_QUEUE else name) in tree.attached]
         terms = tree.revision, tree.usage, granules, bool(self._more)
         if self._terms != terms:

@@ -44,7 +44,7 @@ class _Tournament:
 
 
 class ServingOrder:
-    """The queues that have a job to decide. It holds while the tree stays the same.
+    """The queues that have a job to decide. It is valid while the tree stays the same.
 
     First come queues that stay within their quota with their next job, then those within their fair share, then higher
     priority, lower dominant share with and without the job, the smaller entitlement, the older queue.

@@ -97,7 +97,7 @@ class _Links:
 
 
 def usable_quota(tree: "QueueTree", charges: QueueCharges, queue: str, resource: str) -> int:
-    """Return the part of the `guaranteed` amount that a queue holds already, or that its limit lets it reach."""
+    """Return the part of the `guaranteed` amount that a queue uses already, or that its limit lets it reach."""
     terms = tree.terms(queue).allowance(resource)
     return min(guaranteed(terms), max(terms.limit, charges.staying(queue).get(resource, 0)))
 
@@ -241,7 +241,7 @@ class QueueTree:
 
     @property
     def device_resources(self) -> Mapping[str, DeviceResource]:
-        """The device resources that queues define, by name. Of two definitions the older queue's holds."""
+        """The device resources that queues define, by name. Of two definitions the older queue's counts."""
         return self._links.device_resources
 
     @cached_property

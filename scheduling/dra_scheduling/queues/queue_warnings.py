@@ -45,7 +45,7 @@ def unlisted_warnings(terms: QueueTerms, unlisted: Mapping[str, Collection[str]]
 
 
 def model_warnings(tree: QueueTree, queue: str, gaps: Mapping[str, ModelGap]) -> Iterator[QueueProblem]:
-    """Yield the models that the queue defines, and whose limits may not hold as they are meant."""
+    """Yield the models that the queue defines, and whose limits may not work as they are meant."""
     written = tree.written_terms(queue)
     for one in written.defined:
         path, is_in_force = written.paths[one.name], one in tree.terms(queue).defined

@@ -11,7 +11,7 @@ Work without a written quota gives way only to a job within quota, and only as f
 
 Each right is judged by itself. The loop looks ahead for a second job that would take the place (`outranked_reclaims`).
 
-An excess counts only in a resource that the job asks for and the victim holds. For a job with devices, `cpu` and
+An excess counts only in a resource that the job asks for and the victim uses. For a job with devices, `cpu` and
 `memory` count only while queues ask for more than there is, or to evict a pod without devices. A written quota of them
 protects such a pod, even -1 outside of the default queue; an ancestor's does so against jobs outside of it. While a
 ResourceSlice is missing, a share or partition may be charged as a whole GPU, and nothing is evicted for that excess.
@@ -69,7 +69,7 @@ class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
     released: Amounts = {}
     returning: Mapping[str, Amounts] = {}
     optional: Amounts = {}
-    """The models with quotas that it may get, while its place is unknown. Rights then hold if they do for any one."""
+    """The models with quotas that it may get, while its place is unknown. It has a right if it does for any one."""
     counts_siblings: bool = False
     """Whether what its siblings borrow counts against it even within its own quota."""
     others: OtherJobs = no_other_jobs
@@ -93,7 +93,7 @@ class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class _Position(msgspec.Struct, frozen=True):
-    """What a queue holds, and may hold, when the search begins."""
+    """What a queue uses, and may use, when the search begins."""
 
     name: str
     held: Amounts
@@ -214,7 +214,7 @@ class ReclaimRights:
         return self._fair_share_refusal(own, self._wanted(own, over), other, after, smallest)
 
     def _above_quota(self, victim: VictimCharge, taken: Amounts) -> tuple[Amounts, Amounts]:
-        """Return what the payer holds without the victim, and what it holds above its quota until the last part."""
+        """Return what the payer uses without the victim, and what it uses above its quota until the last part."""
         other, last = self._pairs[victim.queue][1], last_part(victim)
         rests = plus(plus(other.held, taken, -1) if taken else other.held, victim.amounts, -1)
         left = ((name, rests.get(name, 0) + last.get(name, 0)) for name in self._at_stake(victim))
@@ -343,7 +343,7 @@ class ReclaimRights:
         return None
 
     def _after_loss(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Iterator[_Position]:
-        """Yield the `losers` without the victim and the earlier ones; none if it goes whatever they hold."""
+        """Yield the `losers` without the victim and the earlier ones; none if it goes whatever they use."""
         if victim.is_cpu_job and self.protection(victim) and self.gives_way(victim, taken):
             return
         for queue in self.losers(victim):
@@ -369,7 +369,7 @@ class ReclaimRights:
         return self._table.tree.path(self._table.tree.leaf(queue))
 
     def _wanted(self, own: _Position, at_stake: Iterable[str] = ()) -> Amounts:
-        """Return what the reclaimer's side would hold with the job."""
+        """Return what the reclaimer's side would use with the job."""
         held, released = own.held, self._released
         ways = [
             {name: held.get(name, 0) - released.get(name, 0) + one for name, one in way.items()} for way in self._ways
@@ -411,7 +411,7 @@ class ReclaimRights:
         return self._guaranteed[parent]
 
     def _held_again(self, queue: str) -> Amounts:
-        """Return what the reclaimer's side holds once its moved pods are back. They would take it over its share."""
+        """Return what the reclaimer's side uses once its moved pods are back. They would take it over its share."""
         held = self._table.charges.staying(queue)
         for other, amounts in self._returning.items():
             if queue in self._path(other):
@@ -427,7 +427,7 @@ class ReclaimRights:
         return None
 
     def _at_stake(self, victim: VictimCharge) -> list[str]:
-        """Return the resources that may justify the eviction: the job asks for them and the victim holds them.
+        """Return the resources that may justify the eviction: the job asks for them and the victim uses them.
 
         Where devices change hands, that is only what `ShareTable.counts`.
         """

@@ -1,6 +1,6 @@
 """What the written quotas leave. That is the quota of guests, and of the default queue while its own is unlimited.
 
-The two have it together, so each has what the other does not hold. Of a resource of which nobody has written a quota,
+The two have it together, so each has what the other does not use. Of a resource of which nobody has written a quota,
 the remainder is unlimited. Any other unlimited quota is no amount, and takes nothing from it.
 
 Borrowers of it are reclaimed after other borrowers, and before the job's own queue's work. A pod starts only within it
@@ -132,7 +132,7 @@ class Remainder:
         return [(name, written, present) for name, written, present in amounts if 0 < present < written]
 
     def kept_by_unnamed(self, kept: Callable[[str], Amounts]) -> dict[Pool, int]:
-        """Return what the `unnamed` hold of each pool, given what a queue's non-preemptible pods hold."""
+        """Return what the `unnamed` use of each pool, given what a queue's non-preemptible pods use."""
         return {pool: sum(kept(one).get(pool[1], 0) for one in some) for pool, some in self._sharing.items()}
 
     def size(self, pool: Pool) -> int:
@@ -140,7 +140,7 @@ class Remainder:
         return self._sizes.get(pool, INFINITE)
 
     def kept_of(self, pool: Pool, kept: Callable[[str], Amounts]) -> int:
-        """Return what all who share a pool hold of it, given what a queue's non-preemptible pods hold."""
+        """Return what all who share a pool use of it, given what a queue's non-preemptible pods use."""
         owner, name = pool
         others = {GUEST_QUEUE if owner == ROOT else owner + OWN_PODS}
         if self._pools_of_default.get(name) == pool:
@@ -174,7 +174,7 @@ class Remainder:
         return GUEST_QUEUE if queue.removesuffix(OWN_PODS) == DEFAULT_QUEUE else ""
 
     def beside_partner(self, queue: str, charges: QueueCharges) -> dict[str, int]:
-        """Return the `shared` remainder less what the queue's `partner` holds. It is negative if that one borrows."""
+        """Return the `shared` remainder less what the queue's `partner` uses. It is negative if that one borrows."""
         if not (self.left and self.shared and (partner := self.partner(queue))):
             return {}
         held, more = charges.staying(partner), self._of_children if queue == DEFAULT_QUEUE else {}

@@ -91,7 +91,7 @@ class ResourceShares:
                 siblings.bids[name] = Bid(asked, quota, weight, queue.priority, usage, kept)
 
     def _kept_above(self, queue: str, deserved: int) -> int:
-        """Return what non-preemptible pods hold, or 0 if the quota covers it, so that placing them divides nothing."""
+        """Return what non-preemptible pods use, or 0 if the quota covers it, so that placing them divides nothing."""
         kept = self._charges.non_preemptible(queue).get(self._resource, 0)
         return kept if kept > deserved else 0
 

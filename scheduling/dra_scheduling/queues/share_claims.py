@@ -19,7 +19,7 @@ class UsableCharges(QueueCharges, Protocol):
         """Return what is requested, without the pods that can never start."""
 
     def bottlenecks(self) -> Sequence[Bottleneck]:
-        """Return the sets of devices that cannot hold the pods which can use no others."""
+        """Return the sets of devices that are too small for the pods which can use no others."""
 
 
 class ShareBids:

@@ -1,6 +1,6 @@
-"""Integrates what queues hold over time, and folds it into the decaying record of a QueueUsage.
+"""Integrates what queues use over time, and folds it into the decaying record of a QueueUsage.
 
-What the users of a queue hold goes into that Queue's status in the same way.
+What the users of a queue use goes into that Queue's status in the same way.
 
 The record is an object so that scheduling does not depend on Prometheus, and a dump has all that a decision read.
 """
@@ -21,7 +21,7 @@ BYTES_PER_NUMBER = 28
 SHORTEST_SECONDS = 1.0
 MOST_USERS = 256
 IDLE_SECONDS = 3_600.0
-"""The users' record of a queue that holds nothing only decays, and is written at this interval."""
+"""The users' record of a queue that uses nothing only decays, and is written at this interval."""
 
 Sums = dict[str, float]
 
@@ -71,7 +71,7 @@ class UsageMeter:
         for part, factor in ((past.average, kept), (self._queues, added)):
             for name, sums in part.items():
                 _add(users.setdefault(name, {}), sums, factor)
-        # With what they hold now, or a new user could never enter a full record.
+        # With what they use now, or a new user could never enter a full record.
         shares = {name: dominant_use(self._held.get(name, {}), one, self._total)[0] for name, one in users.items()}
         largest = sorted(users, key=lambda name: (-shares[name], name))[:MOST_USERS]
         # Not by the share, which is nothing while the cluster is scaled to zero.

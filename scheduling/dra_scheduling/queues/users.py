@@ -1,4 +1,4 @@
-"""The users of a queue with `fairSharing`, and what each of them holds."""
+"""The users of a queue with `fairSharing`, and what each of them uses."""
 
 from collections.abc import Hashable, Mapping
 
