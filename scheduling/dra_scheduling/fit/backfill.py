@@ -223,6 +223,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         self._is_waived = False
         self._ranks: dict[Hashable, JobRank] = {}
         self._arrivals: dict[_Key, tuple[str, str]] = {}
+        self._by_number: Mapping[int, Sequence[_Key]] | None = None
         self._revisions: object = None
         self._access: dict[tuple[str, float], tuple[Pod, ReservedAccess]] | None = None
         """By UID and time, the answers within `keeping_answers`."""
@@ -400,28 +401,31 @@ class ReservedNodes(ClockReader, OldReservedNodes):
 
     def evictable_from(self, pod: Pod, terms: ReservationTerms) -> float:
         """Return from when on the reserving job may evict the pod, whatever else starts or ends; -inf for now."""
-        if not terms.takes_back:
-            return inf
         job, tree = self.sources.jobs.job_of(pod), self.sources.tree
-        if self._charges.may_become_protected(pod, job):
+        # The right is asked first: most reserving jobs of a backlog have none, and the protections cost more.
+        if not (terms.takes_back and self._has_right_to(pod, job, terms)):
+            return inf
+        if self._charges.may_become_protected(pod, job) or self.is_protected(pod, self.now):
             return inf
         if (why := self._charges.why_protected(pod, job)).stops_preemption or (why and job.queue != terms.queue):
-            return inf
-        if job.is_placeholder or terms.only_placeholders:
-            has_right = job.is_placeholder and job.priority < terms.priority
-        elif self.overruns and any(pod.metadata.uid in self.yielding_to(key) for key in self._holders(terms)):
-            has_right = True
-        elif tree and job.queue != terms.queue:
-            has_right = terms.may_reclaim and self._exceeds_quota(pod, job.queue, terms)
-        else:
-            has_right = job.priority < terms.priority and (job.names_priority or not terms.spares_unnamed)
-        if not has_right or self.is_protected(pod, self.now):
             return inf
         safe_until = start_of(pod, self.now) + (tree.min_runtime(terms.queue, job.queue) if tree else 0)
         return safe_until if self.now < safe_until else -inf
 
-    def _holders(self, terms: ReservationTerms) -> list[_Key]:
-        return [key for key, one in self.terms.items() if one.number == terms.number]
+    def _has_right_to(self, pod: Pod, job: Job, terms: ReservationTerms) -> bool:
+        """Whether priority, quota or an overrun lets the reserving job evict the pod, unless that is protected."""
+        if job.is_placeholder or terms.only_placeholders:
+            return job.is_placeholder and job.priority < terms.priority
+        if self.overruns and any(pod.metadata.uid in self.yielding_to(key) for key in self._holders(terms)):
+            return True
+        if job.queue != terms.queue and self.sources.tree:
+            return terms.may_reclaim and self._exceeds_quota(pod, job.queue, terms)
+        return job.priority < terms.priority and (job.names_priority or not terms.spares_unnamed)
+
+    def _holders(self, terms: ReservationTerms) -> Sequence[_Key]:
+        if self._by_number is None:
+            self._by_number = grouped_by(self.terms, lambda key: self.terms[key].number)
+        return self._by_number.get(terms.number, ())
 
     def yielding_to(self, holder: _Key) -> set[str]:
         """Return the UIDs of the job's `overruns`, without those that have a right to the room in any case."""
@@ -671,6 +675,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
     def _changed(self, before: Hold | None, now: Hold | None) -> None:
         for hold in (one for one in (before, now) if one and (one.reservation or one.quota)):
             job, self._overruns = hold.beneficiary, (None, [])
+            self._by_number = None
             self._forget_access()
             if hold.overruns:
                 # While they pass from one hold of the job to another, both list them.
