@@ -1,4 +1,7 @@
-"""Finds the pods that backfill by their own estimate, and later outlive it. To the reserving job they are overruns."""
+"""Finds the pods that got reserved room by their own estimate, and have outlived it. The reserving job may evict them.
+
+Otherwise a pod could declare five minutes, run for days, and keep that job waiting beside idle GPUs.
+"""
 
 from math import inf
 
@@ -15,7 +18,8 @@ from dra_scheduling.model.pods import Pod
 def backfill_estimate(cluster: Cluster, pod: Pod, terms: ReservationTerms, now: float) -> float | None:
     """Return the estimate of a pod that has just been placed, if only that makes it end in time.
 
-    A queue's default is nobody's word. Services, pods outside the queues and pods of a running job never yield.
+    A queue's default run time does not count, because the pod's owner has not declared it. Services, pods outside the
+    queues and further pods of a running job are never evicted for an estimate.
     """
     jobs, run_time = cluster.jobs, declared_run_time(cluster.jobs, pod)
     if not now + run_time.estimate <= (terms.lent_until or -inf) < min(now + run_time.limit, run_time.deadline):
@@ -50,6 +54,9 @@ def _members(cluster: Cluster, job: Job) -> list[Pod]:
 
 
 def _end(cluster: Cluster, pod: Pod, estimates: dict[str, float], now: float) -> float:
-    """Return when the pod outlives its estimate. An edit does not change the one by which it has backfilled."""
+    """Return when the pod outlives its estimate.
+
+    The estimate by which it got the room counts. Otherwise its owner could keep the room by editing the annotation.
+    """
     seconds = estimates.get(pod.metadata.uid) or declared_run_time(cluster.jobs, pod).estimate
     return (seconds_of(pod.status.start_time) or now) + seconds

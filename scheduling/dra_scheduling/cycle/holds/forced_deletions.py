@@ -132,7 +132,8 @@ class CooldownHolds(LoopPart):
 
     def _pod_removed(self, pod: Pod, now: float) -> ClusterEvent:
         known = self._get(pod.metadata.uid)
-        # The API server marks every pod before it removes it. Without the mark, this is only the last state seen.
+        # The API server sets a deletion timestamp before it removes a pod. A pod without one went while the watch was
+        # broken, so its containers may still be running.
         if known and not (pod.metadata.is_deleting or pod.is_finished):
             return self._hold(replace(known, is_gone=True, until=now + self._seconds))
         if not pod.has_claims or not pod.has_running_containers:
@@ -178,7 +179,8 @@ class CooldownHolds(LoopPart):
         has_devices = before.spec.resource_claim_allocations or before.spec.extended_resource_claim_allocation
         if before.phase != SUCCEEDED or not has_devices:
             return ClusterEvent.NOTHING
-        # It is collected with its pod, and nothing else says that the pod was bound.
+        # A successful BindRequest is deleted together with its pod. If the watch of pods is behind, nothing else shows
+        # that the pod ran, and its devices would be given away at once.
         return self._hold(self._get(before.pod_uid) or self._started(pod, before.spec.selected_node, now))
 
     def _of_user(self, user: ResourceClaimConsumerReference, key: ObjectKey, now: float) -> list[PodCooldown]:

@@ -81,7 +81,11 @@ class HeldMoves(OldHeldMoves):
         return [pod for pod in pods if is_leaving(self._cluster, pod.metadata.uid)]
 
     def _hold_of(self, move: HeldMove) -> Hold:
-        """Return the hold for the victim's group, whose controllers may be made anew, else for its controller."""
+        """Return the hold for a move.
+
+        It is for the victim's group if there is one, because an operator may create the controller anew. A hold for the
+        old controller would then keep the replacement out of its own place.
+        """
         cluster, jobs, pod = self._cluster, self._cluster.jobs, move.place.pod
         owner, reason = controller_of(pod), f"for the replacement of pod {pod.key}"
         hold = place_hold(MOVE, move.victim, move.place, beneficiary=owner, reason=reason, until=move.until)
@@ -91,7 +95,8 @@ class HeldMoves(OldHeldMoves):
         until = move.until + jobs.replacement_seconds(victim)
         charge = charge_for(cluster, victim)
         if cluster.charges.why_protected(victim):
-            # Whoever could not evict the pod cannot take its new place either.
+            # The moved pod is protected, so its new place is too. Otherwise a job that could not evict the pod would
+            # take the place during the move.
             charge = replace(charge, preemptibility=NON_PREEMPTIBLE)
         hold = replace(hold, charge=charge, until=until, former_pod=victim.key)
         job, member = jobs.job_of(victim), jobs.membership(victim)

@@ -37,7 +37,11 @@ class HoldEnds(LoopPart):
             self._stored.set_writing(is_writing=False)
 
     def begin(self) -> None:
-        """Take the HoldSets over. Only at its first decision is a leader sure to have seen all of them."""
+        """Begin to write the HoldSets.
+
+        This waits for the leader's first decision. Before that it may not have seen all of them, and would overwrite
+        holds that it does not know.
+        """
         if not self._stored.is_writing:
             self._stored.set_writing(is_writing=True)
             self._end_unusable(list(self._book))

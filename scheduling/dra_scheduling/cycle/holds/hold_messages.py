@@ -63,7 +63,8 @@ def remark_on_reservation(cluster: Cluster, outcomes: Sequence[Outcome]) -> Refu
             where = f"{where} and {pools}" if own.nodes else pools
             when = "once empty nodes are removed" if own.free_at is None and own.terms.is_end_known else when
         return worded(RemarkKind.RESERVED, f"room {where} is reserved for it, and is expected to be free {when}")
-    # The gang's own reason comes before those of the nodes.
+    # A gang's message begins with its own reason, and shows only a few reasons of nodes. If the reservation is not
+    # among these, the user would not learn why free GPUs stay unused.
     if not job.is_gang or any(one.reason == NODE_RESERVED for one in outcome.reasons[: 1 + SHOWN_REASONS]):
         return None
     pod_class = present_class(cluster, outcome.pod)
@@ -109,7 +110,8 @@ def _in_queue(cluster: Cluster, pod: Pod) -> Iterator[Hold]:
 
 def _on_nodes(cluster: Cluster, pod: Pod) -> Iterator[Hold]:
     nodes = sorted({one.node for one in cluster.holds if one.pod is not None})
-    # A gang may lack the room of a node that would take each of its members alone.
+    # A gang may lack the room of a node that would take each of its members alone. A check of one pod would overlook
+    # that node, so all held places count.
     is_gang = cluster.jobs.job_of(pod).is_gang
     for node in nodes if is_gang else nodes_that_may_help(cluster, pod, dict.fromkeys(nodes, _OF_NODES)):
         if is_usable(cluster, node, pod):

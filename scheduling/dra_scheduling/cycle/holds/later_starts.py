@@ -1,4 +1,8 @@
-"""Which times a job reserves for: as soon as pods have ended, or once closed nodes have opened too."""
+"""Chooses whether a job reserves the nodes that are open now, or waits for the end of a maintenance.
+
+A large job may fit only once closed nodes have opened. If it reserved nothing until then, younger jobs would fill the
+other nodes meanwhile, and it would wait for those too.
+"""
 
 from collections.abc import Callable, Iterator
 from functools import cache
@@ -45,7 +49,10 @@ def worth_keeping(cluster: Cluster, room: FreeRoom) -> FreeRoom | None:
 
 
 def _kept_nodes(cluster: Cluster, room: FreeRoom) -> list[str]:
-    """Leave out the nodes that are not closing yet. The pods that these take have to go with the window."""
+    """Return the room's nodes, without those whose maintenance is still far off.
+
+    Pods that start on such a node have to leave for the maintenance anyway. To reserve it would only keep it idle.
+    """
     opened = _opened_nodes(cluster, room)
     return [node for node in room.pods if node not in opened or cluster.is_closing(node)]
 

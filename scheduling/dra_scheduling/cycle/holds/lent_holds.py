@@ -22,7 +22,7 @@ NOTHING_LENT: Mapping[str, Hold] = {}
 
 
 class _Place(NamedTuple):
-    """A pod, real or held, with those for whom it stands; a subgroup that is gone has no name."""
+    """A pending pod, or the pod of a held place, with its owner. `subgroup` is None if that no longer exists."""
 
     pod: Pod
     beneficiary: tuple[str, str, str]
@@ -48,7 +48,8 @@ def places_for(cluster: Cluster, pods: Sequence[Pod]) -> Mapping[str, Hold]:
         return NOTHING_LENT
     leaves = {leaf.name for leaf in job.root.leaves()}
     holds = [one for beneficiary in (job.key, *owners) for one in book.held_for(beneficiary)]
-    # A place that is free already comes before one whose pod is still terminating, and that before a later move's.
+    # Free places come first, then those whose pod is terminating, then those of later moves. A pod that was lent an
+    # occupied place would wait although another of its job is free.
     holds.sort(key=lambda one: (stays := _is_pod_there(cluster, one), stays and not is_leaving(cluster, one.id)))
     held = [
         (_Place(one.pod, one.beneficiary, one.subgroup if one.subgroup in leaves else None), one)
@@ -57,7 +58,8 @@ def places_for(cluster: Cluster, pods: Sequence[Pod]) -> Mapping[str, Hold]:
     ]
     found: dict[str, Hold] = {}
     _match([_Place(pod, job.key, jobs.leaf_of(job, pod)) for pod in pods], held, found)
-    # A subgroup that is gone has come back under another name, as a replica of Ray does.
+    # A subgroup can come back under another name, as a replica of Ray does. Its pods would find no place if the names
+    # had to match.
     _match([_Place(pod, job.key, None) for pod in pods], held, found)
     of_owners = [(place._replace(subgroup=None), one) for place, one in held]
     _match([_Place(pod, controller_of(pod), None) for pod in pods], of_owners, found)
@@ -84,7 +86,8 @@ def _match(pods: Sequence[_Place], held: Sequence[tuple[_Place, Hold]], found: d
 def lent_to(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[Mapping[str, Hold]]:
     """Let the places that are held for the pods of one job be free within the block; yield them by pod UID."""
     job = cluster.jobs.group_of(pods[0]) if cluster.holds else None
-    # Nothing is tried before the whole minimum exists, and a large gang has many attempts until then.
+    # A gang is not placed before its whole minimum exists, and has an attempt for each pod that arrives. To lend its
+    # places each time would cost quadratic work.
     is_incomplete = job is not None and job.is_gang and job.root.lacking(cluster.jobs.tally(job).counts) > len(pods)
     lent = NOTHING_LENT if is_incomplete else places_for(cluster, pods)
     if not lent:
@@ -104,7 +107,10 @@ def _keeping_quota(cluster: Cluster, places: Mapping[str, Hold]) -> AbstractCont
 
 
 def passing_reservations(cluster: Cluster, pods: Sequence[Pod], lent: Collection[Hold]) -> AbstractContextManager[None]:
-    """Waive reservations for a job that has a place already, or whose running members wait for these pods."""
+    """Waive reservations for a job that has a place already, or whose running members wait for these pods.
+
+    A reservation may await those very members. If it kept their missing pods out, both jobs would wait for each other.
+    """
     job = cluster.jobs.job_of(pods[0])
     is_stranded = cluster.jobs.runs_below_minimum(job)
     is_owed = (is_stranded or lent) and not (cluster.reservations.terms and has_grown(cluster, job, lent))
@@ -138,7 +144,8 @@ def take_back(cluster: Cluster, lent: Sequence[Hold], pods: Sequence[Pod]) -> bo
     if len(plans) >= len(lent):
         cluster.holds.end(*lent)
         return bool(lent)
-    # Those on a held node choose first, or a pod that went elsewhere could use up their holds.
+    # Pods that were placed on a held node choose first. Otherwise a pod that went elsewhere could use up their hold,
+    # and the wrong place would stay held.
     for place in sorted(plans, key=lambda one: one.node not in on_node):
         here = [hold for hold in on_node.get(place.node, ()) if hold.key in left]
         cluster.holds.end(left.pop(_most_alike(cluster, here or list(left.values()), place).key))

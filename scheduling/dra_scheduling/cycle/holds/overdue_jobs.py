@@ -47,7 +47,7 @@ class RefusedPod(Value, frozen=True, kw_only=True, metaclass=OldKeywords):
     line: str = ""
     turn: JobSortKey | None = None
     place: LaterPlace | None = None
-    """What its job gets once the pods that have passed it are gone, as it was `tried_at`."""
+    """The place that its job gets once the pods that have passed it are gone, by the trial at `tried_at`."""
     tried_at: float | None = None
     user: User | None = None
     keeps_turn: bool = False
@@ -76,7 +76,8 @@ class OverduePods:
         """Note a refusal; return whether the pod has left the order, to be sorted in again."""
         known, user = self.pods.get(uid := pod.metadata.uid), self._cluster.users.user_of(pod)
         if known is None:
-            # An earlier scheduler has refused it, and the time that it has waited is not to be lost.
+            # A pod that an earlier leader has refused waits since its creation. Otherwise each restart would begin its
+            # wait anew.
             since = min(seconds_of(pod.metadata.creation_timestamp) or now, now) if is_due or was_refused(pod) else now
             due = now if is_due else since + self._seconds - self._seniority(pod)
             self._set(RefusedPod(pod=pod.key, uid=uid, since=since, due=due, user=user))
@@ -93,7 +94,11 @@ class OverduePods:
         return True
 
     def _seniority(self, pod: Pod) -> float:
-        """Return how long a pod's job was in line before the pod was created. No later job may be overdue first."""
+        """Return how long the pod's job was in line before the pod was created.
+
+        The new pods of an evicted Job keep its place in line. If their wait began anew, a later job would be overdue
+        first, and reserve the room.
+        """
         created, queued_at = pod.metadata.creation_timestamp, self._cluster.jobs.queued_at(pod)
         return 0.0 if queued_at == created else seconds_of(created) - seconds_of(queued_at)
 
@@ -102,7 +107,11 @@ class OverduePods:
         self.pods[uid] = replace(self.pods[uid], place=place, tried_at=now)
 
     def note_reservation(self, uid: str, terms: ReservationTerms) -> None:
-        """Let the pod stay ahead of other users if its job has to gather room."""
+        """Keep the pod ahead of other users if its job needs several devices.
+
+        Users' shares change with each pod that ends. The job would lose its reservation again and again before enough
+        devices are free.
+        """
         if (one := self.pods[uid]).user and not one.keeps_turn and gathers_room(whole_amounts(terms.demand)):
             self._set(replace(one, keeps_turn=True))
 
@@ -113,7 +122,11 @@ class OverduePods:
         return known is not None and known.turn is not None
 
     def back_off(self, uids: Iterable[str], now: float) -> None:
-        """Take pods that cannot reserve out of the order for a while, so that they hold up no others."""
+        """Take pods that cannot reserve out of the order for a while.
+
+        Only the first pod of a class is reviewed. One that can never fit would otherwise keep all behind it from
+        reserving.
+        """
         for one in filter(None, map(self.pods.get, uids)):
             due = now + doubling_pause(one.backoffs + 1, FIRST_PAUSE, LONGEST_PAUSE)
             self._set(replace(one, turn=None, due=due, backoffs=one.backoffs + 1, keeps_turn=False))
@@ -131,7 +144,8 @@ class OverduePods:
     def advance(self, now: float) -> bool:
         """Sort in the pods that are due; return whether the first of a class has changed."""
         is_changed = self._sort_in(now)
-        # Other users need not wait as long as the oldest, or its backlog would get all room meanwhile.
+        # With fair sharing, all refused pods of a queue are overdue once one of them is. Otherwise the user with the
+        # oldest backlog would reserve all room while the others serve their wait.
         for queue in self._young.keys() & self._oldest.keys():
             if self._oldest[queue].peek()[0] + self._seconds <= now:
                 for uid in list(self._young[queue]):
@@ -204,7 +218,11 @@ class _Head(NamedTuple):
     since: float
 
     def overtakes(self, other: "_Head") -> bool:
-        """Whether it goes before a job without devices. By rank alone, a backlog of those would never let it."""
+        """Whether this job with devices is reviewed before one without.
+
+        Jobs without devices are nearly always within their quota. By rank alone, a backlog of them would always reserve
+        first, and a job that borrows GPUs would starve.
+        """
         return other.rank.yields_to(self.rank) and (self.rank.is_ahead_of(other.rank) or self.since <= other.since)
 
 

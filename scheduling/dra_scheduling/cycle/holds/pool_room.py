@@ -1,5 +1,6 @@
 """Finds the room in NodePools' limits that a job gets once other nodes have run empty and disruption has removed them.
 
+A stream of small jobs can keep small nodes alive that fill a limit. A job that needs a large node would never get it.
 Nothing is launched, removed or evicted here. `provisioning/reserved_limits.py` keeps other pods from that room.
 """
 
@@ -97,7 +98,8 @@ class PoolRoom:
         steps = [_Step(room.time, node, some) for node, some in room.awaited.items()]
         if not self._templates or (plan := self._plan(steps, closed)) is None:
             return RoomAndLimits(room)
-        # In a pool of one type, a node that is launched for others serves the gang as well.
+        # In a pool of one instance type, a node that is launched for others serves the gang as well. A claim on that
+        # limit would only delay them.
         mixed = (name for name in plan.amounts if self._cluster.inventory.table(self._templates[name]).machines[1:])
         pools = (ReservedPool(name=name, amounts=dict(plan.amounts[name])) for name in sorted(mixed))
         found = RoomAndLimits(room, tuple(pools))
@@ -108,13 +110,20 @@ class PoolRoom:
         return self._plan((), closed) is not None
 
     def is_taken(self, room: RoomAndLimits) -> bool:
-        """Whether another job has reserved in one of the room's NodePools. Two would keep each other out."""
+        """Whether another job has reserved in one of the room's NodePools.
+
+        Each of two such jobs would be kept out by the other's claim, and neither would get its nodes.
+        """
         names, key = {one.name for one in room.node_pools}, self._preemptor.job.key
         others = (hold for job, hold in self._cluster.reservations.quotas.items() if job != key)
         return any(one.name in names for hold in others for one in hold.node_pools)
 
     def _ways(self, removals: list[_Step], closed: Collection[str]) -> Iterator[list[_Step]]:
-        """Yield what may free room. A gang rather uses a node than has it removed. Counting misjudges shares."""
+        """Yield lists of steps that may free enough room, the most economical first.
+
+        A gang tries to use present nodes before it has them removed. Counting takes nodes with shares or partitions for
+        free, so the later lists empty whole nodes.
+        """
         times, whole = self._times, list[_Step]()
         if self._preemptor.count > 1:
             slots = {node: some for node, some in times.slots().items() if some and node not in closed}

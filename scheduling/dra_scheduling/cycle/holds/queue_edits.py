@@ -70,7 +70,8 @@ class QueueEdits(LoopPart):
         self._made.intersection_update(one.id for one in holds)
         for hold in [one for one in holds if one.id in self._made] if self._awaits_takeover else holds:
             is_deleted = not self._is_named(hold.id)
-            # Without any Queue, nothing is charged.
+            # Once the last Queue is deleted, nothing is charged, so every queue would seem unused. Then the spec stays
+            # while there is any pod.
             is_idle = is_deleted and not (self._is_in_use(hold.id) if tree else cluster.placements.pods)
             if is_idle or hold.id not in tree.repaired.kept:
                 self._book.end(hold)

@@ -50,7 +50,11 @@ class PauseTracker(LoopPart):
 
     @hears(Pod, foreign=False)
     def before_change(self, change: ObservedChange) -> None:
-        """Shrink a workload whose pod has done its work: the next one would be a new job, and no replacement."""
+        """Shrink the stored size of a workload whose pod has completed.
+
+        A paused queue still starts replacements, up to that size. If it stayed, a Job's next pod would start as if it
+        were a replacement, although it is new work.
+        """
         if not (self._pauses.policies and isinstance(pod := change.value, Pod) and has_completed(pod)):
             return
         self._pauses.settle()
@@ -78,7 +82,8 @@ class PauseTracker(LoopPart):
         self._pods, self._workloads = set(), set()
 
     def _judged(self, pods: set[ObjectKey], workloads: set[str]) -> None:
-        # What is gone without a trace must not pile up in a replica that stands by.
+        # A replica that is not the leader never calls `update`. It forgets deleted pods and workloads here, or these
+        # sets would grow without end.
         pauses = self._pauses
         for key in pods:
             (self._pods.add if key in pauses.pods or key in self._waiting else self._pods.discard)(key)
@@ -103,7 +108,8 @@ class PauseTracker(LoopPart):
         until = None if workload else (hold and hold.until) or now + ABSENT_SECONDS
         reason = f"for the replacements of a workload while queue {terms.name} is paused"
         devices = hold.devices if hold else None
-        # An earlier release's hold gets them when the workload is whole.
+        # The devices are counted only while the workload is whole, or too few would be stored. A hold of an earlier
+        # release has none, and gets them here.
         if workload and present == size and (hold is None or devices is None or size > hold.size):
             devices = self._most_devices(devices or {}, workload, places)
         new = Hold(kind=PAUSED_SIZE, id=name, node=node, reason=reason, size=size, devices=devices, until=until)

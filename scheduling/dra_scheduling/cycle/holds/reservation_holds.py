@@ -42,7 +42,8 @@ def store_claims(
     """Make the job's holds equal to its claims, and wake the pods that may pass now; return the terms."""
     book, reserved, key = cluster.holds, cluster.reservations, record.job
     former, before = reserved.terms.get(key), {hold.node: hold for hold in reserved.holds_of(key)}
-    # No eviction frees the limits of a NodePool.
+    # Room that is lent to a victim is taken back by eviction. That frees no NodePool's limit, so a job that waits for a
+    # node's removal lends nothing.
     lends = record.state is not ReservationState.NOT_LENDING and not any(one.node_claims for one in claims.node_pools)
     takes_back = lends and reserved.may_evict and ineligible(preemptor, now) is None
     only_placeholders = bool(preemptor.job.admitted_by)
@@ -59,6 +60,7 @@ def store_claims(
 
 
 def _keeps_less(room: ReservedRoom | None, before: ReservedRoom | None) -> bool:
+    """Whether the node has more left over for other pods than before, so that they are worth another attempt."""
     if room is None or before is None:
         return False
     whole, whole_before = (sum(not shares for shares in one.devices.values()) for one in (room, before))
@@ -68,7 +70,7 @@ def _keeps_less(room: ReservedRoom | None, before: ReservedRoom | None) -> bool:
 def _terms(cluster: Cluster, preemptor: Preemptor, claims: RoomToReserve) -> ReservationTerms:
     job, reserved = preemptor.job, cluster.reservations
     own, used = reserved.terms.get(job.key), {terms.number for key, terms in reserved.terms.items() if key != job.key}
-    # Without a trial, the job is as it was.
+    # If no trial was needed, the job has not changed, and its demand need not be computed again.
     demand = own.demand if own and not claims.fit.assignments else reserved.demand_of(job, preemptor.pods[0])
     if cluster.queues.models and len(claims.fit.assignments) >= preemptor.count:
         demand = cluster.charges.demand_at(claims.fit.assignments)
@@ -88,9 +90,11 @@ def _terms(cluster: Cluster, preemptor: Preemptor, claims: RoomToReserve) -> Res
 
 
 def _awaits_own_queue(cluster: Cluster, job: Job, demand: Amounts, claims: RoomToReserve) -> bool:
-    """Whether the job needs more than its quota, and neither a closed node nor another queue's work is in its way.
+    """Whether the job needs more than its quota, and waits only for pods of its own queue.
 
-    It is false for a job that fits the quota. That holds back its queue in any case, so a change would be a vain write.
+    Only then does it keep out its queue's later jobs: beside another queue's pod or a closed node, the queue would give
+    up its quota for a job that still cannot start. A job that fits the quota keeps them out in any case, so for it the
+    answer stays False, which saves writes.
     """
     if job.manager or claims.fit.opens_at > -inf or not cluster.reservations.is_larger_than_quota(job.queue, demand):
         return False
@@ -114,7 +118,7 @@ def _store_quota(cluster: Cluster, record: ReservationRecord, claims: RoomToRese
     old = before.quota.awaited if before and before.quota else ()
     quota = ReservedQuota(
         terms=lent_until_end_of(terms, claim.awaited) if claim.is_first else terms,
-        # The end of a pod is not worth a write.
+        # The stored list may keep pods that have ended. Otherwise each end would cost a write.
         awaited=old if tuple(filter(cluster.placements.takes_room, old)) == awaited else awaited,
         ceilings=claim.ceilings,
         node_pools=claims.node_pools,
@@ -151,7 +155,7 @@ def holds_for(
         awaited = tuple(sorted(one.occupant.uid for one in ends))
         old = before[node].reservation if node in before else None
         if old is not None and set(awaited) <= set(old.awaited) and old.terms == terms:
-            # The end of a pod is not worth a write.
+            # The stored list may keep pods that have ended. Otherwise each end would cost a write.
             awaited = old.awaited
         old = old if room.pods[node] else ReservedRoom(is_emptied=True)
         taken = _taken_by(placed[node], terms) if node in placed or old is None else old
@@ -176,7 +180,7 @@ def _taken_by(assignments: Sequence[Assignment], terms: ReservationTerms) -> Res
 
 
 def is_in_the_way(placed: Assignment, room: ReservedRoom, node: NodeState) -> bool:
-    """Whether a pod that the node counts already may have taken some of the reserved room."""
+    """Whether a placed pod, which the node has counted already, may have taken some of the reserved room."""
     taken = _taken_by((placed,), room.terms)
     if room.is_emptied or (room.has_ports and taken.has_ports) or not set(room.pools).isdisjoint(taken.pools):
         return True

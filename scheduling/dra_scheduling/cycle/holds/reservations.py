@@ -70,7 +70,9 @@ RELEASE_SECONDS = 120.0
 MOST_PASSES = 3
 """After a job has been passed so often, it does not wait for the passing pods alone."""
 MOST_CALLS = 6
+"""A job that has failed so many reviews gets no further attempt just because its room seems free."""
 JOB_STEPS = 100
+"""The search steps that each review costs at least."""
 _NO_EVICTION = EvictionSettings(mode=EvictionMode.OFF)
 _CHANGES_NODES = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES
 _FREES = ClusterEvent.ROOM | ClusterEvent.DEVICES
@@ -89,11 +91,12 @@ class ReserveState(Value, frozen=True, kw_only=True):
 
 
 class _Round(msgspec.Struct):
-    """The reviews at one time, and the nodes that they have `taken`, each with the queue of its job."""
+    """One pass over the first jobs. `taken` and `ceilings` are what the jobs reviewed so far have reserved."""
 
     now: float
     steps: int = 0
     taken: dict[str, str] = {}
+    """By node, the queue of the job that has reserved it."""
     kept: dict[JobKey, str] = {}
     """The queue of each job that keeps its reservation."""
     ceilings: list[ReservedCeiling] = []
@@ -128,7 +131,7 @@ class Reservations(LoopPart):
         self._called = dict(state.called)
         """By UID, the pods that were given an attempt because their room seems free, and whether they were refused.
 
-        Each gets one such attempt, or the refusals of two jobs would have each other reviewed without end.
+        Each gets only one such attempt. A refusal brings a review, so two jobs would otherwise alternate for ever.
         """
         self._due = inf if state.due is None else state.due
         self._busy_until = state.busy_until
@@ -161,7 +164,8 @@ class Reservations(LoopPart):
     def before_change(self, change: ObservedChange) -> None:
         """Follow the pods on reserved nodes, those that a queue's room awaits, and the nodes with a maintenance."""
         if isinstance(change.value, Node) and self._may_reopen(change.value):
-            # Or younger jobs would fill the node before those that could not reserve it are reviewed.
+            # Jobs that found no nodes to reserve during the maintenance are backing off. If they stayed so, younger
+            # jobs would fill the reopened node before their next review.
             self._overdue.end_backoffs(change.now)
         pod = change.before
         if not self._jobs or not isinstance(pod, Pod) or not isinstance(change.value, Pod):
@@ -179,12 +183,17 @@ class Reservations(LoopPart):
             room = hold.reservation
             is_progress = pod.metadata.uid in room.awaited and not self._reserved.is_borrower(pod, room.terms)
             progress = change.now if is_progress else job.progress
-            # Other devices may be free first now.
+            # The pod may have freed other devices than the reserved ones. Without a new trial, the job would go on
+            # waiting for busy devices while later pods take the free ones.
             job = replace(job, counted={}) if self._has_other_devices(hold.node, room) else job
             self._jobs[job.job] = self._releasing(replace(job, progress=progress), pod, change.now)
 
     def _has_other_devices(self, node: str, room: ReservedRoom) -> bool:
-        """Whether a new trial could reserve other devices of the node. It cannot if the job takes all as a whole."""
+        """Whether a new trial could reserve other devices of the node.
+
+        It cannot if the job takes all of them whole. Without this check, each pod that comes or goes on the node would
+        cost a trial placement of the whole gang.
+        """
         if not room.devices:
             return False
         if (state := self._cluster.nodes.get(node)) is None or any(room.devices.values()):
@@ -192,6 +201,7 @@ class Reservations(LoopPart):
         return len(room.devices) != sum(one.everything.bit_count() for one in self._cluster.pools.on_node(state.place))
 
     def _releasing(self, job: ReservationRecord, pod: Pod, now: float) -> ReservationRecord:
+        """Return the record with the claims of a pod that has just ended, for `_awaits_devices_until`."""
         claims = (*claim_keys(pod).values(), *(one.key for one in self._cluster.claims.special_claims_of(pod)))
         return replace(job, releasing=job.releasing + claims, released=now)
 
@@ -236,7 +246,11 @@ class Reservations(LoopPart):
     def note_attempts(
         self, outcomes: Iterable[Outcome | Nominated], awaits_search: Callable[[Unschedulable], bool]
     ) -> None:
-        """Follow the jobs that were to take back their room. One has failed once no search for victims is to come."""
+        """Note which jobs have failed to evict the pods to which they lent their room.
+
+        A job can be refused before it has searched for victims, for example while a new node is tried first. If that
+        counted as a failure, it would stop lending, and its room would idle beside pods that it could evict.
+        """
         keys = {key for key, one in self._jobs.items() if one.state is ReservationState.TAKING_BACK}
         for outcome in outcomes if keys else ():
             if not isinstance(outcome, Unschedulable) or is_yielding(outcome):
@@ -247,7 +261,11 @@ class Reservations(LoopPart):
                     self._jobs[key], self._due = replace(self._jobs[key], state=ReservationState.REFUSED), 0.0
 
     def _retry_after_hold_back(self, pod: Pod, now: float) -> None:
-        """No event tells a pod that it is too old to be held back, or old enough to hold others back."""
+        """Ask for another attempt when the pod's age changes who may pass whom.
+
+        After two hours a reserving job keeps out its queue's later jobs, and after three days such a job passes again.
+        No event marks these times, so a pod would wait beside free room until something else changes.
+        """
         created = seconds_of(pod.metadata.creation_timestamp)
         for age in (HOLD_BACK_SECONDS, HELD_BACK_SECONDS) if self._record_of(pod) else (HELD_BACK_SECONDS,):
             if now < created + age:
@@ -262,11 +280,16 @@ class Reservations(LoopPart):
             return False
         hold = self._reserved.quotas.get(record.job)
         has_limit = hold and hold.quota and not all(one.is_quota for one in hold.quota.ceilings)
-        # Until it is bound the job is not charged, so pods on present nodes would take its queue's room.
+        # A job that waits for a new node is not charged to its queue yet. If its reservation ended now, pods on present
+        # nodes could fill the queue before that node is up.
         return record.needs_new_nodes or bool(has_limit and nominated_nodeclaim(self._cluster, pod))
 
     def before_attempt(self, pod: Pod, now: float) -> None:
-        """Let the next job reserve as soon as one has started, before later jobs take the room that is free."""
+        """Carry out a review that is due before the pod has its attempt.
+
+        When a reserving job starts, the next overdue one has no reservation yet. If the review waited for the end of
+        the call, later jobs would take the free room first.
+        """
         if not self._overdue.pods and not self._reserved.terms:
             return
         if self._due <= now:
@@ -274,7 +297,7 @@ class Reservations(LoopPart):
             if own is None or own.turn is None or self._overdue.first(own.line) is not own:
                 self.update(now)
         if self._reserved.terms and self._cluster.queues:
-            # The shares are not to be read during a trial.
+            # The attempt is a trial, in which shares cannot be computed. This puts the ranks into the cache before.
             self._reserved.closed_to(pod)
 
     def reserves_at_once(self, outcome: Outcome | None, now: float) -> bool:
@@ -315,6 +338,8 @@ class Reservations(LoopPart):
         if self._is_starting:
             # The pods that an earlier leader has refused reserve before any pod is placed.
             self._is_starting = False
+            # A new leader has refused no pod yet, so it goes by their conditions. Otherwise it would give the room to
+            # later pods before the overdue jobs have reserved it.
             for pod in filter(self._has_no_place, filter(was_refused, self._cluster.pending())):
                 if self._cluster.blocked.keeps_promise(pod):
                     self._overdue.refused(pod, now)
@@ -354,10 +379,12 @@ class Reservations(LoopPart):
     def _placed(self, placed: Assignment, now: float) -> None:
         """Follow a pod that takes reserved room, or the quota with which a job would take lent room back."""
         hold, pod, job = self._reserved.on(placed.node), placed.pod, self._cluster.jobs.job_of(placed.pod)
+        # The pod may have used up the quota with which a job of its queue would reclaim. Without a review, that job
+        # would go on lending its room to borrowers that it can no longer evict.
         for terms in (one for one in self._reserved.terms.values() if one.may_reclaim and one.queue == job.queue):
             self._due, fits = 0.0, partial(self._reserved.fits_quota, job.queue, whole_amounts(terms.demand))
             if not fits(()) and fits((pod,)):
-                # Jobs within their quota pass from now on.
+                # The reserving job is above its quota now, so jobs within theirs may pass it.
                 self._book.wake(ClusterEvent.CHARGES)
         if hold and (room := hold.reservation) and (record := self._jobs.get(JobKey(*hold.beneficiary))):
             takes_devices = not room.devices.keys().isdisjoint(devices_of(allocations_of(placed)))
@@ -395,7 +422,11 @@ class Reservations(LoopPart):
             self._jobs[key], self._due = replace(self._jobs[key], backfills=known), 0.0
 
     def _count_pass(self, key: JobKey, pod: Pod, terms: ReservationTerms, now: float) -> None:
-        """Record a placed pod that delays the job. A burst of higher priorities, such as a gang, counts once."""
+        """Record a placed pod that delays the job, for `_give_up_on_pods`.
+
+        Higher priorities that start within ten minutes count once. Otherwise a single gang would count as many passes,
+        and cost the job its reservation.
+        """
         jobs, placements, record = self._cluster.jobs, self._cluster.placements, self._jobs[key]
         if self._has_priority(pod, terms):
             last = placements.pod_with(record.passers[-1]) if record.passers else None
@@ -429,7 +460,7 @@ class Reservations(LoopPart):
             self._due = 0.0
 
     def _invalidate(self) -> None:
-        """Have the rules asked again at the next review."""
+        """Discard the results of earlier trials, because nodes, queues or jobs have changed, and ask for a review."""
         self._jobs = {key: replace(one, counted={}) for key, one in self._jobs.items()}
         for first in filter(None, (self._overdue.pods.get(one.pod) for one in self._jobs.values())):
             if first.place:
@@ -500,6 +531,8 @@ class Reservations(LoopPart):
 
     def _review_for_start(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> NoRoom | None:
         times, queue = self._times(first, preemptor, current.now), preemptor.job.queue
+        # An earlier job of the same queue has reserved nodes that this one could use. If both reserved, one queue would
+        # keep twice as much hardware idle.
         is_behind = any(other == queue and node in times.nodes for node, other in current.taken.items())
         lack: NoRoom | None = NoRoom.NODES_TAKEN if is_behind else NoRoom.COUNT_AGAIN
         while lack is NoRoom.COUNT_AGAIN:
@@ -519,7 +552,8 @@ class Reservations(LoopPart):
             if not choice.is_free:
                 self._called.pop(first.uid, None)
             elif not self._called.get(first.uid) and self._is_worth_a_call(first, record):
-                # Its attempt costs less than a trial, and usually ends the matter.
+                # The room seems free, so an ordinary attempt will most likely start the job. To reserve first would
+                # cost a trial and writes, and put the job ahead of the queue whose turn it is.
                 self._called[first.uid] = False
                 self._queue.retry(preemptor.pods[:1], current.now)
                 if record:
@@ -535,13 +569,21 @@ class Reservations(LoopPart):
         return None
 
     def _is_worth_a_call(self, first: RefusedPod, record: ReservationRecord | None) -> bool:
-        """A call ends the reservation of the next job for a moment, and that change must not justify calls for ever."""
+        """Whether a job whose room seems free gets an attempt instead of a reservation.
+
+        Such an attempt ends the next job's reservation for a moment, which is itself a change. If that justified
+        another attempt, a job that counting misjudges would be tried for ever.
+        """
         if first.backoffs or record:
             return (bool(record) or first.backoffs < MOST_CALLS) and not self._queue.is_refusal_fresh(first.uid)
         return True
 
     def _closed(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> set[str]:
-        """Return the nodes of the reservations that the job does not displace."""
+        """Return the nodes that other jobs have reserved, and that this job may not take from them.
+
+        It takes those of a job that it outranks. It would pass that job anyway, but without a reservation of its own,
+        small jobs would keep it waiting.
+        """
         closed = set(current.taken)
         for key, other in self._jobs.items():
             terms, holder = self._reserved.terms.get(key), self._overdue.pods.get(other.pod)
@@ -553,19 +595,28 @@ class Reservations(LoopPart):
         return closed
 
     def _awaits_devices_until(self, job: ReservationRecord) -> float:
-        """Return until when the devices of pods that have left are waited for. They would seem taken for good."""
+        """Return until when the reservation stays as it is, because devices on its nodes are about to be released.
+
+        A claim is deallocated only after its pod has ended, and a cool-down takes longer still. A review in between
+        would find devices that no pod will free, and end the reservation just before its room is free.
+        """
         claims = filter(None, map(self._cluster.claims.get, job.releasing))
         released = job.released + RELEASE_SECONDS if any(one.status.allocation for one in claims) else 0.0
         own = {one.node for one in self._reserved.holds_of(job.job)}
         return max([released, *(one.until or 0.0 for one in self._book.of_kind(COOLDOWN) if one.node in own)])
 
     def _lapses_at(self, job: ReservationRecord, first: RefusedPod) -> float:
+        """Return when the awaited pods count as stalled. A job that has waited longer is more patient."""
         terms = self._reserved.terms.get(job.job)
         start = max(job.progress, (terms and terms.lent_until) or 0.0)
         return start + max(STALL_SECONDS, job.progress - first.since)
 
     def _give_up_on_pods(self, job: ReservationRecord, first: RefusedPod, now: float) -> bool:
-        """Count the awaited pods as staying if they stall or all have passed the job; False if it stalls on no pod."""
+        """Stop awaiting the pods if that is of no use; return False if the job stalls without awaiting any.
+
+        If none of them has ended for twelve hours, they may never end, and the room would idle for ever. If all of them
+        have passed the job, more will follow, and the reservation would only block the job's equals.
+        """
         is_stalled, placements = now >= self._lapses_at(job, first), self._cluster.placements
         if not is_stalled and len(job.passers) < MOST_PASSES:
             return True
@@ -573,7 +624,8 @@ class Reservations(LoopPart):
         rooms = (room for one in self._book.held_for(job.job) if (room := one.reservation or one.quota))
         pods = (placements.pod_with(uid) for room in rooms for uid in room.awaited if placements.takes_room(uid))
         awaited = {pod.metadata.uid: pod for pod in pods if pod and not self._reserved.is_borrower(pod, terms)}
-        # A kept quota will stop other queues, but no higher priority.
+        # A job that has reserved its quota cannot be passed by other queues again, so their pods are worth waiting for.
+        # Higher priorities can still pass.
         passers = () if self._reserved.keeps_quota(job.job) else job.passers
         later = {
             uid for uid, pod in awaited.items() if self._has_priority(pod, terms) and start_of(pod, now) > first.since
@@ -585,6 +637,7 @@ class Reservations(LoopPart):
         return bool(awaited)
 
     def _keep(self, key: JobKey, current: _Round, until: float) -> None:
+        """Keep the reservation through this pass, and ask for the next review by `until`."""
         current.kept[key] = self._reserved.terms.get(key, ReservationTerms()).queue
         holds = self._reserved.holds_of(key)
         current.taken |= {one.node: one.reservation.terms.queue for one in holds if one.reservation}
@@ -617,7 +670,8 @@ class Reservations(LoopPart):
         self._overdue.note_reservation(first.uid, terms)
         lacks_only_launch = is_short and claims.nodes.time == -inf and former != terms
         if lacks_only_launch and self._outdate_plans:
-            # A plan's refusal is kept however much room comes free.
+            # The gang's present nodes are free, and only its new ones are missing. The planner remembers its earlier
+            # refusal, so the free nodes would idle for minutes.
             self._outdate_plans(ClusterEvent.SUPPLY)
         begins_to_take_back = (before, record.state) == (ReservationState.LENDING, ReservationState.TAKING_BACK)
         if not stays or lacks_only_launch or begins_to_take_back or has_new_overruns:

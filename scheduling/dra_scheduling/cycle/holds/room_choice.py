@@ -28,12 +28,13 @@ from dra_scheduling.victims.search.room_with_new_nodes import room_with_new_node
 from dra_scheduling.victims.settings import EvictionSettings
 
 TRIAL_SECONDS = 900.0
-"""For so long the result of a `LaterAttempt` stands."""
+"""For so long the result of a `LaterAttempt` is reused."""
 MOST_ENDING = 1_000
+"""A `LaterAttempt` assumes the end of at most so many pods that have passed the job."""
 
 
 class NoRoom(Enum):
-    """Why nothing was chosen. What is *taken* is reserved for a job that comes earlier."""
+    """Why nothing was chosen. *Taken* means reserved for a job that comes earlier."""
 
     NO_NODES = auto()
     NODES_TAKEN = auto()
@@ -42,7 +43,7 @@ class NoRoom(Enum):
     OVER_LIMIT = auto()
     LIMIT_TAKEN = auto()
     COUNT_AGAIN = auto()
-    """Borrowers or victims now count as gone, as they will in the next review, which might choose other nodes."""
+    """An assumption about which pods leave has changed, so the caller has to count again."""
 
 
 class RoomMeans(NamedTuple):
@@ -54,7 +55,7 @@ class RoomMeans(NamedTuple):
 
 
 def is_tried(first: RefusedPod, now: float) -> bool:
-    """Whether the result of the last trial for the pod's job still stands."""
+    """Whether the result of the last `LaterAttempt` for the pod's job is still valid."""
     return first.tried_at is not None and now < first.tried_at + TRIAL_SECONDS
 
 
@@ -76,7 +77,7 @@ class ClaimChoice:
         self._limits = QuotaTimes(occupants, preemptor, times)
         self._needed = [] if self._limits.is_free else self._limits.soonest()
         self._chooses_models = self._limits.is_free and self._cluster.limits.limits_models(preemptor.pods[0])
-        """Whether only a trial tells in which limits the job needs room."""
+        """Whether the job's queue limits GPU models. Only a trial shows which model, and so which limit, it needs."""
         self._closed: Collection[str] = ()
         self._earlier: Sequence[ReservedCeiling] = ()
         self._counted: Sequence[tuple[FreeRoom, Collection[str]]] = ()
@@ -108,6 +109,8 @@ class ClaimChoice:
             present = self._on_present_nodes()
             found = RoomAndLimits(present) if present else self._with_new_nodes()
         if self._chooses_models and found is NoRoom.NO_NODES:
+            # The limit of a model may be used up by pods on other nodes. If only the job's own nodes counted, it would
+            # find no room, and small jobs would pass it for ever.
             present = self._times.with_ends_elsewhere(self._counted)
         if self._chooses_models and present:
             limits = QuotaTimes(self._occupants, self._preemptor, self._times, placed=present.assignments)
@@ -122,6 +125,8 @@ class ClaimChoice:
             return self._only_quota() if found is NoRoom.NO_NODES else found
         room, along = found.room, limits.along_with(found.room)
         may_lend = along is not None and any(room.pods.values())
+        # The job had reserved only room in its queue, and now takes nodes too. The ends of pods on reserved nodes are
+        # judged differently, so the next review would choose other nodes, and the reservation would move to and fro.
         if may_lend and self._job.key in self._reserved.quotas and self._times.assume_reserved(room.pods):
             return NoRoom.COUNT_AGAIN
         if self._lacks_quota_for(room) and self._times.assume_no_reclaim():
@@ -133,7 +138,11 @@ class ClaimChoice:
         )
 
     def _lacks_quota_for(self, room: FreeRoom) -> bool:
-        """Whether the room counts on a reclaim, but no longer awaits the pods whose end gives the right to it."""
+        """Whether the room counts on a reclaim for which the job will not have the quota.
+
+        The job may reclaim only after some pods of its own queue have ended, and this room does not await them. If it
+        were reserved, the next review would withdraw it, and each review would rewrite the holds twice.
+        """
         terms, queue = self._reserved.terms.get(self._job.key), self._job.queue
         reclaims = any(one.time == -inf and one.occupant.job.queue != queue for one in room.ends)
         if not (reclaims and terms and terms.may_reclaim):
@@ -142,7 +151,11 @@ class ClaimChoice:
         return not self._reserved.fits_quota(queue, whole_amounts(terms.demand), own)
 
     def _only_quota(self) -> RoomToReserve | NoRoom:
-        """Return the room in its queues for a job that gets new nodes, if it lacks that room or has waited for it."""
+        """Return a claim on its queue's limit alone, for a job that new nodes will serve.
+
+        No present node is worth reserving for such a job. Without the claim, later jobs would keep the limit full, and
+        its nodes would never be launched.
+        """
         is_short = not self._limits.is_free or self._job.key in self._reserved.quotas
         if self._has_pools and is_short and (ceilings := self._limits.reserved(self._earlier)):
             with self._cluster.limits.waived():
@@ -161,7 +174,11 @@ class ClaimChoice:
     def with_later_place(
         self, found: RoomToReserve | NoRoom, first: RefusedPod, overdue: OverduePods
     ) -> RoomToReserve | NoRoom:
-        """Count on the victims and the quota by which the job gets room sooner, if later jobs keep it from that."""
+        """Count on the victims and the quota by which the job gets room sooner, if later jobs keep it from that.
+
+        Small later jobs can fill the rest of the victims' nodes, or the quota within which the job may reclaim. As each
+        is replaced by the next, the job would never get to use its right to evict.
+        """
         if isinstance(found, NoRoom) and found not in {NoRoom.NO_NODES, NoRoom.NODES_TAKEN}:
             return found
         place = first.place
@@ -186,9 +203,11 @@ class ClaimChoice:
         if not (later or is_kept or first.place):
             return None
         is_overtaken = is_kept or any(one.job.queue == job.queue for one in later)
-        # Services are victims that the trial has to find again, or a reservation would end its own reason.
+        # A service that the job would evict must stay in the trial. If it counted as gone, the trial would find no
+        # victim, and the reservation would come and go.
         quota = (self._quota.without_staying().soonest() if is_overtaken else None) or ()
-        # The trial takes these for nothing. With pods that end late it would find no victims, and no sooner place.
+        # The trial assumes that these pods are gone, so only those count that end in the first half of the wait.
+        # Without all later pods the job would fit anyway, and no sooner place would be found.
         useful = self._times.ends_of(one for one in later if one.node in self._times.nodes)
         soon = [one for one in useful if -inf < one.time <= (now + until) / 2][:MOST_ENDING]
         return list(dict.fromkeys([*soon, *(one for one in quota if one.time < until or until == inf)]))
@@ -228,7 +247,7 @@ class ClaimChoice:
         best = self._counted[0][0] if self._counted and not (self.is_free or self._chooses_models) else None
         is_same = self._known is not None and best is not None and self._known.counted == best.pods
         if best and is_same and any(self._times.uncertain_nodes(best)):
-            # Which devices are drained follows from the trial.
+            # Only a trial shows which devices are to be drained, so the earlier result cannot be reused.
             is_same = False
         if best and is_same and (self._reserved.holds_of(self._job.key) or self._limits.along_with(best) is None):
             return best
@@ -249,13 +268,19 @@ class ClaimChoice:
         return NoRoom.NODES_TAKEN if is_behind else found or NoRoom.NO_NODES
 
     def _with_quota(self, kept: QuotaToReserve, room: FreeRoom) -> QuotaToReserve:
-        """Keep the queue's quota too once other queues pass the job. Within its quota, none can."""
+        """Reserve the queue's quota too, once a pod of another queue has passed the job.
+
+        Other queues may pass a job that is above its quota. Without this claim its own queue's borrowers would keep it
+        there, and it would be passed for ever.
+        """
         is_kept = self._reserved.keeps_quota(self._job.key)
         passers = filter(None, map(self._occupants.by_uid.get, self._known.passers if self._known else ()))
         is_passed = is_kept or any(one.job.queue != self._job.queue for one in passers)
         if not is_passed or (quota := self._quota_claim()) is None:
             return kept
         last = room.known_time
+        # Pods that end before the nodes are free give their quota back in time. If they did not count, later jobs would
+        # wait for quota that this job will not need.
         awaited = [*quota.awaited, *self._quota.ending_by(last, quota.awaited)]
         until = max(self._now + BRIEF_SECONDS, last)
         return QuotaToReserve(quota.ceilings, awaited, is_in_quota=all(end.time <= until for end in awaited))

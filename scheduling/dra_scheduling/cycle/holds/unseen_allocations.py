@@ -56,7 +56,8 @@ class UnseenAllocations(LoopPart):
                 self._dropped.discard(before.metadata.uid)
         elif change.is_removed and isinstance(value, BindRequest):
             pod = self._cluster.pod(value.pod_key)
-            # A plan is a later decision, and goes on.
+            # A pod that has a plan was decided again after this request. Its new devices stay its own, and need no
+            # cool-down.
             if pod and pod.metadata.uid == value.pod_uid and not self._cluster.placements.plan_of(value.pod_uid):
                 self._hold(pod, change.now)
 
@@ -85,7 +86,8 @@ class UnseenAllocations(LoopPart):
     def _hold(self, pod: Pod, now: float) -> None:
         uid = pod.metadata.uid
         is_unanswered = uid in self._in_flight
-        # Nothing is ever written for a stand-in, and the real member needs its devices at once.
+        # Nothing is written for a stand-in or a dropped decision. A cool-down would only keep the real member, or the
+        # next pod, from free devices.
         if is_stand_in(pod) or (uid in self._dropped and not is_unanswered):
             return
         for intent in self._intents_of(pod):
@@ -101,7 +103,8 @@ class UnseenAllocations(LoopPart):
                     allocations={holder: intent.allocation},
                     former_pod=pod.key,
                 )
-                # One of an earlier decision stays, whatever becomes of this one.
+                # Only new holds are noted, since these end if the write is dropped. The hold of an earlier decision
+                # must stay, because its claim may yet be allocated.
                 if is_unanswered and self._book.get(hold.key) is None:
                     self._unanswered[uid] = (*self._unanswered.get(uid, ()), hold.id)
                 self._book.put(hold)
