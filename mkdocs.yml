@@ -71,6 +71,7 @@ nav:
       - reference/metrics.md
       - reference/labels.md
       - reference/operating-rules.md
+      - reference/node-rules.md
       - reference/limits.md
       - reference/differences.md
       - reference/public-api.md

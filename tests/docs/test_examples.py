@@ -62,7 +62,7 @@ def test_a_command_that_needs_no_cluster_succeeds(words: tuple[str, ...]) -> Non
 
 @pytest.mark.parametrize(("words", "shown"), SESSIONS, ids=[" ".join(words) for words, _ in SESSIONS])
 def test_a_command_prints_the_lines_that_its_page_shows(words: list[str], shown: str) -> None:
-    printed = dra(*words, *(() if "-o" in words else ("-o", "table"))).out.splitlines()
+    printed = dra(*words, *(() if "-o" in words or words[0] == "import" else ("-o", "table"))).out.splitlines()
 
     assert [line for line in shown.splitlines() if line not in (*printed, "", "...", "…")] == []
 

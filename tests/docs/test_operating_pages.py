@@ -3,6 +3,8 @@
 import json
 import re
 
+import yaml
+
 from dra_cases.command import as_list, dra
 from dra_checkout import project_files
 from dra_docs import ROOT, blocks, text_of
@@ -49,3 +51,24 @@ def test_the_job_of_the_page_about_scaling_runs_in_its_shard() -> None:
         return [one["spec"]["selectedNode"] for one in json.loads(dra("simulate", "-", text=dump).out)["bindRequests"]]
 
     assert (placed("east"), placed("default")) == (["gpu-1"], [])
+
+
+def test_the_job_of_the_page_about_kueue_is_the_one_that_its_example_has_admitted() -> None:
+    shown = yaml.safe_load(blocks("docs/use/kueue.md", "yaml")[0])
+    (job,) = (one for one in yaml.safe_load_all(text_of("docs/examples/kueue-cluster.yaml")) if one["kind"] == "Job")
+
+    del job["metadata"]["uid"], job["spec"]["template"]["metadata"]
+
+    assert shown == job
+
+
+def test_the_job_of_the_page_about_migrating_starts_whole_in_its_imported_queue() -> None:
+    (job,) = (one for one in blocks("docs/use/migrating.md", "yaml") if "kind: Job" in one)
+    node, *_ = text_of("docs/examples/other-schedulers.yaml").split("---\n")
+    queues = dra("import", "queues", "-f", str(ROOT / "docs/examples/kueue-queues.yaml")).out
+
+    def bound(gpus: int) -> int:
+        text = f"{node}{queues}---\n{job.replace('gpu: 2', f'gpu: {gpus}')}"
+        return len(json.loads(dra("simulate", "-", text=text).out)["bindRequests"])
+
+    assert (bound(2), bound(3)) == (3, 0)
