@@ -43,11 +43,14 @@ def admin() -> Iterator[Administrator]:
 @pytest.fixture(scope="module")
 def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The code and manifests of the last release."""
-    command = ["git", "archive", RELEASE, "crds", "manifests", "scheduling", "binder", "operator"]
+    return unpacked(RELEASE, tmp_path_factory.mktemp("release"))
+
+
+def unpacked(commit: str, folder: Path) -> Path:
+    command = ["git", "archive", commit, "crds", "manifests", "scheduling", "binder", "operator"]
     packed = subprocess.run(command, cwd=ROOT, capture_output=True, check=False) if shutil.which("git") else None
     if packed is None or packed.returncode != 0:
-        pytest.skip(f"the commit {RELEASE} is not in the history of this checkout")
-    folder = tmp_path_factory.mktemp("release")
+        pytest.skip(f"the commit {commit} is not in the history of this checkout")
     subprocess.run(["tar", "-x", "-C", folder], input=packed.stdout, check=True)
     return folder
 
@@ -244,6 +247,23 @@ def test_kubectl_upgrades_the_last_release_and_uninstalls_only_once_the_nodes_ar
     wait_until(lambda: not api.find("v1/nodes", node), "the node to go")
 
     uninstall_twice(admin)
+
+
+def test_helm_upgrades_and_rolls_back_as_the_page_on_upgrading_says(admin: Administrator, tmp_path: Path) -> None:
+    def installed_after(command: str) -> tuple[str, str]:
+        # Without kubelets, no pod gets ready.
+        admin.run(command.replace(" --wait", ""))
+        deployment = admin.api.get("apps/v1/deployments", "dra-scheduler", namespace=OPERATOR_NAMESPACE)
+        (container,) = deployment["spec"]["template"]["spec"]["containers"]
+        return container["image"], next(one["value"] for one in container["env"] if one["name"] == "DRA_EVICTION")
+
+    older = unpacked("c77631dd", tmp_path) / "manifests/chart"
+    install = documented("--create-namespace").strip().replace("manifests/chart", str(older))
+    upgrade, back = (documented(f"helm {verb}", "docs/operate/upgrading.md") for verb in ("upgrade", "rollback"))
+
+    found = [installed_after(one) for one in (f"{install} --set settings.DRA_EVICTION=report", upgrade, back)]
+
+    assert found == [(f"{REGISTRY}/dra-scheduler:{one}", "report") for one in ("0.26.0", __version__, "0.26.0")]
 
 
 def test_the_crds_alone_are_uninstalled_unless_a_finalizer_would_hold_them(admin: Administrator) -> None:

@@ -1,7 +1,6 @@
 """Somebody with a shell, Helm, kubectl and `dra`, who installs the operator on a control plane without kubelets."""
 
 import os
-import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -11,19 +10,19 @@ from pathlib import Path
 from dra_cluster.operators import BY_PROGRAM, PRELOADED, RunningOperator, run_all
 from dra_controlplane.installation import OPERATOR_NAMESPACE, ROOT
 from dra_controlplane.server import ControlPlane
+from dra_docs import blocks
 from dra_operating.processes import started
 from dra_tools.programs import program
 
-PAGE = ROOT / "docs/operate/install.md"
 REGISTRY = "registry.example.com"
 HANG_SECONDS = 200
 DRA = f'dra() {{ "{sys.executable}" -m dra_cli "$@"; }}\n'
 DRA += f'dra-operator() {{ "{sys.executable}" -m dra_operator "$@"; }}\n'
 
 
-def documented(words: str) -> str:
-    """The first block of commands on the installation page that has these words."""
-    return str(next(block for block in re.findall(r"```sh\n(.*?)```", PAGE.read_text(), re.DOTALL) if words in block))
+def documented(words: str, page: str = "docs/operate/install.md") -> str:
+    """The first block of commands on the page that has these words."""
+    return next(block for block in blocks(page, "sh") if words in block)
 
 
 class Administrator:
