@@ -65,6 +65,7 @@ nav:
       - reference/input-files.md
       - reference/settings.md
       - reference/queue-rules.md
+      - reference/gpu-health-rules.md
       - reference/queue-fields.md
       - reference/node-fields.md
       - reference/record-fields.md

@@ -11,9 +11,11 @@ import yaml
 
 from dra_cases.command import dra, findings
 from dra_docs import ROOT, blocks, saved_files, text_of
+from dra_manifests.chart import render
 
 QUEUES, RECIPES = "docs/use/queues.md", "docs/operate/recipes.md"
-GUIDES = (QUEUES, RECIPES, "docs/reference/queue-rules.md")
+MODELS, IDLE, FAILURES = (f"docs/use/{name}.md" for name in ("models", "idle-gpus", "failures"))
+GUIDES = (QUEUES, RECIPES, MODELS, IDLE, FAILURES, "docs/reference/queue-rules.md")
 SESSIONS = [
     (page, shlex.split(command), shown)
     for page in GUIDES
@@ -135,3 +137,44 @@ def test_users_who_take_turns_get_equal_parts() -> None:
 
     assert started(FLOODED, vision, *in_vision)["tune"] < 4
     assert started(FLOODED, fair, *in_vision) == {"sweep": 4, "tune": 4}
+
+
+def test_a_second_pod_of_the_interns_waits_beside_a_free_h100() -> None:
+    queue, pod = saved_files(MODELS)["interns.yaml"].split("---\n")
+
+    result = simulate(text_of("docs/examples/nvidia-cluster.yaml"), queue, pod, pod.replace("experiment", "second"))
+
+    assert ["any-h100 limit" in one["message"] for one in result["pending"]] == [True]
+
+
+def test_an_idle_notebook_is_evicted_only_with_the_limit_and_for_a_waiting_job() -> None:
+    cluster, queue = text_of("docs/examples/idle-cluster.yaml"), saved_files(IDLE)["research.yaml"]
+    unlimited = queue.replace("  maxIdleTime: 2h\n", "")
+    limited = patched(unlimited, shell_blocks(IDLE, "maxIdleTime")[0])
+
+    def evicted(*texts: str) -> int:
+        ended = dra("simulate", "-", "--evict", "--now", "2026-05-04T12:00:00Z", text="---\n".join(texts))
+        return len(json.loads(ended.out).get("evictions", ()))
+
+    nobody_waits = cluster.rpartition("---\n")[0]
+    assert [evicted(cluster, limited), evicted(cluster, unlimited), evicted(nobody_waits, limited)] == [1, 0, 0]
+
+
+def test_a_gang_with_the_grace_period_of_the_page_is_never_evicted_as_stale() -> None:
+    *_, spec = blocks(FAILURES, "yaml")
+    documents = text_of("docs/examples/failures-cluster.yaml").split("---\n")
+    lone = "---\n".join(one for one in documents if "train-1" not in one or one.startswith("#"))
+
+    def evicted(text: str) -> int:
+        return len(json.loads(dra("simulate", "-", "--evict", "--for", "10m", text=text).out).get("evictions", ()))
+
+    assert [evicted(lone), evicted(lone.replace("spec: {minMember: 2}\n", spec.replace("8", "2")))] == [1, 0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("page", [FAILURES, "docs/use/web-view.md", "docs/operate/tenants.md"])
+def test_the_chart_takes_the_values_of_a_page(page: str) -> None:
+    values = [yaml.safe_load(one) for one in blocks(page, "yaml") if one.startswith(("settings:", "view:", "tenants:"))]
+
+    assert values
+    assert all(render(one) for one in values)

@@ -8,7 +8,6 @@ import pytest
 
 from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_cases.command import dra, findings
-from dra_docs import blocks
 from dra_scheduling.basics.times import time_of
 
 CLUSTER = (Path(__file__).parents[3] / "docs/examples/failures-cluster.yaml").read_text()
@@ -100,16 +99,6 @@ def test_a_bad_setting_is_refused(flag):
 
     assert ended.code == 2
     assert "expected a " in ended.err
-
-
-def test_the_rule_of_the_page_evicts_as_shown() -> None:
-    page = "docs/use/failures.md"
-    rule, shown = blocks(page, "yaml")[1], blocks(page, "console")[1].splitlines()[1:]
-    flags = ("--evict", "--fault-taints", "example.com/broken", "-o", "table")
-
-    printed = dra("simulate", "-", *flags, text=f"{CLUSTER}---\n{rule}").out.splitlines()
-
-    assert set(shown) - set(printed) == {"…"}
 
 
 def manifests_of(**pods):
