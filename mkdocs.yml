@@ -66,13 +66,13 @@ nav:
       - reference/settings.md
       - reference/queue-rules.md
       - reference/gpu-health-rules.md
+      - reference/operating-rules.md
+      - reference/node-rules.md
       - reference/queue-fields.md
       - reference/node-fields.md
       - reference/record-fields.md
       - reference/metrics.md
       - reference/labels.md
-      - reference/operating-rules.md
-      - reference/node-rules.md
       - reference/limits.md
       - reference/differences.md
       - reference/public-api.md
