@@ -16,6 +16,7 @@ from dra_cli.commands.doctor.gpu_use_checks import check_gpu_use
 from dra_cli.manifests.load import DUMPED_AT
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, OperatorDeployment
+from dra_docs import blocks
 from dra_operator.settings import Settings
 from dra_prometheus.canned import Canned, answering
 from dra_prometheus.exporter import DECODER, ENCODER, ENGINE, RATIOS, UTIL, Gpu
@@ -206,6 +207,14 @@ def test_shares_and_partitions_count_as_parts_and_services_are_marked(report) ->
 
 def test_the_gpus_without_data_are_named(report) -> None:
     assert {one["pod"]: one["gpus"] for one in report["withoutData"]} == WITHOUT_DATA
+
+
+def test_the_report_on_the_page_is_a_part_of_the_real_one(url) -> None:
+    shown, *_ = blocks("docs/use/idle-gpus.md", "text")
+
+    printed = [line.split() for line in idle(url, "-o", "table").out.splitlines()]
+
+    assert [line for line in shown.splitlines() if line.split() not in printed] == []
 
 
 def test_hours_are_summed_by_queue_and_namespace(report) -> None:
