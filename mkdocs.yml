@@ -18,6 +18,7 @@ not_in_nav: |
   operate/kube-scheduler.md
   operate/sole-scheduler.md
   use/queue-edits.md
+  use/placement.md
 
 nav:
   - index.md
@@ -27,6 +28,7 @@ nav:
       - start/concepts.md
       - start/bind-and-gate.md
   - Run jobs:
+      - use/first-job.md
       - use/devices.md
       - use/fractions.md
       - use/workloads.md
@@ -34,7 +36,6 @@ nav:
       - use/serving.md
       - use/waiting.md
       - use/preemption.md
-      - use/placement.md
   - Share a cluster:
       - use/queues.md
       - use/models.md
@@ -64,6 +65,8 @@ nav:
       - reference/cli.md
       - reference/input-files.md
       - reference/settings.md
+      - reference/job-rules.md
+      - reference/placement.md
       - reference/queue-rules.md
       - reference/gpu-health-rules.md
       - reference/operating-rules.md

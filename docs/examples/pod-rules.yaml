@@ -1,4 +1,4 @@
-# An example for each rule of use/placement.md. Each is part of the pod spec of a Deployment with the label app: web.
+# An example for each rule of reference/placement.md. Each is part of the pod spec of a Deployment with the label app: web.
 # Its last lines give the outcome on pod-rules-cluster.yaml, whose nodes have 4 CPUs each:
 #   a1, in zone a, attaches at most one volume.
 #   b1, in zone b, declares UserNamespacesHostNetworkSupport and has the image example.com/model:1.

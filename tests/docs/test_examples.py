@@ -91,10 +91,10 @@ def test_a_sample_of_json_is_a_part_of_what_its_command_prints(name: str) -> Non
 
 
 def test_the_manifests_of_the_pages_about_devices_are_those_that_their_commands_run() -> None:
-    *first_day, _ = blocks("docs/use/devices.md", "yaml")
-    (fraction,) = blocks("docs/use/fractions.md", "yaml")
+    first_day = blocks("docs/use/devices.md", "yaml")[:3]
+    fraction, _ = blocks("docs/use/fractions.md", "yaml")
 
-    assert text_of("docs/examples/nvidia-pods.yaml").startswith("---\n".join(first_day))
+    assert text_of("docs/examples/nvidia-pods.yaml") == "---\n".join(first_day)
     assert text_of("docs/examples/fractions-cluster.yaml").endswith(fraction)
 
 
@@ -115,7 +115,7 @@ def test_a_typo_in_a_model_of_that_walk_is_pointed_out(words: tuple[str, ...]) -
 
 
 def test_the_walk_with_a_service_depends_on_the_label_that_it_shows() -> None:
-    (labels,) = blocks("docs/use/serving.md", "yaml")
+    labels, *_ = blocks("docs/use/serving.md", "yaml")
     text = "---\n".join(text_of(f"docs/examples/serving/{name}.yaml") for name in ("cluster", "chat", "job"))
     without = text.replace(labels, "labels: {kai.scheduler/queue: apps}\n")
 

@@ -1,1 +1,1 @@
-"""The search for victims, which preemption, reclaim and consolidation share. See docs/use/preemption.md."""
+"""The search for victims, which preemption, reclaim and consolidation share. See docs/reference/job-rules.md."""

@@ -14,6 +14,7 @@ from dra_scheduling.jobs.owners.job_labels import ANNOTATION_FIELDS, LABEL_FIELD
 from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS
 
 PAGE = (Path(__file__).parents[3] / "docs/use/workloads.md").read_text()
+RULES = (Path(__file__).parents[3] / "docs/reference/job-rules.md").read_text()
 EXAMPLES = re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL)
 SOUND: Json = {
     "pools": {},
@@ -36,7 +37,7 @@ def placed(example: str, gpus: int) -> int:
 
 @pytest.mark.parametrize("example", EXAMPLES, ids=lambda text: text.splitlines()[0])
 def test_an_example_ends_as_its_comment_says(example: str) -> None:
-    (gpus,) = map(int, re.findall(r"^# Starts once (\d+) GPUs are free", example))
+    (gpus,) = map(int, re.findall(r"^# Starts once (\d+) GPUs? (?:is|are) free", example))
 
     assert placed(example, gpus) >= gpus
     assert placed(example, gpus - 1) == 0
@@ -49,7 +50,7 @@ def test_the_page_shows_the_real_table() -> None:
 def test_the_page_names_every_kind_and_key() -> None:
     names = (*(one.kind for one in WATCHED_OWNERS), *LABEL_FIELDS, *ANNOTATION_FIELDS)
 
-    assert [name for name in names if name not in PAGE] == []
+    assert [name for name in names if name not in PAGE + RULES] == []
 
 
 def test_gangs_shows_the_schedulers_reason_and_missing_groups() -> None:

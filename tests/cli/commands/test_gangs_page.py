@@ -12,7 +12,8 @@ from dra_builders.worlds import manifests
 from dra_cases.command import dra
 
 PAGE = (Path(__file__).parents[3] / "docs/use/gangs.md").read_text()
-TRAINING, MESSAGE, SERVING, OF_KUBERNETES = re.findall(r"```\w+\n(.*?)```", PAGE, re.DOTALL)
+_, TRAINING, SERVING, OF_KUBERNETES = re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL)
+MESSAGE, _ = re.findall(r"```text\n(.*?)```", PAGE, re.DOTALL)
 
 
 def cluster(gpus: list[int], *objects: Json) -> str:

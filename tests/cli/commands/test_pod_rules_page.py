@@ -1,4 +1,4 @@
-"""`docs/use/placement.md` names every rule, and the examples that it links to do what their comments say."""
+"""`docs/reference/placement.md` names every rule, and the examples that it links to do what their comments say."""
 
 import json
 import re
@@ -13,7 +13,7 @@ from dra_scheduling.fit.rules import RULES
 
 DOCS = Path(__file__).parents[3] / "docs"
 CLUSTER = str(DOCS / "examples/pod-rules-cluster.yaml")
-PAGE = (DOCS / "use/placement.md").read_text()
+PAGE = (DOCS / "reference/placement.md").read_text()
 FILE = (DOCS / "examples/pod-rules.yaml").read_text()
 EXAMPLES = dict(re.findall(r"^--- # ([^\n]+)\n(.*?)(?=^---|\Z)", FILE, re.DOTALL | re.MULTILINE))
 OUTCOME = re.compile(r"^# (web-\d): (.+)$", re.MULTILINE)

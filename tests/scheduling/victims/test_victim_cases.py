@@ -68,7 +68,7 @@ def test_at_a_limit_a_starting_pod_is_among_the_few_that_are_looked_at() -> None
 
 
 def test_the_example_of_the_page_gives_the_condition_that_it_shows() -> None:
-    page = (Path(__file__).parents[3] / "docs/use/preemption.md").read_text()
+    page = (Path(__file__).parents[3] / "docs/reference/job-rules.md").read_text()
     manifests = page.partition("```yaml")[2].partition("```")[0]
     world = VictimWorld(list(map(read, yaml.safe_load_all(manifests))))
     *_, outcome = (one for decisions in world.run() for one in decisions.conditions)

@@ -36,7 +36,7 @@ from dra_scheduling.settings.setting import SettingsError
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read
 
-PAGE = (Path(__file__).parents[4] / "docs/use/placement.md").read_text()
+PAGE = (Path(__file__).parents[4] / "docs/reference/placement.md").read_text()
 
 
 def asking(name: str, cpu: str, memory: str = "0", *, on: str = "") -> Pod:

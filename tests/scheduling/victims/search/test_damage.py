@@ -12,7 +12,7 @@ from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.victims.search.damage import GRAVE, Damage
 from dra_scheduling.victims.settings import EvictionSettings
 
-PAGE = (Path(__file__).parents[4] / "docs" / "use" / "preemption.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[4] / "docs" / "reference" / "job-rules.md").read_text(encoding="utf-8")
 NO_MOVES = SchedulerSettings(eviction=EvictionSettings(consolidation=False))
 
 
