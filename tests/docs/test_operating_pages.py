@@ -72,3 +72,16 @@ def test_the_job_of_the_page_about_migrating_starts_whole_in_its_imported_queue(
         return len(json.loads(dra("simulate", "-", text=text).out)["bindRequests"])
 
     assert (bound(2), bound(3)) == (3, 0)
+
+
+def test_the_parts_of_node_pools_that_the_pages_show_are_valid() -> None:
+    def part(page: str, key: str) -> dict:
+        return next(yaml.safe_load(one) for one in blocks(f"docs/nodes/{page}.md", "yaml") if one.startswith(key))
+
+    pool, instance_type = map(yaml.safe_load, blocks("docs/nodes/setup.md", "yaml"))
+    pool["spec"] |= part("planning", "disruption:")
+    pool["spec"]["template"]["spec"] |= part("karpenter", "startupTaints:")
+
+    ended = dra("check", "-", "--validate", "strict", "-o", "table", text=yaml.safe_dump_all([pool, instance_type]))
+
+    assert "0 errors, 0 warnings" in ended.out

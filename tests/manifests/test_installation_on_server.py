@@ -249,19 +249,27 @@ def test_kubectl_upgrades_the_last_release_and_uninstalls_only_once_the_nodes_ar
     uninstall_twice(admin)
 
 
-def test_helm_upgrades_and_rolls_back_as_the_page_on_upgrading_says(admin: Administrator, tmp_path: Path) -> None:
-    def installed_after(command: str) -> tuple[str, str]:
-        # Without kubelets, no pod gets ready.
-        admin.run(command.replace(" --wait", ""))
-        deployment = admin.api.get("apps/v1/deployments", "dra-scheduler", namespace=OPERATOR_NAMESPACE)
-        (container,) = deployment["spec"]["template"]["spec"]["containers"]
-        return container["image"], next(one["value"] for one in container["env"] if one["name"] == "DRA_EVICTION")
+def installed_after(admin: Administrator, command: str) -> tuple[str, str]:
+    """The scheduler's image and its `DRA_EVICTION`. Without kubelets no pod gets ready, so nothing waits for that."""
+    admin.run(command.replace(" --wait", ""))
+    deployment = admin.api.get("apps/v1/deployments", "dra-scheduler", namespace=OPERATOR_NAMESPACE)
+    (container,) = deployment["spec"]["template"]["spec"]["containers"]
+    return container["image"], next(one["value"] for one in container["env"] if one["name"] == "DRA_EVICTION")
 
-    older = unpacked("c77631dd", tmp_path) / "manifests/chart"
-    install = documented("--create-namespace").strip().replace("manifests/chart", str(older))
-    upgrade, back = (documented(f"helm {verb}", "docs/operate/upgrading.md") for verb in ("upgrade", "rollback"))
 
-    found = [installed_after(one) for one in (f"{install} --set settings.DRA_EVICTION=report", upgrade, back)]
+@pytest.mark.parametrize("installer", ["helm", "dra install"])
+def test_the_commands_of_the_page_on_upgrading_lead_from_a_release_and_back(
+    installer: str, admin: Administrator, tmp_path: Path
+) -> None:
+    older, page = unpacked("c77631dd", tmp_path), "docs/operate/upgrading.md"
+    if installer == "helm":
+        install = f"cd {older}; {documented('--create-namespace').strip()} --set settings.DRA_EVICTION=report"
+        upgrade, back = documented("helm upgrade", page), documented("helm rollback", page)
+    else:
+        upgrade = documented("dra install --image", page).replace(" | ", " --set DRA_EVICTION=report | ")
+        install = back = f"export PYTHONPATH={older}/scheduling:{older}/binder:{older}/operator; {upgrade}"
+
+    found = [installed_after(admin, command) for command in (install, upgrade, back)]
 
     assert found == [(f"{REGISTRY}/dra-scheduler:{one}", "report") for one in ("0.26.0", __version__, "0.26.0")]
 
