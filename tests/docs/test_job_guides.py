@@ -11,6 +11,8 @@ import yaml
 
 from dra_builders.shorthand import Json, merged
 from dra_cases.command import dra, findings
+from dra_cases.played_services import cluster as full_cluster
+from dra_cases.played_services import deployment
 from dra_docs import ROOT, blocks, saved_files, text_of
 
 NAMES = ("first-job", "devices", "fractions", "workloads", "gangs", "serving", "waiting", "preemption")
@@ -201,6 +203,15 @@ def test_replicas_share_a_node_of_an_empty_cluster_unless_their_spread_is_requir
     ]
 
     assert [len(set(nodes([*hosts, one]).values())) for one in (chat, spread)] == [1, 2]
+
+
+def test_the_strategy_of_the_page_lets_a_rollout_go_on_in_a_full_cluster() -> None:
+    steps = snippet(SERVING, "maxUnavailable")["spec"]["strategy"]["rollingUpdate"]
+    stuck, mended = ([*full_cluster(2), *deployment("RR", "P", steps=one)] for one in ({"maxUnavailable": 0}, steps))
+    (message,) = blocks(SERVING, "text")
+
+    assert message.strip() in run(stuck, "simulate", "--evict")["pending"][0]["message"]
+    assert "chat-v2-0" in nodes(mended, "--evict")
 
 
 def test_a_claim_that_requires_one_pcie_root_waits_for_devices_that_name_it() -> None:
