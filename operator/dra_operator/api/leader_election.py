@@ -3,7 +3,7 @@
 The official client has an election too (`kubernetes.aio.leaderelection`), but it does not give a Lease back, a network
 error ends it, a request that hangs outlives the Lease, and it writes local time as UTC.
 
-A shard reads the Lease of a scheduler without shards before it renews its own, and yields. A release without shards
+A shard reads the Lease of a scheduler without shards before it renews its own, and gives way. A release without shards
 cannot know of them, and the two would choose victims twice and overwrite each other's holds.
 """
 

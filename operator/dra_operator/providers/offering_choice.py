@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 from dataclasses import KW_ONLY, dataclass
 
+from dra_deprecated.old_places import keep_old_names
 from dra_operator.api_resources import INSTANCE_TYPES
 from dra_operator.host import monotonic
 from dra_operator.logs import log
@@ -19,7 +20,7 @@ from dra_scheduling.nodeclaims.conditions import LAUNCHED
 
 NO_CAPACITY = "InsufficientCapacity"
 NO_PROVIDER = "ProviderNotRunning"
-YIELD_SECONDS = 15.0
+HEAD_START_SECONDS = 15.0
 """For so long a NodeClaim is left to the provider of its cheapest offering."""
 
 _log = log("launcher")
@@ -41,7 +42,7 @@ class OfferingChoice:
 
     def __post_init__(self) -> None:
         self._reservations = asyncio.Lock()
-        self._yielded: dict[str, float] = {}
+        self._left_since: dict[str, float] = {}
 
     async def take(self, claim: NodeClaim) -> float:
         """Write the choice, or why there is none; return the seconds until the next reconcile. Raises `ApiError`."""
@@ -58,7 +59,7 @@ class OfferingChoice:
 
     def forget(self, claim: NodeClaim) -> None:
         """Take note that a NodeClaim is gone."""
-        self._yielded.pop(claim.metadata.uid, None)
+        self._left_since.pop(claim.metadata.uid, None)
 
     async def _choose(self, claim: NodeClaim) -> float | None:
         """Return None where no provider has a machine for it."""
@@ -88,4 +89,7 @@ class OfferingChoice:
 
     def _left_to_others(self, claim: NodeClaim) -> float:
         now = monotonic()
-        return max(0.0, self._yielded.setdefault(claim.metadata.uid, now) + YIELD_SECONDS - now)
+        return max(0.0, self._left_since.setdefault(claim.metadata.uid, now) + HEAD_START_SECONDS - now)
+
+
+keep_old_names(__name__)

@@ -38,7 +38,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import Nomination, ProvisioningResult, is_in_flight
-from dra_scheduling.provisioning.yielding_daemons import placeholder_daemons
+from dra_scheduling.provisioning.placeholder_daemons import placeholder_daemons
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.wire import KubernetesObject

@@ -27,7 +27,7 @@ from dra_scheduling.nodeclaims import NodeSlices, gate_reason
 from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, READY, REGISTERED
 from dra_scheduling.provisioning.launched_node import launched_node
-from dra_scheduling.provisioning.yielding_daemons import placeholder_daemons
+from dra_scheduling.provisioning.placeholder_daemons import placeholder_daemons
 
 PROVIDER = "simulated://"
 PHASES = (LAUNCHED, REGISTERED, INITIALIZED, READY)

@@ -45,13 +45,15 @@ def allocate(
     the steps of the search; a reporter hears of each of them.
     """
     query = ClaimQuery(claims)
-    board = SearchSpace(pools.on_node(node), ledger)
-    found = choose(query, board, budget, reporter)
+    search_space = SearchSpace(pools.on_node(node), ledger)
+    found = choose(query, search_space, budget, reporter)
     if isinstance(found, Chosen):
         picks = found.picks
         if (layout := pools.layout_on(node)) is not None:
-            picks = preferred(query, found.choice, picks, board, occupancy_of(board, layout, ledger.cooldown, ()), None)
-        return written(query, found, picks, board, node.name)
+            picks = preferred(
+                query, found.choice, picks, search_space, occupancy_of(search_space, layout, ledger.cooldown, ()), None
+            )
+        return written(query, found, picks, search_space, node.name)
     return _of_node(query, found, node, pools)
 
 
@@ -83,10 +85,10 @@ def _survey(
         return choose(query, SearchSpace(reached, ledger), budget, is_late=is_late), None
     found = query.known(node_devices)
     if found is None:
-        board = SearchSpace(reached, ledger)
-        found = choose(query, board, budget, is_late=is_late)
+        search_space = SearchSpace(reached, ledger)
+        found = choose(query, search_space, budget, is_late=is_late)
         if isinstance(found, Chosen):
-            kept = _kept_on(board, reached, node_devices)
+            kept = _kept_on(search_space, reached, node_devices)
             found = msgspec.structs.replace(found, picks=tuple(packed(mask, kept) for mask in found.picks))
         if not isinstance(found, Exhausted) or (budget >= DEFAULT_BUDGET and not found.is_late):
             query.keep(node_devices, msgspec.structs.replace(found, steps=0))
@@ -118,21 +120,25 @@ def fulfil(
     found, node_devices = _survey(query, reached, ledger, DEFAULT_BUDGET, never)
     if not isinstance(found, Chosen):
         return _of_node(query, found, node, pools)
-    board, picks = SearchSpace(reached, ledger), found.picks
+    search_space, picks = SearchSpace(reached, ledger), found.picks
     seen = None
     if node_devices is not None:
-        kept = _kept_on(board, reached, node_devices)
+        kept = _kept_on(search_space, reached, node_devices)
         seen = (node_devices.content, kept)
         picks = tuple(map(unpacked, picks, repeat(kept)))
     if ledger.cooldown:
-        picks = avoid_cooldown(query, found.choice, picks, board, ledger.cooldown)
+        picks = avoid_cooldown(query, found.choice, picks, search_space, ledger.cooldown)
     has_choice = found.free_left or len(picks) > 1
     if has_choice and (layout := pools.layout_on(node)) is not None:
-        best = preferred(query, found.choice, picks, board, occupancy_of(board, layout, ledger.cooldown, anchors), seen)
+        best = preferred(
+            query, found.choice, picks, search_space, occupancy_of(search_space, layout, ledger.cooldown, anchors), seen
+        )
         if takes_first:
-            return msgspec.structs.replace(written(query, found, picks, board, node.name), has_better=best != picks)
+            return msgspec.structs.replace(
+                written(query, found, picks, search_space, node.name), has_better=best != picks
+            )
         picks = best
-    return written(query, found, picks, board, node.name)
+    return written(query, found, picks, search_space, node.name)
 
 
 def _of_node(query: ClaimQuery, answer: Given, node: NodePlace, pools: PoolIndex) -> Given:
@@ -144,25 +150,25 @@ def _of_node(query: ClaimQuery, answer: Given, node: NodePlace, pools: PoolIndex
     return answer
 
 
-def _kept_on(board: SearchSpace, pools: tuple[PoolOnNode, ...], node_devices: NodeDevices) -> int:
+def _kept_on(search_space: SearchSpace, pools: tuple[PoolOnNode, ...], node_devices: NodeDevices) -> int:
     """Return the devices of the search space that count."""
     if len(pools) == 1:
         return node_devices.kept[0]
     kept_of, mask = dict(zip(pools, node_devices.kept, strict=True)), 0
-    for offset, pool, _ in board.pools:
+    for offset, pool, _ in search_space.pools:
         mask |= kept_of[pool] << offset
     return mask
 
 
 def written(
-    query: ClaimQuery, found: Chosen | Allocated, picks: tuple[int, ...], board: SearchSpace, node: str
+    query: ClaimQuery, found: Chosen | Allocated, picks: tuple[int, ...], search_space: SearchSpace, node: str
 ) -> Allocated:
     """Return what is to be written down where these devices of the search space were picked."""
     chosen = query.alternatives(found.choice)
     allocations, start = [], 0
     for claim in query.claims:
         end = start + len(claim.requests)
-        allocations.append(allocation(claim, chosen[start:end], picks[start:end], board, node))
+        allocations.append(allocation(claim, chosen[start:end], picks[start:end], search_space, node))
         start = end
     return Allocated(
         allocations=tuple(allocations),

@@ -13,10 +13,10 @@ class RemainingCapacity:
 
     __slots__ = ("_history", "_left", "_portions", "_state", "_states", "_uses", "fitting", "shareable", "touched")
 
-    def __init__(self, board: SearchSpace, wishes: Iterable[DeviceCriteria]) -> None:
-        self.shareable = board.shareable
-        self._left = {number: dict(left) for number, left in board.rooms().items()}
-        self._portions = {criteria: board.portions(criteria) for criteria in wishes}
+    def __init__(self, search_space: SearchSpace, all_criteria: Iterable[DeviceCriteria]) -> None:
+        self.shareable = search_space.shareable
+        self._left = {number: dict(left) for number, left in search_space.rooms().items()}
+        self._portions = {criteria: search_space.portions(criteria) for criteria in all_criteria}
         self.fitting = {
             criteria: sum(1 << number for number, amounts in portions.items() if self._fits(number, amounts))
             for criteria, portions in self._portions.items()
@@ -44,13 +44,13 @@ class RemainingCapacity:
             kinds[kind] = kinds.get(kind, 0) | 1 << number
         return tuple(kinds.values())
 
-    def take(self, wish: DeviceCriteria, device: int) -> None:
+    def take(self, criteria: DeviceCriteria, device: int) -> None:
         """Take a share of a shareable device, given as a mask with one bit."""
         number = device.bit_length() - 1
         self._uses[number] = self._uses.get(number, 0) + 1
         self.touched |= device
-        self._history.append((wish, number))
-        self._change(number, self._portions[wish][number], -1)
+        self._history.append((criteria, number))
+        self._change(number, self._portions[criteria][number], -1)
 
     def rewind(self) -> None:
         """Undo the last `take`."""
@@ -82,9 +82,9 @@ class ShareRule:
 
     __slots__ = ("_criteria", "_history", "_rooms", "distinctions")
 
-    def __init__(self, rooms: RemainingCapacity, wish: DeviceCriteria) -> None:
+    def __init__(self, rooms: RemainingCapacity, criteria: DeviceCriteria) -> None:
         self._rooms = rooms
-        self._criteria = wish
+        self._criteria = criteria
         self._history: list[int] = []
         self.distinctions = rooms.distinctions()
 
@@ -116,30 +116,32 @@ class ShareRule:
             self._rooms.rewind()
 
 
-def share_rules(board: SearchSpace, wishes: Mapping[DeviceCriteria, int]) -> dict[DeviceCriteria, ShareRule]:
-    """Return a rule for each of the criteria that may take shareable devices; `wishes` maps each to its candidates."""
-    concerned = [criteria for criteria, candidates in wishes.items() if candidates & board.shareable]
+def share_rules(
+    search_space: SearchSpace, all_criteria: Mapping[DeviceCriteria, int]
+) -> dict[DeviceCriteria, ShareRule]:
+    """Return a rule for each of the criteria that may take shareable devices. They come with their candidates."""
+    concerned = [criteria for criteria, candidates in all_criteria.items() if candidates & search_space.shareable]
     if not concerned:
         return {}
-    rooms = RemainingCapacity(board, concerned)
+    rooms = RemainingCapacity(search_space, concerned)
     return {criteria: ShareRule(rooms, criteria) for criteria in concerned}
 
 
 def capacity_shortage(
-    demands: Sequence[Demand], wishes: Sequence[DeviceCriteria], board: SearchSpace
+    demands: Sequence[Demand], all_criteria: Sequence[DeviceCriteria], search_space: SearchSpace
 ) -> tuple[tuple[int, ...], str] | None:
     """Return demands (by index) that take more of a capacity together than is left, with its name, or None.
 
     What each takes at least is counted over its cheapest candidates; devices without that capacity are free of it.
     """
     left: dict[str, int] = {}
-    for room in board.rooms().values():
+    for room in search_space.rooms().values():
         for name, amount in room.items():
             left[name] = left.get(name, 0) + max(amount, 0)
     for capacity, total in left.items():
         members, taken = [], 0
-        for index, (demand, criteria) in enumerate(zip(demands, wishes, strict=True)):
-            least = 0 if demand.is_admin else _least(demand, board.portions(criteria), capacity)
+        for index, (demand, criteria) in enumerate(zip(demands, all_criteria, strict=True)):
+            least = 0 if demand.is_admin else _least(demand, search_space.portions(criteria), capacity)
             if least:
                 members.append(index)
                 taken += least

@@ -15,7 +15,7 @@ from dra_scheduling.devices.ledger import Cooldown
 
 
 def avoid_cooldown(
-    query: ClaimQuery, choice: tuple[int, ...], picks: tuple[int, ...], board: SearchSpace, cooldown: Cooldown
+    query: ClaimQuery, choice: tuple[int, ...], picks: tuple[int, ...], search_space: SearchSpace, cooldown: Cooldown
 ) -> tuple[int, ...]:
     """Return the picks with equivalent free devices of the same pool in place of those in cool-down, if there are any.
 
@@ -24,13 +24,15 @@ def avoid_cooldown(
     """
     taken, found = union(picks), list(picks)
     mine = [place for place, number in enumerate(choice) if not query.asks[place][number].alternative.is_admin]
-    for offset, pool, _ in board.pools:
+    for offset, pool, _ in search_space.pools:
         plain = pool.everything & ~(pool.shareable | pool.profile.consumers | pool.profile.sharers)
         for place in mine:
             for picked in members(found[place] >> offset & plain):
                 if _id(pool, picked) not in cooldown:
                     continue
-                others = members(equivalent(1 << offset + picked, _sides(query, board), ~taken) >> offset & plain)
+                others = members(
+                    equivalent(1 << offset + picked, _sides(query, search_space), ~taken) >> offset & plain
+                )
                 spare = next((one for one in others if _can_replace(pool, one, picked, cooldown)), None)
                 if spare is not None:
                     change = (1 << picked | 1 << spare) << offset
@@ -39,11 +41,11 @@ def avoid_cooldown(
     return tuple(found)
 
 
-def _sides(query: ClaimQuery, board: SearchSpace) -> Iterator[int]:
+def _sides(query: ClaimQuery, search_space: SearchSpace) -> Iterator[int]:
     """Yield the sets of devices that requests and constraints tell apart."""
-    yield from map(board.available, query.all_criteria)
+    yield from map(search_space.available, query.all_criteria)
     for source in query.attributes:
-        yield from board.groups(source).values()
+        yield from search_space.groups(source).values()
 
 
 def _can_replace(pool: PoolOnNode, other: int, picked: int, cooldown: Cooldown) -> bool:

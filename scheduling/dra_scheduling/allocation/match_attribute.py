@@ -81,39 +81,39 @@ def bound_by(
     )
 
 
-def constraint_of(bound: AttributeBound, board: SearchSpace) -> Compared | AttributeConflict:
+def constraint_of(bound: AttributeBound, search_space: SearchSpace) -> Compared | AttributeConflict:
     """Return the rule as constraints over the groups that could satisfy it alone, or the proof that none can."""
-    found = _compare(bound, board)
+    found = _compare(bound, search_space)
     if isinstance(found, Compared):
         return found
     unread = 0
     for column, source in enumerate(bound.sources):
         mine = (demand.candidates for demand, used in zip(bound.demands, bound.columns, strict=True) if used == column)
-        unread += _unread_lists(union(mine), source, board)
+        unread += _unread_lists(union(mine), source, search_space)
     refusal = refusals.with_unread_lists(found.refusal, unread, bound.rule.attribute)
     return msgspec.structs.replace(found, refusal=refusal)
 
 
-def _unread_lists(candidates: int, source: AttributeSource, board: SearchSpace) -> int:
+def _unread_lists(candidates: int, source: AttributeSource, search_space: SearchSpace) -> int:
     """Return how many of the devices have values in a list, and are in no group all the same: the feature is off."""
-    known = union(group for (group,) in board.grouped((source,)))
+    known = union(group for (group,) in search_space.grouped((source,)))
     lists = (
         values_of(pool.device(number), pool.key.driver, source)
-        for pool, part in board.parts(candidates & ~known)
+        for pool, part in search_space.parts(candidates & ~known)
         for number in members(part)
     )
     return sum(values.is_list and bool(values) for values in lists)
 
 
-def _compare(bound: AttributeBound, board: SearchSpace) -> Compared | AttributeConflict:
+def _compare(bound: AttributeBound, search_space: SearchSpace) -> Compared | AttributeConflict:
     is_distinct = bound.rule.kind is ConstraintKind.DISTINCT
-    groups = board.grouped(bound.sources) if is_distinct else board.agreeing(bound.sources)
+    groups = search_space.grouped(bound.sources) if is_distinct else search_space.agreeing(bound.sources)
     known = [union(group[column] for group in groups) for column in range(len(bound.sources))]
     for index, ask, demand, column in zip(bound.members, bound.asks, bound.demands, bound.columns, strict=True):
         if not demand.candidates & known[column]:
-            refusal = refusals.attribute_missing(ask, bound.rule.attribute, demand.candidates, board)
+            refusal = refusals.attribute_missing(ask, bound.rule.attribute, demand.candidates, search_space)
             return AttributeConflict((index,), refusal)
-    return _distinct(bound, groups) if is_distinct else _match(bound, groups, board.shareable)
+    return _distinct(bound, groups) if is_distinct else _match(bound, groups, search_space.shareable)
 
 
 def bundle_shortage(

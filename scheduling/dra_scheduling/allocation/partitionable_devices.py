@@ -39,15 +39,15 @@ class CounterSheet(msgspec.Struct, frozen=True, kw_only=True):
         return union([drawer.devices for drawer in self.drawers])
 
 
-def sheet_of(board: SearchSpace) -> CounterSheet:
-    """Return the counters that devices of the board draw from; devices that have drawn already draw no more."""
+def sheet_of(search_space: SearchSpace) -> CounterSheet:
+    """Return the counters that devices of the search space draw from; devices that have drawn already draw no more."""
     left: list[int] = []
     companies: list[tuple[int, ...]] = []
-    for offset, _, free_devices in board.pools:
+    for offset, _, free_devices in search_space.pools:
         left += free_devices.left
         companies += [tuple(mask << offset for mask in groups) for groups in free_devices.allies if len(groups) > 1]
     blank = _blank_sheet(
-        *[(at, pool.profile, pool.profile.consumers & ~free.charged) for at, pool, free in board.pools]
+        *[(at, pool.profile, pool.profile.consumers & ~free.charged) for at, pool, free in search_space.pools]
     )
     return msgspec.structs.replace(blank, left=tuple(left), companies=tuple(companies))
 

@@ -51,13 +51,13 @@ class DeviceOccupancy(msgspec.Struct, frozen=True, gc=False):
 
 
 def occupancy_of(
-    board: SearchSpace, layout: DeviceLayout, cooldown: Cooldown, anchors: Iterable[DeviceID]
+    search_space: SearchSpace, layout: DeviceLayout, cooldown: Cooldown, anchors: Iterable[DeviceID]
 ) -> DeviceOccupancy:
     """Return the occupancy. The tiers are shared devices, the fullest first, then those not in cool-down."""
     unused = cooling = held = 0
     shared: dict[float, int] = {}
     uncut: tuple[int, ...] = ()
-    for offset, pool, free in board.pools:
+    for offset, pool, free in search_space.pools:
         if free.left:
             uncut += tuple(card << offset for card in pool.profile.untouched(pool.pool.totals, free.left))
         unused |= (free.free & ~free.charged & ~pool.tainted) << offset
@@ -69,36 +69,47 @@ def occupancy_of(
         if anchors:
             held |= pool.among(set(anchors)) << offset
     tiers = tuple([shared[room] for room in sorted(shared)]) if shared else ()
-    return DeviceOccupancy(layout, unused, (*tiers, ~cooling & ~board.charged) if cooling else tiers, held, uncut)
+    return DeviceOccupancy(
+        layout, unused, (*tiers, ~cooling & ~search_space.charged) if cooling else tiers, held, uncut
+    )
 
 
 def preferred(
-    query: ClaimQuery, choice: tuple[int, ...], picks: Picks, board: SearchSpace, use: DeviceOccupancy, seen: Hashable
+    query: ClaimQuery,
+    choice: tuple[int, ...],
+    picks: Picks,
+    search_space: SearchSpace,
+    use: DeviceOccupancy,
+    seen: Hashable,
 ) -> Picks:
     """Return the best picks. Nodes with the same `use` and the same `seen` are decided once, unless that is None."""
     key = (seen, use, choice, picks)
     found = query.preferred.get(key)
     if found is None:
-        found = _Preference(query, choice, board, use).best(picks)
+        found = _Preference(query, choice, search_space, use).best(picks)
         if seen is not None:
             keep_bounded(query.preferred, key, found, MAX_KEPT_CHOICES)
     return found
 
 
 class _Preference:
-    def __init__(self, query: ClaimQuery, choice: tuple[int, ...], board: SearchSpace, use: DeviceOccupancy) -> None:
-        self._query, self._choice, self._board, self._use = query, choice, board, use
+    def __init__(
+        self, query: ClaimQuery, choice: tuple[int, ...], search_space: SearchSpace, use: DeviceOccupancy
+    ) -> None:
+        self._query, self._choice, self._search_space, self._use = query, choice, search_space, use
         self._asks = [query.asks[place][position] for place, position in enumerate(choice)]
         self._chooser = DeviceChooser(use.layout, use.unused, use.tiers)
-        self._drawing = union((pool.profile.consumers | pool.profile.sharers) << at for at, pool, _ in board.pools)
-        self._sides = [board.available(ask.alternative.criteria) for ask in self._asks]
+        self._drawing = union(
+            (pool.profile.consumers | pool.profile.sharers) << at for at, pool, _ in search_space.pools
+        )
+        self._sides = [search_space.available(ask.alternative.criteria) for ask in self._asks]
         sources = dict.fromkeys(source for ask in self._asks for source in ask.sources)
-        self._sides += (mask for source in sources for mask in board.groups(source).values())
-        self._whole = self._whole_cards() if board.shareable else {}
+        self._sides += (mask for source in sources for mask in search_space.groups(source).values())
+        self._whole = self._whole_cards() if search_space.shareable else {}
 
     def _whole_cards(self) -> dict[int, int]:
         """Return by place the cards of which a request that names no capacity would get only a share."""
-        cards = union(shared_by_default(pool.sizes) << at for at, pool, _ in self._board.pools if pool.shareable)
+        cards = union(shared_by_default(pool.sizes) << at for at, pool, _ in self._search_space.pools if pool.shareable)
         return {
             place: self._sides[place] & cards
             for place, ask in enumerate(self._asks)
@@ -127,7 +138,7 @@ class _Preference:
     def _crowding(self, picks: Picks) -> int:
         """Return how many of the whole cards have another user."""
         return sum(
-            (picks[place] & cards & (self._board.charged | self._of_others(picks, place))).bit_count()
+            (picks[place] & cards & (self._search_space.charged | self._of_others(picks, place))).bit_count()
             for place, cards in self._whole.items()
         )
 
@@ -137,7 +148,7 @@ class _Preference:
 
     def _spread(self, picks: Picks) -> Picks:
         """Return the picks with each whole card that has another user exchanged for the emptiest equivalent one."""
-        charged = self._board.charged
+        charged = self._search_space.charged
         emptiest_first = (~charged, *(tier & charged for tier in reversed(self._use.tiers)))
         sides = (*self._sides[len(picks) :], *self._use.layout.kinds)
         for place, cards in self._whole.items():
@@ -164,7 +175,7 @@ class _Preference:
         sides = (*self._sides, *self._use.layout.kinds)
         if self._whole:
             # Such a card is exchanged only for one that is as empty.
-            sides += tuple(tier & self._board.charged & union(self._whole.values()) for tier in self._use.tiers)
+            sides += tuple(tier & self._search_space.charged & union(self._whole.values()) for tier in self._use.tiers)
         classes = {equivalent(1 << number, sides, ~fixed) for number in members(taken & ~fixed)}
         needs = {devices: (devices & taken).bit_count() for devices in sorted(classes)}
         if not needs:
@@ -180,7 +191,7 @@ class _Preference:
     def _packed(self, needs: Needs) -> Needs:
         """Return the needs with shares kept to devices in use: a whole device is not opened just for being close."""
         ((devices, count),) = needs.items()
-        used = devices & self._board.charged
+        used = devices & self._search_space.charged
         if used.bit_count() >= count:
             return {used: count}
         return {used: used.bit_count(), devices & ~used: count - used.bit_count()} if used else needs
@@ -217,7 +228,7 @@ class _Preference:
             self._sides[ask.place] & union(kind for kind in layout.kinds if kind & picks[ask.place]) | picks[ask.place]
             for ask in frame.asks
         ]
-        sheet = sheet_of(self._board)
+        sheet = sheet_of(self._search_space)
 
         def within(region: int) -> Picks | None:
             candidates = tuple(
@@ -225,7 +236,9 @@ class _Preference:
             )
             if any(mask.bit_count() < ask.alternative.wanted for ask, mask in zip(frame.asks, candidates, strict=True)):
                 return None
-            trial = AttemptState(frame=frame, candidates=candidates, rules=query.rules, board=self._board, sheet=sheet)
+            trial = AttemptState(
+                frame=frame, candidates=candidates, rules=query.rules, search_space=self._search_space, sheet=sheet
+            )
             found = attempt(trial, STEPS_IN_GROUP)
             if not isinstance(found, Found):
                 return None
@@ -250,9 +263,9 @@ class _Preference:
         used = 0
         for tier in self._use.tiers:
             used |= tier
-            yield used | ~self._board.shareable
+            yield used | ~self._search_space.shareable
         if self._whole:
-            yield ~(self._board.charged & union(self._whole.values()))
+            yield ~(self._search_space.charged & union(self._whole.values()))
 
     def _by_kind(self, picks: Picks) -> list[int]:
         return [(picked & kind).bit_count() for picked in picks for kind in self._use.layout.kinds]

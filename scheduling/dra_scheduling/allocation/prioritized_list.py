@@ -76,7 +76,7 @@ class AlternativesTried:
 
     asks: Sequence[Sequence[FlatRequest]]
     candidates: Candidates
-    board: SearchSpace
+    search_space: SearchSpace
     _refusals: list[Refusal] = field(default_factory=list)
     _named: set[tuple[int, str]] = field(default_factory=set)
     _ruled_out: set[tuple[int, int]] = field(default_factory=set)
@@ -119,14 +119,14 @@ class AlternativesTried:
         if isinstance(mask, Refusal):
             return mask
         wanted = wanted_of(ask, mask)
-        return too_few([ask], wanted, mask.bit_count(), self.board) if mask.bit_count() < wanted else None
+        return too_few([ask], wanted, mask.bit_count(), self.search_space) if mask.bit_count() < wanted else None
 
 
 def choose(
-    query: ClaimQuery, board: SearchSpace, budget: int, reporter: Reporter | None = None, is_late: IsLate = never
+    query: ClaimQuery, search_space: SearchSpace, budget: int, reporter: Reporter | None = None, is_late: IsLate = never
 ) -> Answer:
     """Return the alternatives and devices of every request, the preferred combination of alternatives first."""
-    return _Choice(query, board, budget, reporter, is_late).run()
+    return _Choice(query, search_space, budget, reporter, is_late).run()
 
 
 class AlternativeOrder:
@@ -207,7 +207,6 @@ class AlternativeOrder:
 
 class _Choice:
     __slots__ = (
-        "_board",
         "_budget",
         "_candidates",
         "_failures",
@@ -217,26 +216,27 @@ class _Choice:
         "_query",
         "_relaxation",
         "_reporter",
+        "_search_space",
         "_sheet",
         "_steps",
         "_tried",
     )
 
     def __init__(
-        self, query: ClaimQuery, board: SearchSpace, budget: int, reporter: Reporter | None, is_late: IsLate
+        self, query: ClaimQuery, search_space: SearchSpace, budget: int, reporter: Reporter | None, is_late: IsLate
     ) -> None:
         self._query = query
         self._is_late = is_late
-        self._board = board
+        self._search_space = search_space
         self._given = self._budget = budget
         self._reporter = reporter
-        self._sheet = sheet_of(board)
+        self._sheet = sheet_of(search_space)
         self._candidates: dict[tuple[int, int], int | Refusal] = {}
-        self._relaxation = Relaxation(query.asks, query.rules, self._candidates_of, board)
+        self._relaxation = Relaxation(query.asks, query.rules, self._candidates_of, search_space)
         self._steps = 0
         self._failures = 0
         self._has_passed_over = False
-        self._tried = AlternativesTried(query.asks, self._candidates_of, board)
+        self._tried = AlternativesTried(query.asks, self._candidates_of, search_space)
 
     def run(self) -> Answer:
         counts = tuple(len(alternatives) for alternatives in self._query.asks)
@@ -311,7 +311,7 @@ class _Choice:
                 return AttributeConflict((ask.place,), mask)
             candidates.append(mask)
         trial = self._trial(frame, tuple(candidates))
-        watcher = None if self._reporter is None else NamedSteps(frame.asks, self._board, self._reporter)
+        watcher = None if self._reporter is None else NamedSteps(frame.asks, self._search_space, self._reporter)
         left = self._budget - self._steps
         limit = min(left, self._given)
         if any(len(alternatives) > 1 for alternatives in self._query.asks):
@@ -330,7 +330,7 @@ class _Choice:
             frame=frame,
             candidates=candidates,
             rules=self._query.rules,
-            board=self._board,
+            search_space=self._search_space,
             sheet=self._sheet,
             is_late=self._is_late,
         )
@@ -378,7 +378,7 @@ class _Choice:
     def _candidates_of(self, place: int, position: int) -> int | Refusal:
         found = self._candidates.get((place, position))
         if found is None:
-            found = candidates_of(self._query.asks[place][position], self._board)
+            found = candidates_of(self._query.asks[place][position], self._search_space)
             self._candidates[place, position] = found
         return found
 

@@ -43,27 +43,27 @@ SELECTION = re.compile(r" \(class [^ ,)]+(?:, selectors? .*?)?\)(?=: )")
 REQUEST = re.compile(r'^claim "[^"]*" request "[^"]*": ')
 
 
-def no_match(ask: FlatRequest, board: SearchSpace) -> Refusal:
+def no_match(ask: FlatRequest, search_space: SearchSpace) -> Refusal:
     """No device in reach is selected."""
     refusal = _refusal([ask], NO_MATCH, "no device matches", wake=SLICES_OR_CLASSES | ClusterEvent.NODE)
-    return _because(refusal, *details_of(ask.alternative.criteria, board))
+    return _because(refusal, *details_of(ask.alternative.criteria, search_space))
 
 
-def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, board: SearchSpace) -> Refusal:
+def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, search_space: SearchSpace) -> Refusal:
     """The requests together want more devices than there are free ones for them."""
     criteria = asks[0].alternative.criteria
-    if not board.verdict(criteria).matching:
-        return no_match(asks[0], board)
-    exhausted, full = (0, 0) if asks[0].alternative.is_admin else _exhausted(criteria, board)
+    if not search_space.verdict(criteria).matching:
+        return no_match(asks[0], search_space)
+    exhausted, full = (0, 0) if asks[0].alternative.is_admin else _exhausted(criteria, search_space)
     lacking = [f"{devices(exhausted, 'matching')} out of shared counters"] if exhausted else []
     if full:
         lacking.append(f"{devices(full, 'matching')} without room for another share")
     text = f"{_need(asks)} {devices(wanted, 'matching', 'free')}{' together' if len(asks) > 1 else ''}"
     reason = COUNTERS if exhausted and found + exhausted >= wanted else NOT_ENOUGH
-    details = (*lacking, *details_of(criteria, board))
+    details = (*lacking, *details_of(criteria, search_space))
     refusal = _refusal(asks, reason, text, found=(found, "at most {found} free"))
     # If the usable devices would suffice once they are free, those that are left out are not the cause.
-    is_busy = lacking or board.verdict(criteria).usable.bit_count() >= wanted
+    is_busy = lacking or search_space.verdict(criteria).usable.bit_count() >= wanted
     return replace(refusal, details=details) if is_busy else _because(refusal, *details)
 
 
@@ -73,10 +73,10 @@ def not_all_free(ask: FlatRequest, matching: int, free: int) -> Refusal:
     return _refusal([ask], NOT_ALL, text, found=(free, f"at most {{found}} of {matching} free"))
 
 
-def not_all_supported(ask: FlatRequest, board: SearchSpace) -> Refusal:
+def not_all_supported(ask: FlatRequest, search_space: SearchSpace) -> Refusal:
     """A request for all devices meets devices that are never handed out."""
     text = "wants all matching devices, and some of them cannot be allocated"
-    details = details_of(ask.alternative.criteria, board)
+    details = details_of(ask.alternative.criteria, search_space)
     return _because(_refusal([ask], NOT_SUPPORTED, text, wake=SLICES_OR_CLASSES), *details)
 
 
@@ -120,10 +120,12 @@ def bundles_missing(asks: Sequence[FlatRequest], attribute: str, wanted: int, fo
     return _refusal(asks, CONSTRAINT, text, found=(found, "the free devices form at most {found}"))
 
 
-def attribute_missing(ask: FlatRequest, attribute: str, candidates: int, board: SearchSpace) -> Refusal:
+def attribute_missing(ask: FlatRequest, attribute: str, candidates: int, search_space: SearchSpace) -> Refusal:
     """None of the devices in question has the attribute that a constraint compares."""
     source = ask.alternative.source_of(attribute)
-    errors = Counter(text for pool, part in board.parts(candidates) for text in pool.derivation_errors(source, part))
+    errors = Counter(
+        text for pool, part in search_space.parts(candidates) for text in pool.derivation_errors(source, part)
+    )
     text = f"no matching free device has attribute {attribute}, which a constraint compares"
     details = tuple(f"its expression failed on {devices(count)}: {error}" for error, count in errors.most_common(SHOWN))
     return _because(_refusal([ask], CONSTRAINT, text), *details, attribute=attribute)
@@ -216,14 +218,14 @@ def devices(count: int, *kind: str) -> str:
     return " ".join((str(count), *kind, "device" if count == 1 else "devices"))
 
 
-def details_of(wish: DeviceCriteria, board: SearchSpace) -> tuple[str, ...]:
+def details_of(criteria: DeviceCriteria, search_space: SearchSpace) -> tuple[str, ...]:
     """Return what else keeps devices of this node from the request: features, taints, capacity, selectors, pools."""
     return (
-        *_left_out(wish, board),
-        *_failures(wish, board),
-        *_uncountable(wish, board),
-        *_incompatible(wish, board),
-        *(problem_of(pool) for pool in (*board.in_doubt(wish), *board.superseded(wish))[:SHOWN]),
+        *_left_out(criteria, search_space),
+        *_failures(criteria, search_space),
+        *_uncountable(criteria, search_space),
+        *_incompatible(criteria, search_space),
+        *(problem_of(pool) for pool in (*search_space.in_doubt(criteria), *search_space.superseded(criteria))[:SHOWN]),
     )
 
 
@@ -278,20 +280,20 @@ def subject_of(asks: Sequence[FlatRequest], asides: tuple[str, ...] | None = Non
     return f"{title.text} requests {quoted(ask.alternative.name for ask in asks)}"
 
 
-def _exhausted(criteria: DeviceCriteria, board: SearchSpace) -> tuple[int, int]:
+def _exhausted(criteria: DeviceCriteria, search_space: SearchSpace) -> tuple[int, int]:
     """Return how many usable devices lack counters, and how many shareable ones lack room for what is asked for."""
     exhausted = full = 0
-    for _, pool, free_devices in board.pools:
+    for _, pool, free_devices in search_space.pools:
         usable = pool.verdict(criteria).usable
         exhausted += (usable & free_devices.exhausted).bit_count()
         full += (usable & free_devices.free & pool.shareable & ~pool.available_for(criteria, free_devices)).bit_count()
     return exhausted, full
 
 
-def _left_out(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
+def _left_out(criteria: DeviceCriteria, search_space: SearchSpace) -> list[str]:
     counts: Counter[str] = Counter()
-    verdict = board.verdict(criteria)
-    for pool, part in board.parts(verdict.matching & ~verdict.usable):
+    verdict = search_space.verdict(criteria)
+    for pool, part in search_space.parts(verdict.matching & ~verdict.usable):
         counts.update(pool.needing(part))
     lines = [f"{devices(count, 'matching')} left out, feature {name} is off" for name, count in counts.items()]
     if verdict.tainted:
@@ -302,23 +304,23 @@ def _left_out(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
     return lines
 
 
-def _failures(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
-    parts, origins = board.parts(board.verdict(criteria).failed), criteria.selection.origins
+def _failures(criteria: DeviceCriteria, search_space: SearchSpace) -> list[str]:
+    parts, origins = search_space.parts(search_space.verdict(criteria).failed), criteria.selection.origins
     counts = Counter(failure for pool, part in parts for failure in pool.failures(criteria.selection, part))
     return [f"{origins[index]} failed on {devices(count)}: {error}" for (index, error), count in counts.items()][:SHOWN]
 
 
-def _incompatible(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
+def _incompatible(criteria: DeviceCriteria, search_space: SearchSpace) -> list[str]:
     """Return how many devices do not go with what is in use of their counter set."""
-    count = sum((pool.verdict(criteria).usable & free.apart).bit_count() for _, pool, free in board.pools)
+    count = sum((pool.verdict(criteria).usable & free.apart).bit_count() for _, pool, free in search_space.pools)
     return [f"{devices(count, 'matching')} left out for compatibility groups of devices in use"] if count else []
 
 
-def _uncountable(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
+def _uncountable(criteria: DeviceCriteria, search_space: SearchSpace) -> list[str]:
     """Return the pools whose counters nobody can know."""
     return [
         f"pool {pool.key} cannot allocate devices that consume counters: {free_devices.closed}"
-        for _, pool, free_devices in board.pools
+        for _, pool, free_devices in search_space.pools
         if free_devices.closed and pool.verdict(criteria).usable & pool.profile.consumers
     ][:SHOWN]
 

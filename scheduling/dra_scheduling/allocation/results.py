@@ -24,7 +24,7 @@ _NAMESPACE_BYTES = SHARE_NAMESPACE.bytes
 
 
 def allocation(
-    claim: ParsedClaim, chosen: Sequence[Alternative], picks: Sequence[int], board: SearchSpace, node: str
+    claim: ParsedClaim, chosen: Sequence[Alternative], picks: Sequence[int], search_space: SearchSpace, node: str
 ) -> AllocationResult:
     """Return the claim's allocation: `picks` holds the devices of each request, in the order of the requests."""
     results: list[DeviceRequestAllocationResult] = []
@@ -32,7 +32,7 @@ def allocation(
     # Plain loops: this runs for every pod that is placed or tried, mostly for one device.
     for place, mask in enumerate(picks):
         taken |= mask
-        for offset, pool, _ in board.pools:
+        for offset, pool, _ in search_space.pools:
             part = mask >> offset & pool.everything
             pinned |= part & pool.pinned
             while part:
@@ -41,7 +41,7 @@ def allocation(
     return AllocationResult(
         devices=DeviceAllocationResult(results=tuple(results), config=claim.config_of(chosen)),
         # A device of one node, or one that binds to the node it is used on, pins the allocation (as in kube-scheduler).
-        node_selector=one_node(node) if pinned else _node_selector(taken, board),
+        node_selector=one_node(node) if pinned else _node_selector(taken, search_space),
     )
 
 
@@ -92,11 +92,11 @@ def _consumed(alternative: Alternative, pool: PoolOnNode, number: int) -> Iterat
         yield name, Quantity(amounts[full_name(name, pool.key.driver)], capacity.value.family)
 
 
-def _node_selector(taken: int, board: SearchSpace) -> NodeSelector | None:
+def _node_selector(taken: int, search_space: SearchSpace) -> NodeSelector | None:
     """Return where devices of many nodes can be used: on the nodes of all terms at once, or (None) on every node."""
     expressions: dict[NodeSelectorRequirement, None] = {}
     fields: dict[NodeSelectorRequirement, None] = {}
-    for pool, part in board.parts(taken):
+    for pool, part in search_space.parts(taken):
         for number in members(part):
             term = pool.placement(number).term
             if term is not None:

@@ -218,9 +218,9 @@ def _side_by_side(partitions: Mapping[str, Charge], view: PoolOnNode) -> Iterato
             yield name
 
 
-def devices_for(wishes: Iterable[DeviceCriteria], view: PoolOnNode) -> Iterator[Device]:
+def devices_for(all_criteria: Iterable[DeviceCriteria], view: PoolOnNode) -> Iterator[Device]:
     """Yield the usable devices of each of the criteria."""
-    return (view.device(number) for criteria in wishes for number in members(view.verdict(criteria).usable))
+    return (view.device(number) for criteria in all_criteria for number in members(view.verdict(criteria).usable))
 
 
 def criteria_of(resource: DeviceResource, classes: ClassIndex) -> Iterator[DeviceCriteria]:

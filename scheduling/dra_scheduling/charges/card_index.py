@@ -10,6 +10,7 @@ from functools import cached_property, reduce
 from operator import or_
 from typing import Any, NamedTuple
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import exchange, keep_bounded
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.basics.unknown_fields import class_fields, field_problem
@@ -50,7 +51,7 @@ _OF_PARTITIONS = ("nvidia.com/mig-", implicit_name("mig.nvidia.com"))
 """How the names begin by which pods ask for a partition in place of a GPU."""
 
 
-class Wish(NamedTuple):
+class CardFilter(NamedTuple):
     """What a pod says of its node and devices. Each of the `requests` is a class with selectors, or None for any."""
 
     node_selector: tuple[tuple[str, str], ...] = ()
@@ -162,7 +163,7 @@ class CardIndex:
     def of_plugins(self, model: DeviceResource) -> Cards:
         """Return the GPUs that device plugins offer on nodes with the model's labels."""
         cards = reduce(or_, self._by_plugin().values(), 0) & self.of(GPU)
-        return cards & self._on_nodes_for(Wish(model.node_selector, tolerations=ANYWHERE))
+        return cards & self._on_nodes_for(CardFilter(model.node_selector, tolerations=ANYWHERE))
 
     def partitions(self, apart: Collection[NodeBarrier] = ()) -> int:
         """Return how many GPUs can be had only as partitions, on nodes that are neither closed nor set `apart`."""
@@ -182,9 +183,12 @@ class CardIndex:
 
         return self._kept(("partitions", *apart), found)
 
-    def asks_for_partitions(self, wish: Wish) -> bool:
+    def asks_for_partitions(self, card_filter: CardFilter) -> bool:
         """Whether a pod asks for partitions, and for no other GPUs."""
-        names = [*(name for name, _ in wish.resources), *(implicit_name(one[0]) for one in wish.requests if one)]
+        names = [
+            *(name for name, _ in card_filter.resources),
+            *(implicit_name(one[0]) for one in card_filter.requests if one),
+        ]
         gpu = self._measure.resources[0]
         return {name.startswith(_OF_PARTITIONS) for name in names if counts_for(gpu, name)} == {True}
 
@@ -239,7 +243,7 @@ class CardIndex:
             ("domain", level, cards), lambda: max((self.count(cards & one) for one in domains), default=0)
         )
 
-    def usable(self, wish: Wish, resource: str, count: int) -> Cards:
+    def usable(self, card_filter: CardFilter, resource: str, count: int) -> Cards:
         """Return the cards of a resource that a pod could use on empty nodes, if it needs so many on one."""
 
         def sizes(node: _NodeCards) -> Iterator[tuple[int, Cards]]:
@@ -248,19 +252,19 @@ class CardIndex:
 
         def found() -> Cards:
             large = _union(self._grouped(("size", resource), sizes), lambda size: size >= count)
-            return large & self._on_nodes_for(wish) & self._asked_by(wish)
+            return large & self._on_nodes_for(card_filter) & self._asked_by(card_filter)
 
-        return self._kept((wish, resource, count), found)
+        return self._kept((card_filter, resource, count), found)
 
-    def _on_nodes_for(self, wish: Wish) -> Cards:
-        cards = self._behind(lambda barrier: passes(wish.tolerations, barrier))
-        for window in (one.value for one in wish.tolerations if one.key == OUTLASTED):
+    def _on_nodes_for(self, card_filter: CardFilter) -> Cards:
+        cards = self._behind(lambda barrier: passes(card_filter.tolerations, barrier))
+        for window in (one.value for one in card_filter.tolerations if one.key == OUTLASTED):
             cards &= ~self._grouped("window", lambda node: ((node.offer.window, node.all),)).get(window, 0)
-        for key, value in wish.node_selector:
+        for key, value in card_filter.node_selector:
             cards &= self._by_label(key).get(value, 0)
-        if wish.affinity is not None:
-            cards &= reduce(or_, map(self._meeting, wish.affinity.node_selector_terms), 0)
-        for name, amount in wish.resources:
+        if card_filter.affinity is not None:
+            cards &= reduce(or_, map(self._meeting, card_filter.affinity.node_selector_terms), 0)
+        for name, amount in card_filter.resources:
             if self._sources.classes.serving(name) is None:
                 cards &= self._offering(name, amount)
         return cards
@@ -288,12 +292,14 @@ class CardIndex:
             cards &= named if named_in.operator == "In" else ~named
         return cards
 
-    def _asked_by(self, wish: Wish) -> Cards:
+    def _asked_by(self, card_filter: CardFilter) -> Cards:
         cards, of_plugins = 0, self._by_plugin()
-        for name, _ in wish.resources:
+        for name, _ in card_filter.resources:
             serving = self._sources.classes.serving(name)
             cards |= of_plugins.get(name, 0) | (self._of_request(serving.name, (), is_special=True) if serving else 0)
-        return reduce(or_, (ALL_CARDS if one is None else self._of_request(*one) for one in wish.requests), cards)
+        return reduce(
+            or_, (ALL_CARDS if one is None else self._of_request(*one) for one in card_filter.requests), cards
+        )
 
     def _of_request(self, class_name: str, selectors: tuple[str, ...], *, is_special: bool = False) -> Cards:
         if (device_class := self._sources.classes.classes.get(class_name)) is None:
@@ -448,3 +454,6 @@ def _toggle(node: _NodeCards, read: _Reader, groups: dict[Any, Cards]) -> None:
 
 def _union(groups: Mapping[Any, Cards], is_wanted: Callable[[Any], bool]) -> Cards:
     return reduce(or_, (cards for value, cards in groups.items() if is_wanted(value)), 0)
+
+
+keep_old_names(__name__)

@@ -9,7 +9,7 @@ from dra_scheduling.basics.identity_cache import KEPT_PARTS, IdentityCache
 from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.tolerations import effective_tolerations
-from dra_scheduling.charges.card_index import CardIndex, Cards, Wish
+from dra_scheduling.charges.card_index import CardFilter, CardIndex, Cards
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.device_measure import ONE_DEVICE, alternatives_of
@@ -24,7 +24,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES
 from dra_scheduling.queues.queue_tree import QueueTree
 
-_ANY_CARD = Wish(tolerations=ANYWHERE, requests=(None,))
+_ANY_CARD = CardFilter(tolerations=ANYWHERE, requests=(None,))
 
 
 class DeviceNeed(NamedTuple):
@@ -41,7 +41,7 @@ class CardUser(msgspec.Struct, frozen=True, cache_hash=True):
 
     queue: str
     is_preemptible: bool
-    wish: Wish
+    card_filter: CardFilter
     needs: tuple[DeviceNeed, ...]
 
     def bound(self, tree: QueueTree, resource: str) -> int:
@@ -52,7 +52,7 @@ class CardUser(msgspec.Struct, frozen=True, cache_hash=True):
 
     def cards(self, need: DeviceNeed, index: CardIndex, tree: QueueTree) -> Cards:
         """Return the cards that it could use, without those of models that its queues never have room for."""
-        cards = index.usable(self.wish, need.resource, -(-need.least // ONE_DEVICE))
+        cards = index.usable(self.card_filter, need.resource, -(-need.least // ONE_DEVICE))
         for model in tree.models.of_gpu if need.resource == GPU else ():
             if need.least > self.bound(tree, model):
                 cards &= ~index.of(model)
@@ -88,10 +88,10 @@ class UserReader:
         self, pod: Pod | None, payer: Payer, parts: Sequence[ChargeRange], requests: Iterable[DeviceRequest]
     ) -> CardUser:
         needs = self._needs(ChargeRange.of_all(parts))
-        wish = self._wish_of(pod, payer, requests) if pod and needs else _ANY_CARD
+        card_filter = self._filter_of(pod, payer, requests) if pod and needs else _ANY_CARD
         if payer.queue in OUTSIDE_QUEUES and payer.stage is not Stage.PENDING:
-            wish = wish._replace(node_selector=(), affinity=None, tolerations=ANYWHERE)
-        return CardUser(payer.queue, payer.is_preemptible or bool(pod and is_system_pod(pod)), wish, needs)
+            card_filter = card_filter._replace(node_selector=(), affinity=None, tolerations=ANYWHERE)
+        return CardUser(payer.queue, payer.is_preemptible or bool(pod and is_system_pod(pod)), card_filter, needs)
 
     def _needs(self, demand: ChargeRange) -> tuple[DeviceNeed, ...]:
         found = []
@@ -107,9 +107,9 @@ class UserReader:
                 found.append(DeviceNeed(name, amount, demand.least.get(GPU, 0) if is_whole else 1, is_optional=True))
         return tuple(found)
 
-    def _wish_of(self, pod: Pod, payer: Payer, requests: Iterable[DeviceRequest]) -> Wish:
+    def _filter_of(self, pod: Pod, payer: Payer, requests: Iterable[DeviceRequest]) -> CardFilter:
         ways = (way for request in requests for _, way in alternatives_of(request))
-        return Wish(
+        return CardFilter(
             tuple(pod.spec.node_selector.items()),
             pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution,
             payer.tolerations or effective_tolerations(pod, self._sources.pools.features),

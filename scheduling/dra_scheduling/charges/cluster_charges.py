@@ -346,7 +346,7 @@ class ClusterCharges:
             return []
         index, users, usable = self._requests.index, self._requests.waiting().users, 0
         for pod in pods:
-            usable |= index.usable(users[pod.key].wish, GPU, 1)
+            usable |= index.usable(users[pod.key].card_filter, GPU, 1)
         others = ~index.of(model)
         return [node for node in nodes if (own := index.on(node) & usable) and not own & others]
 

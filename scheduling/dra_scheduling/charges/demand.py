@@ -58,13 +58,13 @@ class ShareEstimates:
         self._has_forgotten = False
         self.has_shareable = False
 
-    def of(self, resource: DeviceResource, wish: DeviceCriteria) -> ShareEstimate:
+    def of(self, resource: DeviceResource, criteria: DeviceCriteria) -> ShareEstimate:
         """Return the estimate for one device."""
-        if (resource, wish) not in self._known:
+        if (resource, criteria) not in self._known:
             if len(self._known) >= MOST_KEPT:
                 self._known, self._has_forgotten = {}, True
-            self._known[resource, wish] = self._estimate(resource, wish)
-        return self._known[resource, wish]
+            self._known[resource, criteria] = self._estimate(resource, criteria)
+        return self._known[resource, criteria]
 
     def follow_instance_types(self) -> None:
         """Note that an InstanceType has changed."""

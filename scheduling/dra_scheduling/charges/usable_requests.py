@@ -67,9 +67,9 @@ class UsableRequests:
         """Yield each optional model of these pending pods with its amount, and whether the pod can use nothing else."""
         index, users = self.index, self.waiting().users
         for user in filter(None, (users.get(pod.key) for pod in pods)):
-            cards = {need: index.usable(user.wish, need.resource, 1) for need in user.needs}
+            cards = {need: index.usable(user.card_filter, need.resource, 1) for need in user.needs}
             gpus = next((user.cards(need, index, self._tree) for need in cards if need.resource == GPU), 0)
-            gpus = gpus or index.usable(user.wish, GPU, 1)
+            gpus = gpus or index.usable(user.card_filter, GPU, 1)
             for need, some in cards.items():
                 if need.is_optional and some and (some & gpus or not some & index.of(GPU)):
                     yield need.resource, need.amount, bool(gpus) and not gpus & ~some
@@ -91,7 +91,7 @@ class UsableRequests:
     def takes_partitions(self, key: ObjectKey) -> bool:
         """Whether a pod asks for partitions, and for no other GPUs."""
         entry = self._book.pods.get(key)
-        return entry is not None and self.index.asks_for_partitions(self._reader.of(key, entry).wish)
+        return entry is not None and self.index.asks_for_partitions(self._reader.of(key, entry).card_filter)
 
     def bottlenecks(self) -> list[Bottleneck]:
         """Return the sets of cards that pending pods are confined to, and that cannot hold them."""
@@ -189,7 +189,7 @@ class UsableRequests:
                     if not add_count(self._nodes_of.setdefault(user, {}), node, step) and not self._nodes_of[user]:
                         del self._nodes_of[user]
                     self._count(user, {node: step}, self._held)
-                    if self.index.asks_for_partitions(user.wish):
+                    if self.index.asks_for_partitions(user.card_filter):
                         amount = sum(need.amount for need in user.needs if need.resource == GPU)
                         add_count(self._partitions, (user.queue, user.is_preemptible), step * amount)
 

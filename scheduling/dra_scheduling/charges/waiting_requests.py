@@ -16,7 +16,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import add_amounts, add_count, exchange, grouped_by, keep_bounded, move_member, plus
-from dra_scheduling.charges.card_index import ALL_CARDS, KEPT_ANSWERS, CardIndex, Cards, Wish
+from dra_scheduling.charges.card_index import ALL_CARDS, KEPT_ANSWERS, CardFilter, CardIndex, Cards
 from dra_scheduling.charges.card_users import CardUser, DeviceNeed, UserReader
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import ChargeRange
@@ -29,7 +29,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE, OWN_PODS, Amounts
 from dra_scheduling.queues.share_balance import WaitingJobs
 
-NO_CARD = Wish()
+NO_CARD = CardFilter()
 Place = tuple[str, Cards]
 """A resource, and some of its cards."""
 _Unit = tuple[str, JobKey | CardUser]
@@ -178,7 +178,7 @@ class WaitingRequests:
         if not (user.needs or gang):
             return None
         if self._is_stuck(pod):
-            user = replace(user, wish=NO_CARD)
+            user = replace(user, card_filter=NO_CARD)
         self.users[key] = user
         self._units[key] = unit = user.queue, gang or user
         add_count(self._members.setdefault(unit, {}), user, 1)

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from dra_scheduling.cluster.gpu_fractions import SharedGpus
 from dra_scheduling.jobs.families.family import GangShape, GroupedBy, ShapeInput, WorkloadFamily
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.members.member_counts import MemberCounts, Seat, state_of
+from dra_scheduling.jobs.members.member_counts import CountedPod, MemberCounts, state_of
 from dra_scheduling.jobs.owners.owner_kinds import FAMILIES
 from dra_scheduling.jobs.sources.kai_podgroups import spec_of, tree_of
 from dra_scheduling.jobs.stages import Stages
@@ -46,7 +46,7 @@ def _shape_now(family: WorkloadFamily, given: ShapeInput) -> GangShape:
         return shape
     for pod in given.pods:
         if (place := family.place(pod.metadata, given.terms)) and (state := state_of(pod)):
-            members.set_seat(pod.key, Seat(place, state))
+            members.set_pod(pod.key, CountedPod(place, state))
     job = Job(key=JobKey("", ""), root=tree_of(spec_of(shape, NO_CONSTRAINT)), segments=shape.segments)
     job = Stages(job, shape.description, family).of(job, members).now
     subgroups = (

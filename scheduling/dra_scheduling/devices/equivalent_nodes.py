@@ -40,17 +40,17 @@ class DeviceState:
         self.make, self.free = make, free
         self._seen: dict[Amounts, Hashable] = {}
 
-    def seen_by(self, wish: DeviceCriteria) -> Hashable:
+    def seen_by(self, criteria: DeviceCriteria) -> Hashable:
         """Return what a lone request can tell of it: which devices have room for its share, but not how much."""
-        found = self._seen.get(wish.capacity)
+        found = self._seen.get(criteria.capacity)
         if found is not None:
             return found
         if self.make.has_counters:
             return self
         seen: list[Hashable] = [self.make]
         for (sizes, shareable), free in zip(self.make.shared, self.free, strict=True):
-            seen += (free.free, shareable and free.with_room_for(portions_of(sizes, wish.capacity, shareable)))
-        return keep_bounded(self._seen, wish.capacity, tuple(seen), KEPT_SIGHTS)
+            seen += (free.free, shareable and free.with_room_for(portions_of(sizes, criteria.capacity, shareable)))
+        return keep_bounded(self._seen, criteria.capacity, tuple(seen), KEPT_SIGHTS)
 
 
 class DeviceStates:

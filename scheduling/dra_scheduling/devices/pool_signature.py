@@ -95,14 +95,14 @@ class PoolSignature(msgspec.Struct, frozen=True):
 
 @lru_cache(maxsize=4096)
 def claim_interest(
-    wishes: tuple[DeviceCriteria, ...],
+    all_criteria: tuple[DeviceCriteria, ...],
     attributes: tuple[AttributeSource, ...],
     *,
     wants_taken: bool,
     is_lone: bool = False,
 ) -> ClaimInterest:
     """Return the one object for this content."""
-    return ClaimInterest(wishes, attributes, wants_taken=wants_taken, is_lone=is_lone)
+    return ClaimInterest(all_criteria, attributes, wants_taken=wants_taken, is_lone=is_lone)
 
 
 @lru_cache(maxsize=65_536)

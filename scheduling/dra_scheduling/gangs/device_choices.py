@@ -93,10 +93,10 @@ def placements_on(gang: PartialGang, pod_class: PodClass, node: str) -> Iterator
         return
     pools = cluster.pools.on_node(state.place)
     ledger = ledger_for(pod_class.checks, node, cluster.ledger)
-    board = SearchSpace(pools, ledger)
-    for found in _choices(gang, query, pools, board, ledger):
+    search_space = SearchSpace(pools, ledger)
+    for found in _choices(gang, query, pools, search_space, ledger):
         host = _AllocatedHost(pod_class, devices, WHOLE_BUDGET).visit(state)
-        allocated = host.result = written(query, found, found.picks, board, node)
+        allocated = host.result = written(query, found, found.picks, search_space, node)
         is_new = allocated.allocations != first.allocated.allocations
         if is_new and first_resource_refusal(pod_class.resource_checks, host) is None:
             yield NodePlacement(first.need, allocated)
@@ -135,9 +135,9 @@ def placement_with(
 
 
 def _choices(
-    gang: PartialGang, query: ClaimQuery, pools: tuple[PoolOnNode, ...], board: SearchSpace, ledger: Ledger
+    gang: PartialGang, query: ClaimQuery, pools: tuple[PoolOnNode, ...], search_space: SearchSpace, ledger: Ledger
 ) -> Iterator[Chosen]:
-    effort, classes = gang.effort, _device_classes(gang.all_claims, board)
+    effort, classes = gang.effort, _device_classes(gang.all_claims, search_space)
     waiting = deque([Hidden()])
     seen: set[Hashable] = set()
     while waiting:
@@ -153,7 +153,7 @@ def _choices(
         if (found.choice, found.picks) not in seen:
             seen.add((found.choice, found.picks))
             yield found
-        for cut in _cuts(query, found, board.shareable, classes):
+        for cut in _cuts(query, found, search_space.shareable, classes):
             if (more := hidden | cut) not in seen:
                 seen.add(more)
                 waiting.append(more)
@@ -172,15 +172,15 @@ def _cuts(query: ClaimQuery, found: Chosen, shareable: int, classes: list[int]) 
             yield frozenset((None, number) for number in members(devices ^ smallest(devices, count - 1)))
 
 
-def _device_classes(claims: ClaimQuery, board: SearchSpace) -> list[int]:
+def _device_classes(claims: ClaimQuery, search_space: SearchSpace) -> list[int]:
     """Return the free devices that cannot be shared, in sets of those that are interchangeable for these claims."""
-    masks, free = [board.available(criteria) for criteria in claims.all_criteria], 0
+    masks, free = [search_space.available(criteria) for criteria in claims.all_criteria], 0
     for mask in masks:
         free |= mask
-    masks += (group for source in claims.attributes for group in board.groups(source).values())
+    masks += (group for source in claims.attributes for group in search_space.groups(source).values())
     classes: dict[Hashable, int] = {}
-    for offset, pool, _ in board.pools:
-        for number in members((free & ~board.shareable) >> offset & pool.everything):
+    for offset, pool, _ in search_space.pools:
+        for number in members((free & ~search_space.shareable) >> offset & pool.everything):
             device, bit = pool.device(number), 1 << offset + number
             # Capacity counts because queues may be charged by it.
             effects = repr((device.consumes_counters, device.node_allocatable_resources, device.capacity))

@@ -69,21 +69,23 @@ class NodeRoom:
         self, room: PodRoom, query: ClaimQuery, requests: Sequence[Alternatives], state: NodeState
     ) -> PodRoom:
         pools = self._cluster.pools.on_node(state.place)
-        board = SearchSpace(pools, self._cluster.ledger)
+        search_space = SearchSpace(pools, self._cluster.ledger)
         # The change log does not name the nodes that lose a device in common, so such devices count as free here.
-        common = sum(pool.everything << at for at, pool, _ in board.pools if self._cluster.pools.is_shared(pool.key))
+        common = sum(
+            pool.everything << at for at, pool, _ in search_space.pools if self._cluster.pools.is_shared(pool.key)
+        )
         for alternatives in requests:
-            pods = sum(min(_bounds(ask, query, board, common)) for ask in alternatives)
+            pods = sum(min(_bounds(ask, query, search_space, common)) for ask in alternatives)
             if pods <= room.pods:
                 room = PodRoom(pods, _devices_text([alternatives]))
-        has_common = common and any(common & board.verdict(criteria).usable for criteria in query.all_criteria)
-        if room.pods <= 1 or has_common or _is_exact(query, board):
+        has_common = common and any(common & search_space.verdict(criteria).usable for criteria in query.all_criteria)
+        if room.pods <= 1 or has_common or _is_exact(query, search_space):
             return room
         seen = query.node_devices(pools, self._cluster.ledger)
-        pods = room.pods if seen is None else self._most_copies(query, board, seen.content, room.pods)
+        pods = room.pods if seen is None else self._most_copies(query, search_space, seen.content, room.pods)
         return room if pods == room.pods else PodRoom(pods, _devices_text(requests))
 
-    def _most_copies(self, query: ClaimQuery, board: SearchSpace, content: Hashable, bound: int) -> int:
+    def _most_copies(self, query: ClaimQuery, search_space: SearchSpace, content: Hashable, bound: int) -> int:
         """Return `bound`, or less if the allocator proves that the claims of so many pods do not fit together."""
         most = min(bound, MOST_COPIES)
         key = (query, content, most)
@@ -92,17 +94,19 @@ class NodeRoom:
             fitting = bisect_left(
                 range(1, most + 1),
                 1,
-                key=lambda copies: isinstance(choose(ClaimQuery(claims * copies), board, COPIES_STEPS), Impossible),
+                key=lambda copies: isinstance(
+                    choose(ClaimQuery(claims * copies), search_space, COPIES_STEPS), Impossible
+                ),
             )
             keep_bounded(self._copies, key, fitting, KEPT_COPIES)
         return bound if self._copies[key] == most else self._copies[key]
 
 
-def _bounds(ask: FlatRequest, query: ClaimQuery, board: SearchSpace, common: int) -> Iterator[int]:
+def _bounds(ask: FlatRequest, query: ClaimQuery, search_space: SearchSpace, common: int) -> Iterator[int]:
     """Yield bounds on how often one alternative can be served: by number, and by the values that have to match."""
     criteria, wanted = ask.alternative.criteria, ask.alternative.wanted
-    devices = board.available(criteria) | (common & board.verdict(criteria).usable)
-    if devices & board.shareable:
+    devices = search_space.available(criteria) | (common & search_space.verdict(criteria).usable)
+    if devices & search_space.shareable:
         yield UNBOUNDED
     elif not wanted:
         yield 1
@@ -110,7 +114,7 @@ def _bounds(ask: FlatRequest, query: ClaimQuery, board: SearchSpace, common: int
         yield devices.bit_count() // wanted
         for rule, source in zip(ask.rules, ask.sources, strict=True):
             if query.rules[rule].kind is ConstraintKind.MATCH:
-                yield sum((devices & group).bit_count() // wanted for group in board.groups(source).values())
+                yield sum((devices & group).bit_count() // wanted for group in search_space.groups(source).values())
 
 
 def _is_plain_number(query: ClaimQuery) -> bool:
@@ -118,9 +122,9 @@ def _is_plain_number(query: ClaimQuery) -> bool:
     return not query.rules and [bool(ask.alternative.wanted) for one in query.asks for ask in one] == [True]
 
 
-def _is_exact(query: ClaimQuery, board: SearchSpace) -> bool:
+def _is_exact(query: ClaimQuery, search_space: SearchSpace) -> bool:
     """Whether `_bounds` give the exact number."""
-    has_parts = board.shareable or any(pool.profile.consumers for _, pool, _ in board.pools)
+    has_parts = search_space.shareable or any(pool.profile.consumers for _, pool, _ in search_space.pools)
     is_one_request = sum(map(len, query.asks)) == 1
     return is_one_request and not has_parts and [rule.kind for rule in query.rules] in ([], [ConstraintKind.MATCH])
 

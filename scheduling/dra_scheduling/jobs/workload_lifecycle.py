@@ -12,7 +12,7 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.jobs.families.built_in import JOB, progress_of
 from dra_scheduling.jobs.families.family import GroupedBy, MemberPlace, UngroupableError
 from dra_scheduling.jobs.job import Job, JobKey, LaterMembers
-from dra_scheduling.jobs.members.member_counts import MemberCounts, Seat, SeatedJob, SeatState, state_of
+from dra_scheduling.jobs.members.member_counts import CountedJob, CountedPod, MemberCounts, MemberState, state_of
 from dra_scheduling.jobs.members.membership import NOT_CREATED, GroupSource, Membership, group_key
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.owner_kinds import family_of, owner_kind
@@ -59,7 +59,7 @@ class WorkloadLifecycles:
         self.stages: dict[JobKey, JobStage] = {}
         self._written: dict[JobKey, _Written] = {}
         self._counts: dict[JobKey, MemberCounts] = {}
-        self._seated: dict[ObjectKey, tuple[JobKey, _Link | None]] = {}
+        self._group_of: dict[ObjectKey, tuple[JobKey, _Link | None]] = {}
         self._links: dict[ObjectKey, dict[_Link, int]] = {}
         self._groups_of_job: dict[ObjectKey, list[JobKey]] = {}
 
@@ -119,27 +119,27 @@ class WorkloadLifecycles:
 
     def set_pod(self, key: ObjectKey, pod: Pod | None, membership: Membership | None) -> Mapping[JobKey, bool]:
         """Take over a pod with its group, or with None forget it."""
-        seat, link = (None, None) if pod is None or membership is None else _seat_of(pod, membership)
-        before = self._seated.get(key)
-        if before is None and seat is None:
+        counted, link = (None, None) if pod is None or membership is None else _as_member(pod, membership)
+        before = self._group_of.get(key)
+        if before is None and counted is None:
             return {}
-        after = (membership.job, link) if membership and seat else None
+        after = (membership.job, link) if membership and counted else None
         changed: dict[JobKey, bool] = {}
         if before is not None and (after is None or after[0] != before[0]):
-            changed[before[0]] = self._set_seat(before[0], key, None)
-        if after is not None and self.members_of(after[0]).seats.get(key) != seat:
-            changed[after[0]] = self._set_seat(after[0], key, seat)
-        exchange(self._seated, key, after)
+            changed[before[0]] = self._set_member(before[0], key, None)
+        if after is not None and self.members_of(after[0]).pods.get(key) != counted:
+            changed[after[0]] = self._set_member(after[0], key, counted)
+        exchange(self._group_of, key, after)
         for one, step in ((before, -1), (after, 1)) if before != after else ():
             if one and (link := one[1]) and count_member(self._links, link.job, link, step):
-                for group, is_new in self._seat_job(link.job).items():
+                for group, is_new in self._update_job(link.job).items():
                     changed[group] = changed.get(group, False) or is_new
         return changed
 
     def set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> Mapping[JobKey, bool]:
         """Take over a Job, or with None forget it."""
         before = exchange(self.batch_jobs, key, job)
-        changed = self._seat_job(key)
+        changed = self._update_job(key)
         if before is not None and (job is None or progress_of(before).is_active != progress_of(job).is_active):
             # Whether its pods are replaced has changed, even if none is left.
             changed.setdefault(group_key(key.namespace, OwnerReference(name=key.name, uid=before.metadata.uid)), False)
@@ -157,44 +157,44 @@ class WorkloadLifecycles:
         parts = [written.stages.signature(members, one) for one in places] if written.stages else [_asked(members)]
         return members.current, members.bound > 0, self._is_unconfirmed(written, members), *parts
 
-    def _set_seat(self, group: JobKey, key: ObjectKey, seat: Seat | None) -> bool:
+    def _set_member(self, group: JobKey, key: ObjectKey, counted: CountedPod | None) -> bool:
         members = self._counts[group] if group in self._counts else self._counts.setdefault(group, MemberCounts())
-        places = [one.place for one in (members.seats.get(key), seat) if one is not None]
+        places = [one.place for one in (members.pods.get(key), counted) if one is not None]
         before = self._signature(group, members, places)
-        members.set_seat(key, seat)
+        members.set_pod(key, counted)
         if not members:
             del self._counts[group]
         return before != self._signature(group, members, places)
 
-    def _seat_job(self, key: ObjectKey) -> dict[JobKey, bool]:
+    def _update_job(self, key: ObjectKey) -> dict[JobKey, bool]:
         job = self.batch_jobs.get(key)
-        wanted = {} if job is None else dict(self._seats_of(key, job))
+        wanted = {} if job is None else dict(self._counted_in(key, job))
         changed: dict[JobKey, bool] = {}
         for group in {*(exchange(self._groups_of_job, key, list(wanted) or None) or ()), *wanted}:
             members = self._counts[group] if group in self._counts else self._counts.setdefault(group, MemberCounts())
-            known, seated = members.jobs.get(key.name), wanted.get(group)
-            if known != seated:
-                places = [one.place for one in (known, seated) if one is not None]
+            known, counted = members.jobs.get(key.name), wanted.get(group)
+            if known != counted:
+                places = [one.place for one in (known, counted) if one is not None]
                 before = self._signature(group, members, places)
-                members.set_job(key.name, seated)
+                members.set_job(key.name, counted)
                 changed[group] = before != self._signature(group, members, places)
             if not members:
                 del self._counts[group]
         return changed
 
-    def _seats_of(self, key: ObjectKey, job: BatchJob) -> Iterator[tuple[JobKey, SeatedJob]]:
+    def _counted_in(self, key: ObjectKey, job: BatchJob) -> Iterator[tuple[JobKey, CountedJob]]:
         """Yield the groups that the Job's pods are in, and last the one that its owner puts them in."""
         meta, progress = job.metadata, progress_of(job)
         for link in sorted(self._links.get(key, ())):
             if link.uid == meta.uid or not (link.uid and meta.uid):
-                yield link.group, SeatedJob(MemberPlace(link.subgroup), progress)
+                yield link.group, CountedJob(MemberPlace(link.subgroup), progress)
         owner = meta.controller
         is_part = owner is not None and owner_kind(owner).grouped_by is GroupedBy.SPEC
         if owner is not None and is_part and (place := family_of(owner).place_of_job(meta)) is not None:
-            yield group_key(key.namespace, owner), SeatedJob(place, progress)
+            yield group_key(key.namespace, owner), CountedJob(place, progress)
 
 
-def _seat_of(pod: Pod, membership: Membership) -> tuple[Seat | None, _Link | None]:
+def _as_member(pod: Pod, membership: Membership) -> tuple[CountedPod | None, _Link | None]:
     meta = pod.metadata
     is_owned, owner = membership.source is GroupSource.OWNER, meta.controller
     job = owner if owner is not None and owner_kind(owner) is JOB else None
@@ -203,8 +203,8 @@ def _seat_of(pod: Pod, membership: Membership) -> tuple[Seat | None, _Link | Non
     if (state := state_of(pod)) is None or is_stand_in(pod):
         return None, None
     place = membership.place if is_owned else MemberPlace(membership.subgroup)
-    seat = Seat(place, state, job.name if job else "", meta.uid if is_owned else "")
-    return seat, _Link(ObjectKey(meta.namespace, job.name), membership.job, place.subgroup, job.uid) if job else None
+    counted = CountedPod(place, state, job.name if job else "", meta.uid if is_owned else "")
+    return counted, _Link(ObjectKey(meta.namespace, job.name), membership.job, place.subgroup, job.uid) if job else None
 
 
 def _asked(members: MemberCounts) -> int:
@@ -220,12 +220,12 @@ def later_members(
     job = stage.now
     late = [one for one in stage.late if _is_starting(one, members) and not stages.description.is_stopped]
     counts, leaders = Counter(members.gone), dict[str, Pod]()
-    for key, seat in sorted(members.seats.items()) if late else ():
-        if members.is_current(seat.place) and key in pods:
-            counts[job.leaf_at(seat.place.subgroup, seat.place.ordinal, seat.place.replica)] += 1
-            if seat.state is not SeatState.COMPLETED:
+    for key, counted in sorted(members.pods.items()) if late else ():
+        if members.is_current(counted.place) and key in pods:
+            counts[job.leaf_at(counted.place.subgroup, counted.place.ordinal, counted.place.replica)] += 1
+            if counted.state is not MemberState.COMPLETED:
                 leaders.setdefault("", pods[key])
-                leaders.setdefault(seat.place.subgroup, pods[key])
+                leaders.setdefault(counted.place.subgroup, pods[key])
     for one in late if leaders else ():
         own = leaders.get(one.name) if one.part.exclusive_level else None
         leader = own or next((leaders[name] for name in one.part.after_ready if name in leaders), leaders[""])

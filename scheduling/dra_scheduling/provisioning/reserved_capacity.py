@@ -14,8 +14,8 @@ from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import MachineTable, PoolTemplate, capacity_reservations
 from dra_scheduling.inventory.capacity_reservations import OfferingKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.placeholder_daemons import daemons_evicted_by
 from dra_scheduling.provisioning.planned_node import PlannedNode
-from dra_scheduling.provisioning.yielding_daemons import yielding_to
 
 
 class LeftOffers(NamedTuple):
@@ -38,7 +38,7 @@ class ReservedCapacity:
 
     def left(self, template: PoolTemplate, hosts: Iterable[PlannedNode], pods: Iterable[Pod] = ()) -> LeftOffers:
         """Return what a new node for the pods may be, where these NodeClaims are planned or on their way already."""
-        table = self._cluster.inventory.table(template, yielding_to(self._cluster, pods))
+        table = self._cluster.inventory.table(template, daemons_evicted_by(self._cluster, pods))
         limited = list(capacity_reservations.limited_offerings(table))
         if not limited:
             return LeftOffers(table)

@@ -94,13 +94,15 @@ class Place(msgspec.Struct, frozen=True, kw_only=True):
     deciding: Mapping[DeviceCriteria, frozenset[str]] = {}
 
 
-def served_by(name: str, query: ClaimQuery, chosen: Chosen, board: TemplateSearchSpace, place: Place) -> TypeServed:
+def served_by(
+    name: str, query: ClaimQuery, chosen: Chosen, search_space: TemplateSearchSpace, place: Place
+) -> TypeServed:
     """Return what the type gives to each claim."""
     claims, first = [], 0
     for claim in query.claims:
         numbers = range(first, first + len(claim.requests))
         asks = [query.asks[number][chosen.choice[number]] for number in numbers]
-        claims.append(_claim(asks, [chosen.picks[number] for number in numbers], board, place))
+        claims.append(_claim(asks, [chosen.picks[number] for number in numbers], search_space, place))
         first += len(claim.requests)
     return TypeServed(name=name, claims=tuple(claims), choice=chosen.choice)
 
@@ -113,14 +115,16 @@ def required_by(pool: PoolOnNode, mask: int) -> Iterator[Requirement]:
             yield from on_new_nodes(term) or ()
 
 
-def _claim(asks: Sequence[FlatRequest], picks: Sequence[int], board: TemplateSearchSpace, place: Place) -> ClaimServed:
+def _claim(
+    asks: Sequence[FlatRequest], picks: Sequence[int], search_space: TemplateSearchSpace, place: Place
+) -> ClaimServed:
     uses, required, is_bound = list[DeviceUse](), list[Requirement](), False
     for ask, picked in zip(asks, picks, strict=True):
-        for offset, pool, _ in board.pools:
+        for offset, pool, _ in search_space.pools:
             mask = picked >> offset & pool.everything
             if not mask:
                 continue
-            is_template = offset >= board.first_template
+            is_template = offset >= search_space.first_template
             uses += _uses(ask, pool, mask, is_template=is_template)
             is_bound |= is_template or _is_local(pool, mask)
             required += () if is_template else required_by(pool, mask)

@@ -117,6 +117,6 @@ def nothing_left() -> Refusal:
 
 def _is_published_too_much(question: Question, published: Sequence[PoolOnNode]) -> bool:
     """Whether a claim takes more than an allocation holds even without template devices."""
-    board = TemplateSearchSpace([(pool, pool.free_devices_with(None)) for pool in published], (), {})
-    answer = choose(question.query, board, 1)
+    search_space = TemplateSearchSpace([(pool, pool.free_devices_with(None)) for pool in published], (), {})
+    answer = choose(question.query, search_space, 1)
     return isinstance(answer, Impossible) and answer.refusal.reason == TOO_MANY_DEVICES

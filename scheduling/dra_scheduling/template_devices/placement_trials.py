@@ -45,7 +45,7 @@ class DeviceViews:
     seeds: Mapping[PoolKey, Seed]
     _free_devices: dict[tuple[PoolOnNode, Uses], FreeDevices] = field(default_factory=dict)
 
-    def board(
+    def search_space(
         self, one: DeviceHostType, reached: Sequence[PoolOnNode], attributes: Sequence[AttributeSource]
     ) -> TemplateSearchSpace:
         """Return the devices for one type where these published pools are reached."""
@@ -142,28 +142,28 @@ def _round(
     question, query = context.question, context.question.query
     served, pruned, unfinished, steps = list[TypeServed](), list[Pruned](), list[str](), 1
     for one in offered:
-        board = context.views.board(one, domain.pools, query.attributes)
-        if not query.learn((pool for _, pool, _ in board.pools), budget.is_late):
+        search_space = context.views.search_space(one, domain.pools, query.attributes)
+        if not query.learn((pool for _, pool, _ in search_space.pools), budget.is_late):
             unfinished.append(one.name)
             continue
-        looks = board.looks(lambda pool, free_devices: pool.content_with(query.claim_interest, free_devices))
+        looks = search_space.looks(lambda pool, free_devices: pool.content_with(query.claim_interest, free_devices))
         answer: Answer | None = question.known(looks)
         if answer is None:
             left = budget.after(steps)
             if left.is_spent:
                 unfinished.append(one.name)
                 continue
-            answer = choose(query, board, left.share, is_late=left.is_late)
+            answer = choose(query, search_space, left.share, is_late=left.is_late)
             steps += answer.steps
             if not isinstance(answer, Exhausted):
                 question.keep(looks, answer)
         match answer:
             case Chosen():
-                served.append(served_by(one.name, query, answer, board, domain.place))
+                served.append(served_by(one.name, query, answer, search_space, domain.place))
             case Exhausted():
                 unfinished.append(one.name)
             case _:
-                pruned.append(Pruned(one.name, _explained(answer.refusal, board, question)))
+                pruned.append(Pruned(one.name, _explained(answer.refusal, search_space, question)))
     names = {one.name for one in offered}
     pruned += [Pruned(one.name, NOT_OFFERED) for one in context.types if one.name not in names]
     return PlacementTrial(
@@ -171,10 +171,10 @@ def _round(
     )
 
 
-def _explained(refusal: Refusal, board: TemplateSearchSpace, question: Question) -> Refusal:
+def _explained(refusal: Refusal, search_space: TemplateSearchSpace, question: Question) -> Refusal:
     if refusal.reason != POOL_BROKEN:
         return refusal
-    doubtful = [pool for criteria in question.query.all_criteria for pool in board.in_doubt(criteria)]
+    doubtful = [pool for criteria in question.query.all_criteria for pool in search_space.in_doubt(criteria)]
     return with_known_phrase(refusal, pool_problem_text(doubtful))
 
 

@@ -459,7 +459,7 @@ class Together:
 )
 @on_virtual_clock
 async def test_a_node_claim_gets_one_machine_of_one_provider(world, monkeypatch, cheapest, running, expected):
-    monkeypatch.setattr(offering_choice, "YIELD_SECONDS", 3600 if len(running) > 1 else 0.01)
+    monkeypatch.setattr(offering_choice, "HEAD_START_SECONDS", 3600 if len(running) > 1 else 0.01)
     clouds = [Cloud(name) for name in running]
     world.make_role = partial(Together, clouds)
     world.instance_type("cheap", offerings=[{"zone": "a", "price": "0.5", **cheapest}])
@@ -474,7 +474,7 @@ async def test_a_node_claim_gets_one_machine_of_one_provider(world, monkeypatch,
 
 @on_virtual_clock
 async def test_a_node_claim_says_which_provider_it_waits_for(world, monkeypatch):
-    monkeypatch.setattr(offering_choice, "YIELD_SECONDS", 0.01)
+    monkeypatch.setattr(offering_choice, "HEAD_START_SECONDS", 0.01)
     world.instance_type()
     async with world.role():
         await world.until(lambda: said(world)[0])

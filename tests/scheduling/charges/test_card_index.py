@@ -4,7 +4,7 @@ import pytest
 
 from dra_builders import nvidia
 from dra_cases.gpu_clusters import cluster_with, objects
-from dra_scheduling.charges.card_index import CardIndex, Wish
+from dra_scheduling.charges.card_index import CardFilter, CardIndex
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.queues.amounts import GPU, INFINITE
@@ -18,12 +18,12 @@ def test_partitions_are_counted_only_as_parts_of_their_cards(setting, bits, coun
     raws = (*nvidia.device_classes(), *nvidia.partitioned("a"), *nvidia.partitioned("b"))
     cluster = cluster_with([*map(read, raws), *objects({"nodes": {"a": {}, "b": {}}})])
     index = CardIndex(cluster.charges.sources, DeviceMeasure([gpu_named(nvidia.MIG_CLASS + setting)]))
-    wish = Wish(requests=((nvidia.MIG_CLASS, (ON_FIRST_ROOT, *nvidia.partition("2g.20gb")["where"])),))
+    card_filter = CardFilter(requests=((nvidia.MIG_CLASS, (ON_FIRST_ROOT, *nvidia.partition("2g.20gb")["where"])),))
 
     index.follow("a")
-    first = index.usable(wish, GPU, 1)
+    first = index.usable(card_filter, GPU, 1)
     index.follow("b")
-    both = index.usable(wish, GPU, 1)
+    both = index.usable(card_filter, GPU, 1)
 
     assert (both.bit_count(), index.count(both)) == (bits, count)
     assert both & index.on("a") == first

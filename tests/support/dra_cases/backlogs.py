@@ -58,7 +58,9 @@ class Backlog(VictimWorld):
     def wide_awake(self) -> "Backlog":
         """Return an heir in which every pending pod is about to have a turn."""
         state = self.scheduler.state
-        entries = tuple(replace(one, state=EntryState.READY, seat=None, tries=0) for one in state.pending.queue.entries)
+        entries = tuple(
+            replace(one, state=EntryState.READY, membership=None, tries=0) for one in state.pending.queue.entries
+        )
         return self.heir(replace(state, pending=replace(state.pending, queue=QueueState(entries=entries))))
 
     def _carry_out(self, seconds: float) -> None:

@@ -20,7 +20,7 @@ from dra_scheduling.nodeclaims import pool_faults
 from dra_scheduling.nodeclaims.conditions import OWN_GROUP
 from dra_scheduling.provisioning.hosts.refusals import values_text
 from dra_scheduling.provisioning.nodepool_limits import Limits
-from dra_scheduling.provisioning.yielding_daemons import placeholder_daemons
+from dra_scheduling.provisioning.placeholder_daemons import placeholder_daemons
 
 TEMPLATE = "$.spec.template.spec"
 MOST_SHOWN = 3
@@ -52,9 +52,9 @@ class NodeSupply:
 
     def tables(self) -> Iterator[PoolTypes]:
         """Yield the types that nodes may have, by NodePool; without any NodePool those of the input are one table."""
-        inventory, yielding = self.cluster.inventory, frozenset(dict(placeholder_daemons(self.cluster)))
+        inventory, evictable = self.cluster.inventory, frozenset(dict(placeholder_daemons(self.cluster)))
         for template in self.templates():
-            yield PoolTypes(template.name, template.requirements, inventory.table(template, yielding))
+            yield PoolTypes(template.name, template.requirements, inventory.table(template, evictable))
         if not inventory.pools and self.expanded:
             machines = (machine_of(name, one, one.candidate) for name, one in sorted(self.expanded.items()))
             yield PoolTypes("", Requirements.of_new_node(), MachineTable(machines))

@@ -280,15 +280,15 @@ def jobs_ending(trial: JobTrial, room: Room) -> Proposal:
     cluster, namespace = trial.cluster, trial.lead.key.namespace
     names = sorted({cluster.jobs.name_of(key).seen_from(namespace) for key in room.jobs})
     where = f", which makes room in {level_of(cluster.jobs.job_of(trial.lead))} {room.domain}" if room.domain else ""
-    yielding = {key: time for key, pods in room.jobs.items() if (time := _gives_way_at(trial, pods))}
-    others = (pod for key, pods in room.jobs.items() if key not in yielding for pod in pods)
+    giving_way = {key: time for key, pods in room.jobs.items() if (time := _gives_way_at(trial, pods))}
+    others = (pod for key, pods in room.jobs.items() if key not in giving_way for pod in pods)
     serving = (pod for pod in others if cluster.jobs.serves(pod) and not pod.metadata.is_deleting)
     exempt = set(map(cluster.jobs.is_exempt_from_idle_time, serving))
     remark = "; a service ends only if it is scaled down" * (True in exempt)
     remark += "; a notebook ends only if it is stopped" * (False in exempt) + _unmeasured(trial)
-    if yielding:
-        idle = sorted({cluster.jobs.name_of(key).seen_from(namespace) for key in yielding})
-        wait = span_text(max(yielding.values()) - cluster.clock.now)
+    if giving_way:
+        idle = sorted({cluster.jobs.name_of(key).seen_from(namespace) for key in giving_way})
+        wait = span_text(max(giving_way.values()) - cluster.clock.now)
         remark += f"; if still idle, {in_short(idle, SHOWN)} may be evicted in {wait}, by maxIdleTime"
     text = f"wait for the end of {in_short(names, SHOWN)}{where}{remark}"
     return Proposal(RemedyKind.JOBS_END, text, room.change, tuple(names))

@@ -170,10 +170,10 @@ def _claim_called(cluster: Cluster, holder: Holder) -> str:
 
 
 def _tolerations(trial: ChangeTrial) -> Iterator[str]:
-    board = SearchSpace(trial.pools, trial.cluster.ledger)
+    search_space = SearchSpace(trial.pools, trial.cluster.ledger)
     for place in _places(trial.claims):
         looks_for = place.alternative.criteria
-        if board.verdict(looks_for).tainted:
+        if search_space.verdict(looks_for).tainted:
             everything = device_criteria(looks_for.selection, (*looks_for.tolerations, EVERY_TAINT), looks_for.capacity)
             if trial.serves(place.changed(criteria=everything)):
                 yield f"{place.called} tolerates the taints of the devices"

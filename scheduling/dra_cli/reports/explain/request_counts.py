@@ -96,9 +96,9 @@ def counts_on(
     return counts_of(need.query, SearchSpace(pools, ledger), ledger)
 
 
-def counts_of(query: ClaimQuery, board: SearchSpace, ledger: Ledger) -> tuple[RequestCount, ...]:
+def counts_of(query: ClaimQuery, search_space: SearchSpace, ledger: Ledger) -> tuple[RequestCount, ...]:
     """Return the counts of every alternative of every request, claim after claim."""
-    return tuple(_count(ask, board, ledger) for alternatives in query.asks for ask in alternatives)
+    return tuple(_count(ask, search_space, ledger) for alternatives in query.asks for ask in alternatives)
 
 
 def missing_of(counts: Sequence[RequestCount]) -> int:
@@ -112,15 +112,15 @@ def progress_of(counts: Sequence[RequestCount]) -> int:
     return sum(bool(left) for count in counts for left in (count.of_class, *(sieve.left for sieve in count.selectors)))
 
 
-def _count(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> RequestCount:
+def _count(ask: FlatRequest, search_space: SearchSpace, ledger: Ledger) -> RequestCount:
     alternative = ask.alternative
     criteria = alternative.criteria
-    verdict = board.verdict(criteria)
-    sieves = tuple(_sieves(ask, board))
+    verdict = search_space.verdict(criteria)
+    sieves = tuple(_sieves(ask, search_space))
     _, whose = ask.claim.title.words.get(alternative.name, ("", ""))
     own = len(sieves) - len(alternative.selectors)
-    reachable = sum(pool.everything.bit_count() for _, pool, _ in board.pools)
-    kept = Counter[str]() if alternative.is_admin else _kept(ask, board, ledger)
+    reachable = sum(pool.everything.bit_count() for _, pool, _ in search_space.pools)
+    kept = Counter[str]() if alternative.is_admin else _kept(ask, search_space, ledger)
     available = verdict.usable.bit_count() - kept.total()
     return RequestCount(
         place=ask.place,
@@ -139,12 +139,12 @@ def _count(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> RequestCount
         without_room=kept[NO_ROOM],
         without_counters=kept[NO_COUNTERS],
         available=available,
-        pool_not_ready=sum(pool.verdict(criteria).matching.bit_count() for pool in board.broken),
+        pool_not_ready=sum(pool.verdict(criteria).matching.bit_count() for pool in search_space.broken),
     )
 
 
-def _sieves(ask: FlatRequest, board: SearchSpace) -> Iterator[Sieve]:
-    masks = [(slice_view, slice_view.visible) for _, pool, _ in board.pools for slice_view in pool.slice_views]
+def _sieves(ask: FlatRequest, search_space: SearchSpace) -> Iterator[Sieve]:
+    masks = [(slice_view, slice_view.visible) for _, pool, _ in search_space.pools for slice_view in pool.slice_views]
     for program in ask.alternative.criteria.selection.programs:
         judged = [(slice_view, *slice_view.indexed_slice.evaluate(program, mask)) for slice_view, mask in masks]
         masks = [(slice_view, chosen) for slice_view, chosen, _ in judged]
@@ -155,10 +155,10 @@ def _sieves(ask: FlatRequest, board: SearchSpace) -> Iterator[Sieve]:
         )
 
 
-def _kept(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> Counter[str]:
+def _kept(ask: FlatRequest, search_space: SearchSpace, ledger: Ledger) -> Counter[str]:
     """Count the usable devices that the request cannot have now, by what keeps them."""
     criteria, kept = ask.alternative.criteria, Counter[str]()
-    for _, pool, free_devices in board.pools:
+    for _, pool, free_devices in search_space.pools:
         taken = ledger.taken(pool.key)
         for number in members(pool.verdict(criteria).usable & ~pool.available_for(criteria, free_devices)):
             name, is_shareable = pool.device(number).name, pool.shareable >> number & 1

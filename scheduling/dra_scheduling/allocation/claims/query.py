@@ -155,14 +155,14 @@ def _equalities(signatures: Iterable[PoolSignature]) -> tuple[int, ...]:
     return tuple(numbers.setdefault(value, len(numbers)) for value in values)
 
 
-def learn(pool: PoolOnNode, wishes: Sequence[DeviceCriteria], pace: EvaluationBudget) -> bool:
+def learn(pool: PoolOnNode, all_criteria: Sequence[DeviceCriteria], pace: EvaluationBudget) -> bool:
     """Find out what the criteria select of the devices; return whether there was time for it.
 
     Slice by slice, so that the views of its devices serve all expressions. What was found out is kept in any case.
     """
-    if all(map(pool.knows, wishes)):
+    if all(map(pool.knows, all_criteria)):
         return True
-    new = [criteria for criteria in wishes if not pool.knows(criteria)]
+    new = [criteria for criteria in all_criteria if not pool.knows(criteria)]
     for first in range(0, len(new), CRITERIA_AT_ONCE):
         some = new[first : first + CRITERIA_AT_ONCE]
         _evaluate(pool, some, pace)

@@ -40,7 +40,7 @@ class AttemptState(msgspec.Struct, frozen=True, kw_only=True):
     frame: RequestFrame
     candidates: tuple[int, ...]
     rules: tuple[ConstraintRule, ...]
-    board: SearchSpace
+    search_space: SearchSpace
     sheet: CounterSheet
     is_late: IsLate = never
 
@@ -63,7 +63,7 @@ def attempt(
     trial: AttemptState, budget: int, watcher: SearchObserver | None = None
 ) -> Found | FailedAttempt | BudgetSpent:
     """Return the devices of every ask of the frame, or the smallest proof at hand that there are none."""
-    asks, board = trial.frame.asks, trial.board
+    asks, search_space = trial.frame.asks, trial.search_space
     wanted = [wanted_of(ask, mask) for ask, mask in zip(asks, trial.candidates, strict=True)]
     conflict = too_large(asks, wanted) or too_configured(asks)
     if conflict is not None:
@@ -72,21 +72,21 @@ def attempt(
         Demand(candidates=mask, wanted=count, rules=ask.rules, twin=twin, space=ask.space)
         for ask, mask, count, twin in zip(asks, trial.candidates, wanted, trial.frame.twins, strict=True)
     ]
-    short = shortage(demands, board.shareable)
+    short = shortage(demands, search_space.shareable)
     if short is not None:
         return FailedAttempt(_lacking(trial, short))
     rules = _attribute_rules(trial, demands)
     if isinstance(rules, AttributeConflict):
         return FailedAttempt(rules)
-    if trial.sheet.drawers and not _can_overdraw(demands, board):
+    if trial.sheet.drawers and not _can_overdraw(demands, search_space):
         trial = msgspec.structs.replace(trial, sheet=msgspec.structs.replace(trial.sheet, drawers=()))
     conflict = _sums(trial, demands)
     return FailedAttempt(conflict) if conflict is not None else _choose(trial, demands, rules, budget, watcher)
 
 
-def _can_overdraw(demands: Sequence[Demand], board: SearchSpace) -> bool:
+def _can_overdraw(demands: Sequence[Demand], search_space: SearchSpace) -> bool:
     """Whether several devices would draw from counters. Each candidate alone finds enough."""
-    consumers = union(pool.profile.consumers << offset for offset, pool, _ in board.pools)
+    consumers = union(pool.profile.consumers << offset for offset, pool, _ in search_space.pools)
     return sum(demand.wanted for demand in demands if demand.candidates & consumers) > 1
 
 
@@ -94,12 +94,12 @@ def _lacking(trial: AttemptState, short: Shortage) -> AttributeConflict:
     asks = [trial.frame.asks[index] for index in short.demands]
     space, devices = asks[0].space, union([trial.candidates[index] for index in short.demands])
     if len(asks) > 1 and space == NORMAL:
-        devices &= ~trial.board.shareable
+        devices &= ~trial.search_space.shareable
 
     def need(ask: FlatRequest, candidates: int) -> int:
         return max(wanted_of(ask, candidates) - (candidates & ~devices).bit_count(), 0) if ask.space == space else 0
 
-    refusal = too_few(asks, short.wanted, short.found, trial.board)
+    refusal = too_few(asks, short.wanted, short.found, trial.search_space)
     return AttributeConflict(short.demands, refusal, need, devices.bit_count())
 
 
@@ -114,24 +114,26 @@ def _attribute_rules(trial: AttemptState, demands: Sequence[Demand]) -> Rules | 
             rules.append(None)
             continue
         found = match_attribute.constraint_of(
-            match_attribute.bound_by(rule, number, members, frame.asks, demands), trial.board
+            match_attribute.bound_by(rule, number, members, frame.asks, demands), trial.search_space
         )
         if isinstance(found, AttributeConflict):
             return found
         rules.append(found)
-    return match_attribute.bundle_shortage(frame.asks, demands, trial.rules, rules, trial.board.shareable) or rules
+    return (
+        match_attribute.bundle_shortage(frame.asks, demands, trial.rules, rules, trial.search_space.shareable) or rules
+    )
 
 
 def _sums(trial: AttemptState, demands: Sequence[Demand]) -> AttributeConflict | None:
     """Return the proof that counters or capacities do not suffice, as far as sums tell."""
-    asks, board = trial.frame.asks, trial.board
+    asks, search_space = trial.frame.asks, trial.search_space
     if trial.sheet.drawers:
-        proof = overdraft(demands, trial.sheet, board.shareable)
+        proof = overdraft(demands, trial.sheet, search_space.shareable)
         if proof is not None:
             refusal = counters_short([asks[index] for index in proof.demands], proof)
             return AttributeConflict(proof.demands, refusal, _drawing(trial, proof), proof.left)
-    if board.shareable:
-        short = capacity_shortage(demands, [ask.alternative.criteria for ask in asks], board)
+    if search_space.shareable:
+        short = capacity_shortage(demands, [ask.alternative.criteria for ask in asks], search_space)
         if short is not None:
             members, capacity = short
             return AttributeConflict(members, capacity_short([asks[index] for index in members], capacity))
@@ -141,7 +143,7 @@ def _sums(trial: AttemptState, demands: Sequence[Demand]) -> AttributeConflict |
 def _drawing(trial: AttemptState, proof: Overdraft) -> Need | None:
     if not proof.counters:
         return None
-    least = least_draw(trial.sheet, proof.counters, trial.board.shareable)
+    least = least_draw(trial.sheet, proof.counters, trial.search_space.shareable)
 
     def need(ask: FlatRequest, candidates: int) -> int:
         return least(Demand(candidates=candidates, wanted=wanted_of(ask, candidates), space=ask.space))
@@ -186,7 +188,7 @@ def _search_part(
         for demand, numbers in zip(demands, bound, strict=True)
     ]
     observer = None if watcher is None else _Renumbered(part, watcher)
-    return search(renumbered, constraints, budget, observer, trial.board.shareable, trial.is_late)
+    return search(renumbered, constraints, budget, observer, trial.search_space.shareable, trial.is_late)
 
 
 def _bind(
@@ -225,7 +227,7 @@ def _capacity_rules(
         yield constraint, normal
     criteria_at = {place: trial.frame.asks[part[place]].alternative.criteria for place in normal}
     all_criteria = {criteria: demands[place].candidates for place, criteria in criteria_at.items()}
-    for criteria, shares in share_rules(trial.board, all_criteria).items():
+    for criteria, shares in share_rules(trial.search_space, all_criteria).items():
         yield shares, [place for place in normal if criteria_at[place] is criteria]
 
 
@@ -233,7 +235,7 @@ def _admin_or_normal(
     trial: AttemptState, demands: Sequence[Demand], part: Sequence[int]
 ) -> Iterator[tuple[Constraint, list[int]]]:
     """Yield what keeps admin access and normal requests of a claim apart, each side with the places it binds."""
-    exclusive = ~trial.board.shareable
+    exclusive = ~trial.search_space.shareable
     for claim in sorted({demand.space for demand in demands if demand.is_admin}):
         mine = [place for place, index in enumerate(part) if trial.frame.asks[index].claim_index == claim]
         admin = [place for place in mine if demands[place].is_admin]
@@ -246,12 +248,12 @@ def _admin_or_normal(
 
 def _counter_rules(trial: AttemptState, reached: int) -> Iterator[Constraint]:
     """Yield the rules over counter sets that concern any of these devices."""
-    board, sheet = trial.board, trial.sheet
+    search_space, sheet = trial.search_space, trial.sheet
     if reached & sheet.consumers:
-        yield CounterRule(sheet, board.shareable)
+        yield CounterRule(sheet, search_space.shareable)
     for groups in sheet.companies:
         if any(reached & devices for devices in groups):
-            yield CompatibilityConstraint(groups, board.charged)
+            yield CompatibilityConstraint(groups, search_space.charged)
 
 
 def _parts(trial: AttemptState, demands: Sequence[Demand]) -> list[list[int]]:
@@ -262,7 +264,7 @@ def _parts(trial: AttemptState, demands: Sequence[Demand]) -> list[list[int]]:
     for index, demand in enumerate(demands):
         ties = {("rule", rule) for rule in demand.rules} | _counters(trial.sheet, demand)
         joined, devices = [index], _contested(trial, index, demand)
-        shared = 0 if demand.is_admin else demand.candidates & trial.board.shareable
+        shared = 0 if demand.is_admin else demand.candidates & trial.search_space.shareable
         for position in reversed(range(len(parts))):
             others, their_ties, their_devices, their_shared = parts[position]
             overlap = any(devices.get(space, 0) & mask for space, mask in their_devices.items())
@@ -282,7 +284,7 @@ def _contested(trial: AttemptState, index: int, demand: Demand) -> dict[int, int
     ask = trial.frame.asks[index]
     devices = {demand.space: demand.candidates}
     if ask.claim.has_admin_access:
-        devices[NORMAL - 1 - ask.claim_index] = demand.candidates & ~trial.board.shareable
+        devices[NORMAL - 1 - ask.claim_index] = demand.candidates & ~trial.search_space.shareable
     return devices
 
 

@@ -12,14 +12,14 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.claims import MAX_CONFIGURATIONS_PER_ALLOCATION, MAX_DEVICES_PER_CLAIM
 
 
-def candidates_of(ask: FlatRequest, board: SearchSpace) -> int | Refusal:
+def candidates_of(ask: FlatRequest, search_space: SearchSpace) -> int | Refusal:
     """Return the devices that the request may take now; one for all devices may take exactly those it must.
 
     Admin access may have whatever is usable, taken or not. A node that cannot serve a request for all devices refuses.
     """
     criteria = ask.alternative.criteria
-    mask = board.verdict(criteria).usable if ask.alternative.is_admin else board.available(criteria)
-    return _all_of(ask, mask, board) if ask.alternative.wants_all else mask
+    mask = search_space.verdict(criteria).usable if ask.alternative.is_admin else search_space.available(criteria)
+    return _all_of(ask, mask, search_space) if ask.alternative.wants_all else mask
 
 
 def too_large(asks: Sequence[FlatRequest], wanted: Sequence[int]) -> AttributeConflict | None:
@@ -57,21 +57,21 @@ def wanted_of(ask: FlatRequest, candidates: int) -> int:
     return ask.alternative.wanted or candidates.bit_count()
 
 
-def _all_of(ask: FlatRequest, available: int, board: SearchSpace) -> int | Refusal:
+def _all_of(ask: FlatRequest, available: int, search_space: SearchSpace) -> int | Refusal:
     """Return every matching device, or why not all of them can be had.
 
     A pool that is not usable is an obstacle only if it could serve the request on this node: one of its devices in
     reach matches, or devices are not seen yet and the selectors do not rule its driver out.
     """
     criteria = ask.alternative.criteria
-    in_doubt = board.in_doubt(criteria)
+    in_doubt = search_space.in_doubt(criteria)
     if in_doubt:
         return pool_not_usable(ask, in_doubt)
-    verdict = board.verdict(criteria)
+    verdict = search_space.verdict(criteria)
     if not verdict.matching:
-        return no_match(ask, board)
+        return no_match(ask, search_space)
     if verdict.matching != verdict.usable:
-        return not_all_supported(ask, board)
+        return not_all_supported(ask, search_space)
     if verdict.matching & ~available:
         return not_all_free(ask, verdict.matching.bit_count(), available.bit_count())
     return verdict.matching

@@ -39,7 +39,7 @@ class Relaxation:
     asks: Sequence[Sequence[FlatRequest]]
     rules: Sequence[ConstraintRule]
     candidates: Candidates
-    board: SearchSpace
+    search_space: SearchSpace
     _open: list[Wanted | None] | None = None
 
     def doomed(self, choice: Sequence[int], length: int) -> Doomed | None:
@@ -74,24 +74,24 @@ class Relaxation:
         return Doomed(blamed, tuple(asks[place] for place in conflict.members), conflict.refusal)
 
     def _shortage(self, asks: Sequence[FlatRequest], demands: Sequence[Demand]) -> AttributeConflict | None:
-        short = shortage(demands, self.board.shareable)
+        short = shortage(demands, self.search_space.shareable)
         if short is None:
             return None
         named = [asks[place] for place in short.demands]
-        return AttributeConflict(short.demands, too_few(named, short.wanted, short.found, self.board))
+        return AttributeConflict(short.demands, too_few(named, short.wanted, short.found, self.search_space))
 
     def _rule_broken(self, asks: Sequence[FlatRequest], demands: Sequence[Demand]) -> AttributeConflict | None:
         for number, rule in enumerate(self.rules):
             members = tuple(place for place, ask in enumerate(asks) if number in ask.rules)
             if len(members) > 1:
-                found = constraint_of(bound_by(rule, number, members, asks, demands), self.board)
+                found = constraint_of(bound_by(rule, number, members, asks, demands), self.search_space)
                 if isinstance(found, AttributeConflict) and len(found.members) > 1:
                     return found
         return None
 
     def _not_chosen(self) -> list[Wanted | None]:
         if self._open is None:
-            self._open = [self._wanted(_as_request(every, self.board), range(len(every))) for every in self.asks]
+            self._open = [self._wanted(_as_request(every, self.search_space), range(len(every))) for every in self.asks]
         return self._open
 
     def _wanted(self, ask: FlatRequest, positions: Sequence[int]) -> Wanted | None:
@@ -105,14 +105,16 @@ class Relaxation:
         return (ask, Demand(candidates=union, wanted=min(wanted), space=ask.space)) if wanted else None
 
 
-def _as_request(alternatives: Sequence[FlatRequest], board: SearchSpace) -> FlatRequest:
+def _as_request(alternatives: Sequence[FlatRequest], search_space: SearchSpace) -> FlatRequest:
     """Return the request under its own name, bound by the rules that bind each alternative alike.
 
     For the rest it is shown as the first alternative that matches something.
     """
     if len(alternatives) == 1:
         return alternatives[0]
-    shown = next((ask for ask in alternatives if board.verdict(ask.alternative.criteria).matching), alternatives[0])
+    shown = next(
+        (ask for ask in alternatives if search_space.verdict(ask.alternative.criteria).matching), alternatives[0]
+    )
     bound = [
         one
         for one in zip(shown.rules, shown.sources, strict=True)

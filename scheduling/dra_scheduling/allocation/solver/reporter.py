@@ -28,7 +28,7 @@ class NamedSteps:
     """Translates the numbers of one search for a reporter."""
 
     asks: Sequence[FlatRequest]
-    board: SearchSpace
+    search_space: SearchSpace
     reporter: Reporter
 
     def took(self, demand: int, device: int) -> None:
@@ -41,5 +41,5 @@ class NamedSteps:
 
     def _names(self, demand: int, device: int) -> tuple[str, str, DeviceID]:
         ask = self.asks[demand]
-        pool, bit = next(self.board.parts(device))
+        pool, bit = next(self.search_space.parts(device))
         return ask.claim.name, ask.alternative.name, DeviceID(*pool.key, pool.device(bit.bit_length() - 1).name)

@@ -44,47 +44,47 @@ class SearchSpace:
             self.charged |= free_devices.charged << offset
             offset += pool.width
 
-    def verdict(self, wish: DeviceCriteria) -> SelectorMasks:
+    def verdict(self, criteria: DeviceCriteria) -> SelectorMasks:
         """Return what the criteria select of all devices."""
         if len(self.pools) == 1:
-            return self.pools[0][1].verdict(wish)
-        found = self._verdicts.get(wish)
+            return self.pools[0][1].verdict(criteria)
+        found = self._verdicts.get(criteria)
         if found is None:
             matching = usable = failed = lacking = tainted = 0
             taints: dict[str, None] = {}
             for offset, pool, _ in self.pools:
-                part = pool.verdict(wish)
+                part = pool.verdict(criteria)
                 matching |= part.matching << offset
                 usable |= part.usable << offset
                 failed |= part.failed << offset
                 lacking |= part.lacking << offset
                 tainted |= part.tainted << offset
                 taints |= dict.fromkeys(part.taints)
-            found = self._verdicts[wish] = SelectorMasks(
+            found = self._verdicts[criteria] = SelectorMasks(
                 matching=matching, usable=usable, failed=failed, lacking=lacking, tainted=tainted, taints=tuple(taints)
             )
         return found
 
-    def available(self, wish: DeviceCriteria) -> int:
+    def available(self, criteria: DeviceCriteria) -> int:
         """Return the devices that the criteria could be given now."""
-        found = self._available.get(wish)
+        found = self._available.get(criteria)
         if found is None:
             found = 0
             for offset, pool, free_devices in self.pools:
-                found |= pool.available_for(wish, free_devices) << offset
-            self._available[wish] = found
+                found |= pool.available_for(criteria, free_devices) << offset
+            self._available[criteria] = found
         return found
 
-    def in_doubt(self, wish: DeviceCriteria) -> list[PoolOnNode]:
+    def in_doubt(self, criteria: DeviceCriteria) -> list[PoolOnNode]:
         """Return the pools whose devices must not be handed out although the criteria may match some of them.
 
         A pool of which all slices are seen is judged by its devices. Missing slices may hold any device of the driver.
         """
-        return [pool for pool in self.broken if pool.verdict(wish).matching or _may_hold_more(pool, wish)]
+        return [pool for pool in self.broken if pool.verdict(criteria).matching or _may_hold_more(pool, criteria)]
 
-    def superseded(self, wish: DeviceCriteria) -> list[PoolOnNode]:
+    def superseded(self, criteria: DeviceCriteria) -> list[PoolOnNode]:
         """Return the pools that had devices for this node before, as far as the criteria may match those."""
-        return [pool for pool in self.broken if _is_superseded(pool) and wish.selection.may_select(pool.key.driver)]
+        return [pool for pool in self.broken if _is_superseded(pool) and criteria.selection.may_select(pool.key.driver)]
 
     def groups(self, source: AttributeSource) -> dict[AttributeKey, int]:
         """Return the devices by their values of an attribute, over all pools."""
@@ -106,12 +106,12 @@ class SearchSpace:
         """Return the groups of devices that agree in an attribute."""
         return self.grouped(sources)
 
-    def portions(self, wish: DeviceCriteria) -> dict[int, Amounts]:
+    def portions(self, criteria: DeviceCriteria) -> dict[int, Amounts]:
         """Return what the criteria take of each matching shareable device, by number."""
         found: dict[int, Amounts] = {}
         for offset, pool, _ in self.pools:
             if pool.shareable:
-                found.update({offset + number: amounts for number, amounts in pool.portions(wish).items()})
+                found.update({offset + number: amounts for number, amounts in pool.portions(criteria).items()})
         return found
 
     def rooms(self) -> dict[int, dict[str, int]]:

@@ -19,7 +19,7 @@ from dra_scheduling.cycle.attempts.prechecks import PrecheckResult, Prechecks
 from dra_scheduling.cycle.attempts.put_off_jobs import next_turn, urgent_sets
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.pending.equivalence import equivalence_key_of, owners_of, refusal_of_equal
-from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetSeat
+from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetMembership
 from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET, SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
 from dra_scheduling.cycle.pending.waiting_sets import NEVER, WaitingLine, WaitingSet
@@ -128,17 +128,17 @@ class EqualJobs:
             if not self._sets:
                 return
         entries = list(filter(None, map(self._queue.entry, [one.pod for one in refused] if is_refused else [pod])))
-        seat = self._seat(entries, refused[0]) if is_refused and len(entries) == len(refused) else None
+        membership = self._membership_for(entries, refused[0]) if is_refused and len(entries) == len(refused) else None
         before = self._sets.of(entries[0]) if entries else None
-        if seat is not None and before is not None and self._is_seated(entries, seat):
+        if membership is not None and before is not None and self._has_membership(entries, membership):
             self._note_refusal(before, refused[0], now)
             return
-        line = before and self._sets.lines[before.likeness.terms]
+        line = before and self._sets.lines[before.key.terms]
         for entry in entries:
             self._queue.leave_set(entry)
-        if seat is not None:
-            self._note_refusal(self._sets.join(seat, entries), refused[0], now)
-        if before is not None and before.jobs and (seat is None or seat.likeness != before.likeness):
+        if membership is not None:
+            self._note_refusal(self._sets.join(membership, entries), refused[0], now)
+        if before is not None and before.jobs and (membership is None or membership.key != before.key):
             self._queue.activate_entry(before.first[0], now, at_once=True)
         if self._turn_seconds and line and self._cluster.placements.promise_of(pod.metadata.uid):
             # It has searched for the others of its line too, and there may be further victims.
@@ -154,26 +154,31 @@ class EqualJobs:
 
     def _reported_like(self, outcome: Unschedulable, reported: dict[str, Unschedulable]) -> Iterable[Unschedulable]:
         entry, job_of = self._queue.entry(outcome.pod), self._cluster.jobs.job_of
-        if entry is None or entry.seat is None or (equal := self._sets.of(entry)) is None:
+        if entry is None or entry.membership is None or (equal := self._sets.of(entry)) is None:
             return
-        job, own = job_of(outcome.pod), [one.pod for one in equal.jobs[entry.seat.first]]
+        job, own = job_of(outcome.pod), [one.pod for one in equal.jobs[entry.membership.first]]
         for uid, entries in equal.jobs.items():
             if uid not in reported:
                 pods = [one.pod for one in entries]
                 said = refusal_of_equal(outcome, job, own, (job_of(pods[0]), pods))
                 yield from (replace(said, pod=pod) for pod in pods)
 
-    def _seat(self, entries: Sequence[QueueEntry], outcome: Unschedulable) -> SetSeat | None:
+    def _membership_for(self, entries: Sequence[QueueEntry], outcome: Unschedulable) -> SetMembership | None:
         cluster, pods = self._cluster, [one.pod for one in entries]
         # A plan for new nodes takes all refused pods at once, and remembers its own answer to each.
         if (self._has_plans and cluster.inventory.pools) or not outcome.wake & COUNTED:
             return None
         if any(self._queue.failures_of(one.uid).count or cluster.placements.promise_of(one.uid) for one in entries):
             return None
-        seat, equal = entries[0].seat, self._sets.of(entries[0])
-        if seat is not None and equal is not None and len(equal.jobs) == 1 and self._is_seated(entries, seat):
+        membership, equal = entries[0].membership, self._sets.of(entries[0])
+        if (
+            membership is not None
+            and equal is not None
+            and len(equal.jobs) == 1
+            and self._has_membership(entries, membership)
+        ):
             # It stands for nobody else. A job that joins has this one's key checked at its next attempt.
-            return seat
+            return membership
         job = cluster.jobs.job_of(pods[0])
         key = equivalence_key_of(cluster, job, pods)
         if key is not None and (delay := reclaim_delay_of(outcome)):
@@ -183,12 +188,12 @@ class EqualJobs:
             return None
         positions = JobPositions(cluster, self._queue.arrival_or_zero)
         sort_key, first = min((positions.sort_key(one.pod, one.arrived), one.uid) for one in entries)
-        return SetSeat(key, sort_key, first, owners_of(job, pods))
+        return SetMembership(key, sort_key, first, owners_of(job, pods))
 
-    def _is_seated(self, entries: Sequence[QueueEntry], seat: SetSeat) -> bool:
-        """Whether these pods, and no others, have the seat."""
-        equal, has_it = self._sets.of(entries[0]), all(one.seat == seat for one in entries)
-        return equal is not None and has_it and len(equal.jobs[seat.first]) == len(entries)
+    def _has_membership(self, entries: Sequence[QueueEntry], membership: SetMembership) -> bool:
+        """Whether these pods, and no others, have the membership."""
+        equal, has_it = self._sets.of(entries[0]), all(one.membership == membership for one in entries)
+        return equal is not None and has_it and len(equal.jobs[membership.first]) == len(entries)
 
     def _note_refusal(self, equal: WaitingSet, outcome: Unschedulable, now: float) -> None:
         """End the safety net. Figures in a message change with each release, so the others get it seldom."""
@@ -198,7 +203,7 @@ class EqualJobs:
         if is_news or now >= terms.told_at + self._queue.net_seconds / 2 or len(equal.jobs) == 1:
             terms.told_at, terms.reasons, terms.reserving = now, reasons, reserving
             terms.knows_holds = self._has_holds()
-            self._to_report[equal.likeness] = outcome.pod.metadata.uid
+            self._to_report[equal.key] = outcome.pod.metadata.uid
         terms.is_owed_turn = terms.has_net = False
         self._sets.without_net[equal] = None
         self._sets.set_due(equal, NEVER)
@@ -209,7 +214,7 @@ class EqualJobs:
         """Let jobs have attempts of their own for which something is held since they joined a set."""
         for hold in self._cluster.holds:
             for entry in self._sets.of_owner(hold.beneficiary):
-                if entry.seat is not None and (hold.pod is not None or not entry.seat.likeness.is_own):
+                if entry.membership is not None and (hold.pod is not None or not entry.membership.key.is_own):
                     self._queue.leave_set(entry)
 
     def _update_messages(self, change: ClusterEvent, new_terms: ClusterEvent, now: float) -> None:
@@ -228,7 +233,7 @@ class EqualJobs:
 
         A search of a large cluster goes on in dozens of parts. Each borrower would ask for the next within seconds.
         """
-        line, later = self._sets.lines[equal.likeness.terms], equal.first[0].settled + self._queue.net_seconds / 2
+        line, later = self._sets.lines[equal.key.terms], equal.first[0].settled + self._queue.net_seconds / 2
         if now >= later or equal in self._urgent(line):
             self._owe_turn(equal, now)
         else:
@@ -290,7 +295,7 @@ class EqualJobs:
         return False
 
     def _may_fit(self, equal: WaitingSet, *, only_news: bool) -> bool:
-        return not self._turn_seconds or self._idle.may_hold(self._prechecks.sizes(equal), only_news=only_news)
+        return not self._turn_seconds or self._idle.may_fit(self._prechecks.sizes(equal), only_news=only_news)
 
     def _has_holds(self) -> bool:
         """Whether room is held that looks free, which a refusal explains. A move is over within a grace period."""
@@ -305,7 +310,7 @@ class EqualJobs:
 
     def _precheck(self, equal: WaitingSet) -> PrecheckResult:
         try:
-            is_urgent = equal in self._urgent(self._sets.lines[equal.likeness.terms])
+            is_urgent = equal in self._urgent(self._sets.lines[equal.key.terms])
             may_search = is_urgent or equal.terms.may_search
             may_fit = self._may_fit(equal, only_news=not may_search)
             return self._prechecks.of(equal, may_fit=may_fit, may_search=may_search, is_put_off=not is_urgent)

@@ -76,11 +76,11 @@ class IdleRoom:
         self._state.fresh.clear()
         self._answers.clear()
 
-    def may_hold(self, sizes: Iterable[PodSizes], *, only_news: bool) -> bool:
+    def may_fit(self, sizes: Iterable[PodSizes], *, only_news: bool) -> bool:
         """Whether there may be room. With `only_news`, reserved room counts only if the job could use a fresh node."""
         for one in sizes:
             if (answer := self._answers.get(key := (one, only_news))) is None:
-                answer = self._answers[key] = self._may_hold(one, only_news=only_news)
+                answer = self._answers[key] = self._may_fit(one, only_news=only_news)
             if not answer:
                 return False
         return True
@@ -103,7 +103,7 @@ class IdleRoom:
             found[one.node] = IdleNode(devices, cpu + gain.get("cpu", 0), memory + gain.get("memory", 0), 0)
         return list(found.values())
 
-    def _may_hold(self, sizes: PodSizes, *, only_news: bool) -> bool:
+    def _may_fit(self, sizes: PodSizes, *, only_news: bool) -> bool:
         nodes = self._state.nodes
         if only_news and not has_room(sizes._replace(pods=1), map(nodes.__getitem__, self._state.fresh)):
             return has_room(sizes, (one for one in nodes.values() if one.is_open))

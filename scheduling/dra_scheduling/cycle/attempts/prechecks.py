@@ -85,7 +85,7 @@ class Prechecks:
         if new_terms:
             self._asks = {}
         elif len(self._asks) > 2 * len(sets):
-            self._asks = {one.likeness: self._asks[one.likeness] for one in sets if one.likeness in self._asks}
+            self._asks = {one.key: self._asks[one.key] for one in sets if one.key in self._asks}
         if new_terms & ClusterEvent.CLASSES or len(self._sizes) > 2 * len(sets):
             self._sizes = {}
 
@@ -99,21 +99,21 @@ class Prechecks:
 
     def sizes(self, equal: WaitingSet) -> tuple[PodSizes, ...]:
         """Return what the set's jobs take at least of nodes with idle devices; nothing if that is not known."""
-        if (found := self._sizes.get(equal.likeness.pods)) is None:
+        if (found := self._sizes.get(equal.key.pods)) is None:
             try:
                 ask = self._ask(equal)
             except Exception:  # noqa: BLE001  the attempt meets the same defect, and reports it for this job alone
                 ask = None
             if ask is None:
                 return ()
-            found = self._sizes[equal.likeness.pods] = ask.sizes
+            found = self._sizes[equal.key.pods] = ask.sizes
         return found
 
     def of(
         self, equal: WaitingSet, *, may_fit: bool = True, may_search: bool = True, is_put_off: bool = False
     ) -> PrecheckResult:
         """Return the result for the first job of a set. Only free room counts unless it `may_search`."""
-        key = equal.likeness
+        key = equal.key
         shape = self._for_nodes(equal), key.terms
         may_fit = may_fit and self._room.get(shape) is not PrecheckResult.NONE
         if not (may_fit or (may_search and self._rights.get(shape, True))):
@@ -142,8 +142,8 @@ class Prechecks:
         not, but moves might add the rest, the oldest of all does. So does the smallest, since counting overlooks that
         a budget or the like may protect the only victims that would do for an older one.
         """
-        group = equal.likeness.terms, ask.hardware
-        is_smallest = self._smallest_of(equal.likeness.terms).get(ask.hardware) is equal
+        group = equal.key.terms, ask.hardware
+        is_smallest = self._smallest_of(equal.key.terms).get(ask.hardware) is equal
         is_smallest = is_smallest and not self._is_unfinished(self._searchers.get((group, False)))
         if (group, False) in self._searchers and not is_smallest:
             return equal in {self._searchers[group, False], self._searchers.get((group, True))}
@@ -181,7 +181,7 @@ class Prechecks:
 
     def _for_nodes(self, equal: WaitingSet) -> Hashable:
         """Return what nodes read of the set's pods, apart from reservations and limits."""
-        key = equal.likeness
+        key = equal.key
         return (key.pods, key.run_time) if self._cluster.depends_on_start else key.pods
 
     def _for_room(self, equal: WaitingSet, ask: _Ask, shape: Hashable, *, is_put_off: bool) -> PrecheckResult:
@@ -199,7 +199,7 @@ class Prechecks:
         return self._room_for(equal, ask, closed) or (PrecheckResult.NONE if is_told else PrecheckResult.UNSURE)
 
     def _ask(self, equal: WaitingSet) -> _Ask | None:
-        entries, known = equal.first, self._asks.get(equal.likeness)
+        entries, known = equal.first, self._asks.get(equal.key)
         if known is not None and known.entries is entries:
             return known
         pods = [one.pod for one in entries]
@@ -213,13 +213,13 @@ class Prechecks:
         least = self._cluster.charges.least_demand(pods) if len(pods) == preemptor.count else NO_AMOUNTS
         sizes = sizes_of(self._cluster, preemptor.demands)
         # Rules across nodes, such as an affinity, may keep one job out and not the next.
-        own = None if preemptor.is_monotone else equal.likeness.pods
+        own = None if preemptor.is_monotone else equal.key.pods
         zones = bound_access(self._cluster.volumes, pods[-1]) if pods[-1].has_storage else ()
         claims = filter(None, map(self._cluster.claims.get, claim_keys(pods[-1]).values()))
         shares = digest_of([one.spec.devices for one in claims])
         selected = reservation_class(self._cluster, pods[-1]), shares, repr(root), repr(zones)
         hardware = selected, tuple(one[:2] for one in sizes), own
-        found = self._asks[equal.likeness] = _Ask(entries, preemptor, kinds, is_plain, least, sizes, hardware)
+        found = self._asks[equal.key] = _Ask(entries, preemptor, kinds, is_plain, least, sizes, hardware)
         return found
 
     def _is_within_limits(self, ask: _Ask) -> bool:

@@ -15,8 +15,8 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, NodeStatus, Pod
 from dra_scheduling.provisioning.nodepool_limits import Limits
+from dra_scheduling.provisioning.placeholder_daemons import daemons_evicted_by
 from dra_scheduling.provisioning.pod_requirements import variants
-from dra_scheduling.provisioning.yielding_daemons import yielding_to
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.state.node_state import NodeState
 
@@ -53,9 +53,9 @@ class LaunchableRoom:
         """Yield the types that the pod may use, each with how many of it the pool's limits allow."""
         if any(untolerated(pool.taints, pod)):
             return
-        table, known = self._inventory.table(pool, yielding_to(self._cluster, (pod,))), pool.requirements
-        wishes = {one.requirements for one in variants(pod, demands(prepare(NODE_RULES, BarePod(pod)).checks))}
-        allowed = [known.narrowed(one) for one in wishes if one is not None and known.conflict(one) is None]
+        table, known = self._inventory.table(pool, daemons_evicted_by(self._cluster, (pod,))), pool.requirements
+        required = {one.requirements for one in variants(pod, demands(prepare(NODE_RULES, BarePod(pod)).checks))}
+        allowed = [known.narrowed(one) for one in required if one is not None and known.conflict(one) is None]
         left = limits.left_of(pool, table)
         spec = NodeClaimSpec(node_class_ref=pool.pool.spec.template.spec.node_class_ref, requirements=())
         for machine in table.members(limits.within(pool, table)):

@@ -7,6 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute, OldKeywords
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.sort_keys import JobSortKey, SortKey, sort_key_of
 from dra_scheduling.cycle.search_policy import FloodTerms
@@ -21,7 +22,8 @@ class EntryState(Enum):
     READY = "ready"
     TAKEN = "taken"
     WAITING = "waiting"
-    HELD = "held"
+    BACKING_OFF = HELD = "held"
+    """Left alone for a while, because its bind has failed."""
     PACED = "paced"
     """Ready, but its tenant floods the loop."""
 
@@ -50,10 +52,10 @@ class EquivalenceKey(NamedTuple):
     is_own: bool
 
 
-class SetSeat(NamedTuple):
+class SetMembership(NamedTuple):
     """The place of a job among equal ones. `first` is the UID of its first pod; places may be held for `owners`."""
 
-    likeness: EquivalenceKey
+    key: EquivalenceKey
     turn: JobSortKey
     first: str
     owners: tuple[tuple[str, str, str], ...]
@@ -134,7 +136,7 @@ class QueueEntry(msgspec.Struct, kw_only=True, metaclass=OldKeywords):
     """Where `JobOrder` has sorted it in since it last became ready."""
     ticket: int = 0
     """The serial number of its last change of state."""
-    seat: SetSeat | None = None
+    membership: SetMembership | None = msgspec.field(default=None, name="seat")
     tenant: str = ""
     """Its queue or namespace; empty for a pod that is never rate limited."""
     priority: int = 0
@@ -179,3 +181,6 @@ class QueueState(Value, frozen=True, kw_only=True):
     line_turns: dict[str, float] = msgspec.field(default_factory=dict)
     idle_room: IdleRoomState = msgspec.field(default_factory=IdleRoomState)
     without_net: tuple[str, ...] = ()
+
+
+keep_old_names(__name__)

@@ -2,7 +2,7 @@
 
 A pod that was refused waits for the kinds of change that its refusal names (`ClusterEvent`), a pod whose bind failed
 for the end of its backoff. Any other change starts a slow safety net, so in a cluster at rest no pod is tried. All work
-is in proportion to the pods that change state. Pods with a seat among equal jobs (`sets`) are woken by `equal_jobs`.
+is in proportion to the pods that change state. Pods in one of the `sets` of equal jobs are woken by `equal_jobs`.
 Times are seconds on one clock of the caller's, which is passed in.
 """
 
@@ -115,7 +115,7 @@ class SchedulingQueue(OldSchedulingQueue):
         """How many pods are ready, wait for a change, or are held back after a failure."""
         counts = self._counts
         ready = counts[EntryState.READY] + counts[EntryState.PACED]
-        return Depth(ready=ready, waiting=counts[EntryState.WAITING], held=counts[EntryState.HELD])
+        return Depth(ready=ready, waiting=counts[EntryState.WAITING], held=counts[EntryState.BACKING_OFF])
 
     @property
     def ready(self) -> int:
@@ -211,7 +211,7 @@ class SchedulingQueue(OldSchedulingQueue):
         """Let pods wait for `activate`, and for no change. The attempt that they had is that of the next equal job."""
         for entry in filter(None, map(self.entry, pods)):
             self._single_out(entry)
-            if entry.state is not EntryState.HELD and not entry.node_claim:
+            if entry.state is not EntryState.BACKING_OFF and not entry.node_claim:
                 self._wait_for(entry, ClusterEvent.NOTHING)
                 self._set_timer(now + SAFETY_NET, entry)
 
@@ -311,7 +311,7 @@ class SchedulingQueue(OldSchedulingQueue):
     def retry_alike(self, pods: Iterable[Pod], now: float) -> None:
         """Like `retry`, after a change that is the same for all: a set of only these pods has one attempt."""
         entries = filter(None, map(self.entry, pods))
-        for some in grouped_by(entries, lambda one: one.seat and one.seat.likeness).values():
+        for some in grouped_by(entries, lambda one: one.membership and one.membership.key).values():
             equal = self.sets.of(some[0])
             if equal is None or len(equal.jobs) == 1 or len(some) < sum(map(len, equal.jobs.values())):
                 self.retry([one.pod for one in some], now)
@@ -331,7 +331,7 @@ class SchedulingQueue(OldSchedulingQueue):
 
     def leave_set(self, entry: QueueEntry) -> None:
         """Take the pod's job out of its set. Nothing else would wake its pods, so they are due an attempt."""
-        for one in self.sets.leave(entry.seat) if entry.seat is not None else ():
+        for one in self.sets.leave(entry.membership) if entry.membership is not None else ():
             if one.state is EntryState.WAITING:
                 self._set_timer(one.settled + RETRY_INTERVAL if one.tries >= PROMPT_TRIES else 0.0, one)
 
@@ -351,7 +351,7 @@ class SchedulingQueue(OldSchedulingQueue):
     def may_try(self, pod: Pod) -> bool:
         """Whether the pod is in the queue and not backing off."""
         entry = self._entries.get(pod.metadata.uid)
-        return entry is not None and entry.state is not EntryState.HELD
+        return entry is not None and entry.state is not EntryState.BACKING_OFF
 
     def back_off(self, uid: str, attempts: int, at: float, most: int = MOST_FAILURES, seen: float = -inf) -> None:
         """Record that a bind of the pod failed for the `attempts`-th time at that moment; `most` failures count.
@@ -391,10 +391,12 @@ class SchedulingQueue(OldSchedulingQueue):
         node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
         entry.is_nominated = bool(node_claim)
         entry.place = outcome.place if isinstance(outcome, Nominated) else 0
-        self._wait_for(entry, outcome.wake if entry.seat is None else outcome.wake & ClusterEvent.CLAIMS, node_claim)
-        if entry.seat is None and entry.spent_budgets:
+        self._wait_for(
+            entry, outcome.wake if entry.membership is None else outcome.wake & ClusterEvent.CLAIMS, node_claim
+        )
+        if entry.membership is None and entry.spent_budgets:
             self._set_timer(now + backoff(entry.spent_budgets), entry)
-        elif entry.seat is None:
+        elif entry.membership is None:
             self._without_net[uid] = None
 
     def end_call(self, tried: Iterable[str], now: float) -> None:
@@ -550,7 +552,7 @@ class SchedulingQueue(OldSchedulingQueue):
 
     def _is_limited(self, entry: QueueEntry) -> bool:
         """The first of a set stands for many, and a pod that a node was made for must not lose it."""
-        return self.rate_limiter.floods(entry.tenant) and entry.seat is None and not entry.is_nominated
+        return self.rate_limiter.floods(entry.tenant) and entry.membership is None and not entry.is_nominated
 
     def _admit(self, entry: QueueEntry) -> QueueEntry:
         self._enter(entry, EntryState.READY)
@@ -560,7 +562,7 @@ class SchedulingQueue(OldSchedulingQueue):
 
     def _back_off_until(self, entry: QueueEntry, until: float) -> None:
         self._single_out(entry)
-        self._enter(entry, EntryState.HELD)
+        self._enter(entry, EntryState.BACKING_OFF)
         self._set_timer(until, entry)
 
     def _set_timer(self, when: float, entry: QueueEntry) -> None:

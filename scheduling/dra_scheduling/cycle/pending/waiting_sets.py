@@ -14,7 +14,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import grouped, move_member
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetSeat, SetTerms
+from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetMembership, SetTerms
 from dra_scheduling.cycle.pending.sort_keys import JobSortKey
 from dra_scheduling.cycle.search_policy import turn_seconds
 from dra_scheduling.jobs.members.membership import member_rank
@@ -34,10 +34,10 @@ def phase_of(name: str) -> float:
 class WaitingSet:
     """Equal jobs that wait as one. `jobs` has the entries of each by the UID of its first pod."""
 
-    __slots__ = ("jobs", "likeness", "order", "terms")
+    __slots__ = ("jobs", "key", "order", "terms")
 
-    def __init__(self, likeness: EquivalenceKey, terms: SetTerms) -> None:
-        self.likeness, self.terms = likeness, terms
+    def __init__(self, key: EquivalenceKey, terms: SetTerms) -> None:
+        self.key, self.terms = key, terms
         self.jobs: dict[str, list[QueueEntry]] = {}
         self.order: KeyedHeap[str, JobSortKey] = KeyedHeap()
 
@@ -51,10 +51,10 @@ class WaitingSet:
         """Whether its first job is due no attempt."""
         return (first := self.first[0]).state is EntryState.WAITING and not first.is_due
 
-    def add(self, seat: SetSeat, entries: list[QueueEntry]) -> None:
+    def add(self, membership: SetMembership, entries: list[QueueEntry]) -> None:
         """Take in a job."""
-        self.jobs[seat.first] = entries
-        self.order.push(seat.first, seat.turn)
+        self.jobs[membership.first] = entries
+        self.order.push(membership.first, membership.turn)
 
 
 class WaitingLine:
@@ -93,16 +93,16 @@ class WaitingSets:
         self.turns: KeyedHeap[str, tuple[float, str]] = KeyedHeap()
         """When the lines are asked that a change has not reached yet."""
         self._timers: KeyedHeap[EquivalenceKey, tuple[float, EquivalenceKey]] = KeyedHeap()
-        for likeness, one in terms:
-            self._add(likeness, one.copy())
+        for key, one in terms:
+            self._add(key, one.copy())
         for name, when in (turns or {}).items():
             self.turns.push(name, (when, name))
         self._by_owner: dict[tuple[str, str, str], set[tuple[EquivalenceKey, str]]] = {}
         self.change = ClusterEvent.NOTHING
         self.new_terms = ClusterEvent.NOTHING
         """The part of `change` that is rare, and may change why a job waits."""
-        for seat, own in grouped((one.seat, one) for one in entries if one.seat is not None).items():
-            self.join(seat, own)
+        for membership, own in grouped((one.membership, one) for one in entries if one.membership is not None).items():
+            self.join(membership, own)
 
     def __len__(self) -> int:
         return len(self._sets)
@@ -113,7 +113,7 @@ class WaitingSets:
     @property
     def state(self) -> tuple[tuple[EquivalenceKey, SetTerms], ...]:
         """With the seats of the entries, the state from which they can be made again."""
-        return tuple((one.likeness, one.terms.copy()) for one in self)
+        return tuple((one.key, one.terms.copy()) for one in self)
 
     def next_time(self) -> float:
         """Return when the sets are to be looked at; infinite if there are none."""
@@ -125,14 +125,14 @@ class WaitingSets:
         """Set when the first job of a set is owed an attempt."""
         equal.terms.due = when
         if when < NEVER:
-            self._timers.push(equal.likeness, (when, equal.likeness))
+            self._timers.push(equal.key, (when, equal.key))
         else:
-            self._timers.discard(equal.likeness)
+            self._timers.discard(equal.key)
 
     def start_nets(self, now: float, seconds: float) -> None:
         """Owe the sets without a safety net an attempt within so many seconds. Many are spread over half of that."""
         for equal in self.without_net:
-            part = 1 - phase_of("".join(equal.likeness[:3])) / 2 if turn_seconds(len(self)) else 1
+            part = 1 - phase_of("".join(equal.key[:3])) / 2 if turn_seconds(len(self)) else 1
             equal.terms.has_net = True
             self.set_due(equal, min(equal.terms.due, now + part * seconds))
         self.without_net.clear()
@@ -150,14 +150,14 @@ class WaitingSets:
     def ask(self, sets: Collection[WaitingSet], *, may_search: bool) -> None:
         """Let these sets await their precheck."""
         for equal in sets:
-            terms, line = equal.terms, self.lines[equal.likeness.terms]
+            terms, line = equal.terms, self.lines[equal.key.terms]
             is_awake = terms.is_unasked or not equal.is_waiting
             terms.is_unasked, terms.may_search = True, may_search or (is_awake and terms.may_search)
             line.unasked[equal], self.with_unasked[line.terms] = None, line
 
     def asked(self, equal: WaitingSet) -> None:
         """Take note that a set awaits no precheck any more."""
-        equal.terms.is_unasked, line = False, self.lines[equal.likeness.terms]
+        equal.terms.is_unasked, line = False, self.lines[equal.key.terms]
         line.unasked.pop(equal, None)
         if not line.unasked:
             self.with_unasked.pop(line.terms, None)
@@ -181,44 +181,44 @@ class WaitingSets:
 
     def of(self, entry: QueueEntry) -> WaitingSet | None:
         """Return the set in which the pod waits."""
-        return None if entry.seat is None else self._sets[entry.seat.likeness]
+        return None if entry.membership is None else self._sets[entry.membership.key]
 
     def of_owner(self, owner: tuple[str, str, str]) -> list[QueueEntry]:
         """Return one entry of each job with this key or controller."""
         found = self._by_owner.get(owner)
-        return [self._sets[likeness].jobs[uid][0] for likeness, uid in sorted(found)] if found else []
+        return [self._sets[key].jobs[uid][0] for key, uid in sorted(found)] if found else []
 
-    def has_room_for(self, likeness: EquivalenceKey) -> bool:  # noqa: ARG002  released with a limit of sets
+    def has_room_for(self, key: EquivalenceKey) -> bool:  # noqa: ARG002  released with a limit of sets
         """Whether such a job can join, as any can."""
         return True
 
-    def join(self, seat: SetSeat, entries: Sequence[QueueEntry]) -> WaitingSet:
+    def join(self, membership: SetMembership, entries: Sequence[QueueEntry]) -> WaitingSet:
         """Let the pods of a job, which are in no set, wait with equal jobs; return their set."""
-        if (found := self._sets.get(seat.likeness)) is None:
-            found = self._add(seat.likeness, SetTerms(due=NEVER))
+        if (found := self._sets.get(membership.key)) is None:
+            found = self._add(membership.key, SetTerms(due=NEVER))
         for entry in entries:
-            entry.seat = seat
-        for owner in seat.owners:
-            move_member(self._by_owner, (seat.likeness, seat.first), None, owner)
-        found.add(seat, sorted(entries, key=lambda one: (one.uid != seat.first, member_rank(one.pod))))
+            entry.membership = membership
+        for owner in membership.owners:
+            move_member(self._by_owner, (membership.key, membership.first), None, owner)
+        found.add(membership, sorted(entries, key=lambda one: (one.uid != membership.first, member_rank(one.pod))))
         return found
 
-    def leave(self, seat: SetSeat) -> list[QueueEntry]:
+    def leave(self, membership: SetMembership) -> list[QueueEntry]:
         """Take a job out of its set, and return its entries."""
-        found = self._sets[seat.likeness]
-        entries = found.jobs.pop(seat.first)
-        found.order.discard(seat.first)
+        found = self._sets[membership.key]
+        entries = found.jobs.pop(membership.first)
+        found.order.discard(membership.first)
         for entry in entries:
-            entry.seat = None
-        for owner in seat.owners:
-            move_member(self._by_owner, (seat.likeness, seat.first), owner, None)
+            entry.membership = None
+        for owner in membership.owners:
+            move_member(self._by_owner, (membership.key, membership.first), owner, None)
         if not found.jobs:
             self._remove(found)
         return entries
 
-    def _add(self, likeness: EquivalenceKey, terms: SetTerms) -> WaitingSet:
-        equal = self._sets[likeness] = WaitingSet(likeness, terms)
-        line = self.lines[likeness.terms] = self.lines.get(likeness.terms) or WaitingLine(likeness.terms)
+    def _add(self, key: EquivalenceKey, terms: SetTerms) -> WaitingSet:
+        equal = self._sets[key] = WaitingSet(key, terms)
+        line = self.lines[key.terms] = self.lines.get(key.terms) or WaitingLine(key.terms)
         line.sets[equal] = line.unjudged[equal] = None
         self.set_due(equal, terms.due)
         if terms.is_unasked:
@@ -229,8 +229,8 @@ class WaitingSets:
 
     def _remove(self, equal: WaitingSet) -> None:
         self.asked(equal)
-        self._timers.discard(equal.likeness)
-        line = self.lines[self._sets.pop(equal.likeness).likeness.terms]
+        self._timers.discard(equal.key)
+        line = self.lines[self._sets.pop(equal.key).key.terms]
         for sets in (line.sets, line.urgent, line.unjudged, self.without_net):
             sets.pop(equal, None)
         if not line.sets:

@@ -104,10 +104,10 @@ class SignatureIndex:
         """Whether `update` has anything to do."""
         return self._cursor != self.changes.end
 
-    def tell_apart(self, labels: Iterable[str], wishes: Iterable[DeviceCriteria]) -> bool:
+    def tell_apart(self, labels: Iterable[str], all_criteria: Iterable[DeviceCriteria]) -> bool:
         """Let groups differ in these labels and in what these selectors read; return False if that is too much."""
         reads: set[Read] = set(self._states.reads)
-        for program in (program for criteria in wishes for program in criteria.selection.programs):
+        for program in (program for criteria in all_criteria for program in criteria.selection.programs):
             if program.reads is None:
                 return False
             reads.update(read for read in program.reads if read[0] == "attributes")

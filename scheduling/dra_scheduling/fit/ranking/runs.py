@@ -55,10 +55,12 @@ class _EqualPods:
 class _Run:
     """The pods of one class on one node."""
 
-    __slots__ = ("_board", "_course", "_equal", "charges", "cursor", "node", "offered", "placed")
+    __slots__ = ("_course", "_equal", "_search_space", "charges", "cursor", "node", "offered", "placed")
 
-    def __init__(self, equal: _EqualPods, state: NodeState, board: SearchSpace, course: Course, cursor: int) -> None:
-        self._equal, self._board, self._course = equal, board, course
+    def __init__(
+        self, equal: _EqualPods, state: NodeState, search_space: SearchSpace, course: Course, cursor: int
+    ) -> None:
+        self._equal, self._search_space, self._course = equal, search_space, course
         self.node, self.charges = state.place.name, state.charges
         self.placed = 0
         self.cursor = cursor
@@ -73,7 +75,7 @@ class _Run:
         known = self._course[self.placed]
         placement = known.placement
         if placement is not None and (like := placement.allocated) is not None and (query := placement.need.query):
-            placement = NodePlacement(placement.need, written(query, like, like.picks, self._board, self.node))
+            placement = NodePlacement(placement.need, written(query, like, like.picks, self._search_space, self.node))
         return RunAnswer(self.node, known.verdict, 0, placement)
 
     def _evaluated(self, budget: SearchBudget) -> RunAnswer:
@@ -114,9 +116,9 @@ class Runs:
         state, courses = index.nodes[node], self._equal.courses
         if len(courses) >= KEPT_COURSES:
             courses.clear()
-        course: Course = [] if (key := self._likeness(pod_class, state)) is None else courses.setdefault(key, [])
-        board = SearchSpace(index.devices.pools.on_node(state.place), index.devices.ledger)
-        run = _Run(self._equal, state, board, course, changes.end)
+        course: Course = [] if (key := self._course_key(pod_class, state)) is None else courses.setdefault(key, [])
+        search_space = SearchSpace(index.devices.pools.on_node(state.place), index.devices.ledger)
+        run = _Run(self._equal, state, search_space, course, changes.end)
         placement = run.answer(WHOLE_BUDGET).placement
         self._run = None if placement is None else run
         return placement
@@ -156,7 +158,7 @@ class Runs:
         """End the run, and let go of its class with the verdicts of all nodes."""
         self._pod_class = self._equal = self._run = None
 
-    def _likeness(self, pod_class: PodClass, state: NodeState) -> Hashable:
+    def _course_key(self, pod_class: PodClass, state: NodeState) -> Hashable:
         """Return a value that is equal for nodes with the same course, None if the node may be like no other."""
         index, scores = self._index, pod_class.by_signature
         pools, ledger = index.devices.pools, index.devices.ledger

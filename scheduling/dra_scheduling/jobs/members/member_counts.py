@@ -4,6 +4,7 @@ from collections import Counter
 from enum import Enum, auto
 from typing import NamedTuple
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.jobs.families.built_in import JobProgress
 from dra_scheduling.jobs.families.family import MemberPlace, Run
@@ -12,7 +13,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
 
-class SeatState(Enum):
+class MemberState(Enum):
     """The state of a member. A pod that is terminating or has failed has none."""
 
     PENDING = auto()
@@ -20,23 +21,23 @@ class SeatState(Enum):
     COMPLETED = auto()
 
 
-def state_of(pod: Pod) -> SeatState | None:
+def state_of(pod: Pod) -> MemberState | None:
     """Return the state of a member."""
     if pod.is_finished or pod.metadata.is_deleting:
-        return SeatState.COMPLETED if has_completed(pod) else None
-    return SeatState.BOUND if pod.spec.node_name else SeatState.PENDING
+        return MemberState.COMPLETED if has_completed(pod) else None
+    return MemberState.BOUND if pod.spec.node_name else MemberState.PENDING
 
 
-class Seat(NamedTuple):
+class CountedPod(NamedTuple):
     """A member. `job` is the name of the Job that controls it; `uid` is empty if the pod names its group itself."""
 
     place: MemberPlace
-    state: SeatState
+    state: MemberState
     job: str = ""
     uid: str = ""
 
 
-class SeatedJob(NamedTuple):
+class CountedJob(NamedTuple):
     """A Job whose pods are members."""
 
     place: MemberPlace
@@ -47,14 +48,14 @@ class MemberCounts:
     """The counts of one group, without what is left of an earlier run. A change costs the same at any size."""
 
     def __init__(self) -> None:
-        self.seats: dict[ObjectKey, Seat] = {}
-        self.jobs: dict[str, SeatedJob] = {}
+        self.pods: dict[ObjectKey, CountedPod] = {}
+        self.jobs: dict[str, CountedJob] = {}
         self.runs = Counter[Run]()
         self.current = Run()
         self._recount()
 
     def __bool__(self) -> bool:
-        return bool(self.seats or self.jobs)
+        return bool(self.pods or self.jobs)
 
     @property
     def awaits_pods(self) -> bool:
@@ -65,16 +66,16 @@ class MemberCounts:
         """Whether a pod or a Job belongs to the present run of its workload."""
         return not place.run.is_before(self.current)
 
-    def set_seat(self, key: ObjectKey, seat: Seat | None) -> None:
+    def set_pod(self, key: ObjectKey, counted: CountedPod | None) -> None:
         """Take over a member, or with None forget it."""
-        for one, step in ((exchange(self.seats, key, seat), -1), (seat, 1)):
+        for one, step in ((exchange(self.pods, key, counted), -1), (counted, 1)):
             if one is not None:
-                self._count_seat(one, step)
-                if one.state is not SeatState.COMPLETED:
+                self._count_pod(one, step)
+                if one.state is not MemberState.COMPLETED:
                     add_count(self.runs, one.place.run, step)
         self._follow_runs()
 
-    def set_job(self, name: str, job: SeatedJob | None) -> None:
+    def set_job(self, name: str, job: CountedJob | None) -> None:
         """Take over a Job, or with None forget it."""
         self._count_job(name, -1)
         for one, step in ((exchange(self.jobs, name, job), -1), (job, 1)):
@@ -109,26 +110,26 @@ class MemberCounts:
         self._completed = Counter[str]()
         for name in self.jobs:
             self._count_job(name, 1)
-        for seat in self.seats.values():
-            self._count_seat(seat, 1)
+        for counted in self.pods.values():
+            self._count_pod(counted, 1)
 
-    def _count_seat(self, seat: Seat, step: int) -> None:
-        place, is_bound = seat.place, seat.state is SeatState.BOUND
+    def _count_pod(self, counted: CountedPod, step: int) -> None:
+        place, is_bound = counted.place, counted.state is MemberState.BOUND
         if not self.is_current(place):
             return
-        if seat.state is SeatState.COMPLETED:
-            self._count_job(seat.job, -1)
-            add_count(self._completed, seat.job, step)
+        if counted.state is MemberState.COMPLETED:
+            self._count_job(counted.job, -1)
+            add_count(self._completed, counted.job, step)
             add_count(self.done, place.part, step)
-            self._count_job(seat.job, 1)
+            self._count_job(counted.job, 1)
             return
         self.bound += step * is_bound
         add_count(self.bound_parts, place.part, step * is_bound)
         add_count(self.alive, place.part, step)
         add_count(self.replicas, (place.part, place.replica), step)
         add_count(self.indexed, place.part, step * place.replica.isdecimal())
-        if seat.uid:
-            add_count(self.uids, seat.uid, step)
+        if counted.uid:
+            add_count(self.uids, counted.uid, step)
         if place.is_first:
             add_count(self.waiting_firsts, place.subgroup, step * (not is_bound))
         else:
@@ -142,3 +143,6 @@ class MemberCounts:
             add_count(self.gone, job.place.subgroup, step * (gone + job.progress.failed_indexes))
             add_count(self.done, job.place.part, step * gone)
             add_count(self.active_jobs, job.place.part, step * job.progress.is_active)
+
+
+keep_old_names(__name__)

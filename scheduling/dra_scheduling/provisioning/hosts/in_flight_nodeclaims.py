@@ -21,8 +21,8 @@ from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.nodeclaim_builder import is_custom_label
+from dra_scheduling.provisioning.placeholder_daemons import daemons_evicted_by
 from dra_scheduling.provisioning.planned_node import PlannedNode
-from dra_scheduling.provisioning.yielding_daemons import yielding_to
 from dra_scheduling.state.node_state import NodeState, has_separate_devices
 from dra_scheduling.template_devices import DeviceHostType
 
@@ -116,7 +116,7 @@ def planned_nodes(cluster: Cluster, flying: Iterable[NodeClaim]) -> Iterator[Pla
 
 
 def _table_of(cluster: Cluster, claim: NodeClaim, template: PoolTemplate) -> MachineTable:
-    return cluster.inventory.table(template, yielding_to(cluster, cluster.nominated_pods(claim)))
+    return cluster.inventory.table(template, daemons_evicted_by(cluster, cluster.nominated_pods(claim)))
 
 
 def _has_older(cluster: Cluster, pod: Pod, claim: NodeClaim) -> bool:

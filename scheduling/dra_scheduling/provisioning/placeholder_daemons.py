@@ -31,7 +31,7 @@ def placeholder_daemons(cluster: Cluster) -> Iterator[tuple[ObjectKey, int]]:
                 yield key, job.priority
 
 
-def yielding_to(cluster: Cluster, pods: Iterable[Pod]) -> frozenset[ObjectKey]:
+def daemons_evicted_by(cluster: Cluster, pods: Iterable[Pod]) -> frozenset[ObjectKey]:
     """Return the DaemonSets that one of these pods would evict from a new node.
 
     A running pod evicts none: it moves only to a node that has room for it already.
