@@ -2,8 +2,10 @@
 
 Refused jobs that are equal wait as one set. A change wakes only the first of a set, and only if it passes a precheck.
 Once that one has a place or a promise, the next is ready, so a release costs about as many attempts as it starts jobs.
-The sets of a line are asked in the order of their ages, and only until one has room. `put_off_jobs` says which sets
-a change reaches at once.
+
+To *ask* a set is to give it a precheck. The sets with the same queue, priority and rights form a *line*, and are asked
+oldest first, until one has room. `put_off_jobs` says which sets are asked after each change, and which only at their
+line's next *turn*. A set that is *owed* an attempt gets one whatever its precheck says, so that its message stays true.
 """
 
 from collections.abc import Collection, Container, Iterable, Sequence
@@ -33,12 +35,12 @@ COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
 """What `Prechecks` counts. A job that waits for none of this would have more attempts in a set than alone."""
 FREES_ROOM = COUNTED | ClusterEvent.DOMAINS
 FEW_JOBS, EAGER_TRIES = 2, 10
-"""While no more jobs wait, each change brings their messages up to date, for so many tries."""
+"""While at most two jobs wait, each of the first ten changes gives them an attempt, to keep their messages exact."""
 _OF_NODES = ClusterEvent.NODE | ClusterEvent.SLICES
 
 
 class EqualJobs:
-    """The gate in front of the queue's sets of equal jobs: it decides which of them have an attempt."""
+    """Decides which of the queue's sets of equal jobs have an attempt."""
 
     after_turn = OldAttribute("after_attempt")
 
@@ -56,20 +58,20 @@ class EqualJobs:
         self._idle = IdleRoom(cluster, queue.idle_room)
         self._prechecks = Prechecks(cluster, preemption, self._idle)
         self._turn_seconds = 0
-        """As of the last `wake`. While it is 0, no job is put off and `_idle` is not kept."""
-        self._halted: dict[str, QueueEntry] = {}
-        """By line, the ready pod whose attempt the unasked sets await."""
+        """The time between the turns of a line. It is 0 while few sets wait: then no job is put off."""
+        self._awaited: dict[str, QueueEntry] = {}
+        """By line, the pod that was made ready for free room. The later sets are asked after its attempt."""
         self._to_report: dict[EquivalenceKey, str] = {}
         """By set, the UID of the pod whose refusal is to be reported for the other jobs, too."""
-        self._may_be_outrun = self._has_hold_ended = False
+        self._has_room_gone = self._has_hold_ended = False
         cluster.holds.end_watchers.append(self._hold_ended)
 
     def wake(self, now: float) -> None:
         """Make the first job of each set ready that the changes since the last call, or the time, may have helped."""
-        self._may_be_outrun = self._has_hold_ended = False
+        self._has_room_gone = self._has_hold_ended = False
         change, new_terms = self._sets.take_changes()
         self._prechecks.begin(self._sets, new_terms)
-        self._halted.clear()
+        self._awaited.clear()
         if not self._sets:
             return
         self._turn_seconds = turn_seconds(len(self._sets))
@@ -78,16 +80,16 @@ class EqualJobs:
         elif not (self._sets.with_unasked or self._queue.ready):
             self._idle.forget_fresh()
         for equal in self._sets.take_due(now):
-            self._at_its_time(equal, now)
+            self._when_due(equal, now)
         for line in self._sets.take_turns(now):
             self._sets.ask(line.sets, may_search=True)
         if change:
             self._release_beneficiaries()
             self._update_messages(change, new_terms, now)
-        self._look()
+        self._read_idle_room()
         if change:
             self._ask_all(now)
-        self._go_on(now)
+        self._ask_lines(now)
 
     def follow_holds(self, now: float) -> None:
         """Wake the jobs that are next after an attempt, before later jobs take their room.
@@ -98,33 +100,34 @@ class EqualJobs:
             self._outdate()
             self._ask_all(now)
         self._has_hold_ended = False
-        self._go_on(now)
+        self._ask_lines(now)
 
     def passes_over(self, pod: Pod) -> bool:
-        """Let a pod that was taken wait on if earlier jobs have used up its chance; return whether it does."""
+        """Whether the pod waits again without an attempt, since earlier jobs have taken the room it woke for."""
         entry = self._queue.entry(pod) if self._sets else None
         if entry is None or (equal := self._sets.of(entry)) is None or not self._is_hopeless(equal):
             return False
         self._queue.deactivate(entry)
-        # What this one has lost, the others have mostly lost too.
-        for other in self._sets if self._may_be_outrun else ():
+        # Other sets were mostly woken for the same room. Each would cost a place in the order only to be passed over.
+        for other in self._sets if self._has_room_gone else ():
             first = other.first[0]
             is_awake = first.state is EntryState.READY or (first.state is EntryState.WAITING and first.is_due)
             if is_awake and self._is_hopeless(other):
                 self._queue.deactivate(first)
-        self._may_be_outrun = False
+        self._has_room_gone = False
         return True
 
     def after_attempt(self, pod: Pod, found: Sequence[Outcome], now: float) -> None:
         """Let a refused job wait with equal ones. If it is no longer like its set, the next one there is ready."""
         if found and is_yielding(found[0]):
-            # The next one would only yield too.
+            # The job fits, but leaves the room to another scheduler. If it left its set, every equal job would wake in
+            # turn, only to yield as well.
             return
         refused = [one for one in found if type(one) is Unschedulable]
         is_refused = bool(refused) and len(refused) == len(found) and refused[0].pod.key == pod.key
         if not is_refused:
             self._outdate()
-            self._may_be_outrun = True
+            self._has_room_gone = True
             if not self._sets:
                 return
         entries = list(filter(None, map(self._queue.entry, [one.pod for one in refused] if is_refused else [pod])))
@@ -141,7 +144,8 @@ class EqualJobs:
         if before is not None and before.jobs and (membership is None or membership.key != before.key):
             self._queue.activate_entry(before.first[0], now, at_once=True)
         if self._turn_seconds and line and self._cluster.placements.promise_of(pod.metadata.uid):
-            # It has searched for the others of its line too, and there may be further victims.
+            # This job has found victims while the others of its line were put off, and there may be more. Without this,
+            # only one job of the line would get victims in each turn.
             self._sets.ask(line.sets, may_search=True)
 
     def retold(self, conditions: Iterable[object]) -> list[Unschedulable]:
@@ -165,7 +169,7 @@ class EqualJobs:
 
     def _membership_for(self, entries: Sequence[QueueEntry], outcome: Unschedulable) -> SetMembership | None:
         cluster, pods = self._cluster, [one.pod for one in entries]
-        # A plan for new nodes takes all refused pods at once, and remembers its own answer to each.
+        # With NodePools, a plan for new nodes needs all refused pods at once. It would see only the first of each set.
         if (self._has_plans and cluster.inventory.pools) or not outcome.wake & COUNTED:
             return None
         if any(self._queue.failures_of(one.uid).count or cluster.placements.promise_of(one.uid) for one in entries):
@@ -177,12 +181,14 @@ class EqualJobs:
             and len(equal.jobs) == 1
             and self._has_membership(entries, membership)
         ):
-            # It stands for nobody else. A job that joins has this one's key checked at its next attempt.
+            # The job is alone in its set, so an outdated key misleads nobody, and computing a key is costly. Once
+            # another job joins, the key is computed again at the next attempt.
             return membership
         job = cluster.jobs.job_of(pods[0])
         key = equivalence_key_of(cluster, job, pods)
         if key is not None and (delay := reclaim_delay_of(outcome)):
-            # An older job must not wait for the end of this one's delay.
+            # The job spares its victims until a time that depends on its age. In one set with younger jobs, an older
+            # one would wait for their delay to end.
             key = key._replace(terms=f"{key.terms} {delay.until:.0f}")
         if key is None:
             return None
@@ -191,12 +197,16 @@ class EqualJobs:
         return SetMembership(key, sort_key, first, owners_of(job, pods))
 
     def _has_membership(self, entries: Sequence[QueueEntry], membership: SetMembership) -> bool:
-        """Whether these pods, and no others, have the membership."""
+        """Whether exactly these pods form the job that has this membership."""
         equal, has_it = self._sets.of(entries[0]), all(one.membership == membership for one in entries)
         return equal is not None and has_it and len(equal.jobs[membership.first]) == len(entries)
 
     def _note_refusal(self, equal: WaitingSet, outcome: Unschedulable, now: float) -> None:
-        """End the safety net. Figures in a message change with each release, so the others get it seldom."""
+        """Record the refusal of a set's first job, and decide whether the other jobs get its message too.
+
+        The figures in a message change with every release. If each went to all jobs of the set, a backlog would cause
+        thousands of writes, so they get it only if the reasons have changed, or their last one is old.
+        """
         terms, reasons = equal.terms, tuple(sorted({one.reason for one in outcome.reasons}))
         reserving = tuple(sorted(self._cluster.reservations.terms))
         is_news = terms.is_owed_turn or (reasons, reserving) != (terms.reasons, terms.reserving)
@@ -207,18 +217,22 @@ class EqualJobs:
         terms.is_owed_turn = terms.has_net = False
         self._sets.without_net[equal] = None
         self._sets.set_due(equal, NEVER)
-        # A NodePool that appears is to be used.
+        # There is no NodePool now, or the job would be in no set. Without `SUPPLY`, it would not notice the first one.
         terms.wake = outcome.wake | ClusterEvent.SUPPLY if self._has_plans else outcome.wake
 
     def _release_beneficiaries(self) -> None:
-        """Let jobs have attempts of their own for which something is held since they joined a set."""
+        """Take a job out of its set once room is held for it, or it would wait behind jobs that cannot use that."""
         for hold in self._cluster.holds:
             for entry in self._sets.of_owner(hold.beneficiary):
                 if entry.membership is not None and (hold.pod is not None or not entry.membership.key.is_own):
                     self._queue.leave_set(entry)
 
     def _update_messages(self, change: ClusterEvent, new_terms: ClusterEvent, now: float) -> None:
-        """Owe an attempt to the sets that may wait for another cause now. Nodes change too often to tell all."""
+        """Owe an attempt to the sets whose reason to wait may have changed, although they still do not fit.
+
+        Otherwise their pods would go on showing the old reason. Nodes change so often that their changes reach only the
+        sets that are not put off.
+        """
         are_few = len(self._sets) <= FEW_JOBS and sum(len(one.jobs) for one in self._sets) <= FEW_JOBS
         has_holds = change & FREES_ROOM and self._has_holds()
         for line in self._sets.lines.values() if are_few or new_terms or has_holds else ():
@@ -226,16 +240,17 @@ class EqualJobs:
             for equal in line.sets if new_terms & ~_OF_NODES else urgent:
                 news = change if are_few and equal.first[0].tries < EAGER_TRIES else new_terms
                 if news & equal.terms.wake or (has_holds and not equal.terms.knows_holds and equal in urgent):
-                    self._owe_turn(equal, now)
+                    self._owe_attempt(equal, now)
 
-    def _at_its_time(self, equal: WaitingSet, now: float) -> None:
+    def _when_due(self, equal: WaitingSet, now: float) -> None:
         """Owe a set the attempt that is due. One that is put off, and had one lately, awaits its line's turn instead.
 
-        A search of a large cluster goes on in dozens of parts. Each borrower would ask for the next within seconds.
+        A search for victims in a large cluster goes on in dozens of parts, each due seconds after the last. If every
+        borrower got those at once, they would fill the loop.
         """
         line, later = self._sets.lines[equal.key.terms], equal.first[0].settled + self._queue.net_seconds / 2
         if now >= later or equal in self._urgent(line):
-            self._owe_turn(equal, now)
+            self._owe_attempt(equal, now)
         else:
             self._sets.set_due(equal, later)
             self._sets.ask((equal,), may_search=False)
@@ -245,7 +260,7 @@ class EqualJobs:
         if line.terms not in self._sets.turns:
             self._sets.turns.push(line.terms, (next_turn(line, now, self._turn_seconds), line.terms))
 
-    def _owe_turn(self, equal: WaitingSet, now: float) -> None:
+    def _owe_attempt(self, equal: WaitingSet, now: float) -> None:
         equal.terms.is_owed_turn = True
         self._sets.set_due(equal, now + SAFETY_NET)
         self._sets.ask((equal,), may_search=True)
@@ -255,9 +270,9 @@ class EqualJobs:
 
     def _outdate(self) -> None:
         self._prechecks.outdate()
-        self._look()
+        self._read_idle_room()
 
-    def _look(self) -> None:
+    def _read_idle_room(self) -> None:
         if self._turn_seconds:
             self._idle.look()
 
@@ -270,18 +285,18 @@ class EqualJobs:
                 self._give_turn(line, now)
                 sets.ask([one for one in line.sets if self._may_fit(one, only_news=True)], may_search=False)
 
-    def _go_on(self, now: float) -> None:
-        """Ask the unasked sets of each line, until one is ready for free room. Those behind it might get no more."""
+    def _ask_lines(self, now: float) -> None:
+        """Ask the sets of each line, until one is ready for free room. It may leave none for the rest."""
         for name, line in sorted(self._sets.with_unasked.items()) if self._sets.with_unasked else ():
-            if name in self._halted and self._halted[name].state is EntryState.READY:
+            if name in self._awaited and self._awaited[name].state is EntryState.READY:
                 continue
             for equal in sorted(line.unasked, key=lambda one: one.order.peek()):
                 self._sets.asked(equal)
-                if self._rouse(equal, now):
-                    self._halted[name] = equal.first[0]
+                if self._wake_first(equal, now):
+                    self._awaited[name] = equal.first[0]
                     break
 
-    def _rouse(self, equal: WaitingSet, now: float) -> bool:
+    def _wake_first(self, equal: WaitingSet, now: float) -> bool:
         """Wake the first job of a set if it passes its precheck; return whether it is ready for free room now."""
         first = equal.first
         if first[0].state is not EntryState.WAITING:
@@ -298,7 +313,7 @@ class EqualJobs:
         return not self._turn_seconds or self._idle.may_fit(self._prechecks.sizes(equal), only_news=only_news)
 
     def _has_holds(self) -> bool:
-        """Whether room is held that looks free, which a refusal explains. A move is over within a grace period."""
+        """Whether room that looks free is held, which a refusal has to explain. A move is too short for that."""
         return any(hold.kind not in {RESERVATION, QUOTA, MOVE, QUEUE_SPEC, PAUSED_SIZE} for hold in self._cluster.holds)
 
     def _hold_ended(self, _: Hold) -> None:

@@ -1,6 +1,6 @@
 """Counts for how many pods of a job the nodes with idle devices have room. In a full cluster these are few.
 
-The count only ever says no. It reads no rule, so it costs the same for any number of different jobs.
+The count can only prove that a job does not fit. It reads no rule, so it is cheap for any number of different jobs.
 """
 
 from collections.abc import Iterable
@@ -38,7 +38,11 @@ def sizes_of(cluster: Cluster, demands: Iterable[PodDemand]) -> tuple[PodSizes, 
 
 
 class IdleRoom:
-    """The nodes with idle devices. One is `fresh` if it has more room than at an earlier look, or another reserver."""
+    """The nodes with idle devices. One is `fresh` if it has gained room, or its reservation has changed.
+
+    A reserved node keeps its devices idle for a long time. Without the mark, every change elsewhere would give each
+    waiting job a precheck for this same room.
+    """
 
     def __init__(self, cluster: Cluster, state: IdleRoomState) -> None:
         self._cluster, self._state = cluster, state
@@ -64,13 +68,13 @@ class IdleRoom:
                 self._state.fresh.add(name)
 
     def forget_fresh(self) -> None:
-        """Let no node be fresh, once all jobs have been asked and tried."""
+        """Clear the marks, once every job has had its precheck and its attempt."""
         if self._state.fresh:
             self._state.fresh.clear()
             self._answers.clear()
 
     def forget(self) -> None:
-        """Let all idle room be fresh at the next look."""
+        """Forget all nodes, so that the next `look` marks each as fresh."""
         self._cursor = -1
         self._state.nodes.clear()
         self._state.fresh.clear()

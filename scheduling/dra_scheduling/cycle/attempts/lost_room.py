@@ -1,4 +1,8 @@
-"""The jobs that lose room to another scheduler. They say so, and do not go on evicting for that scheduler's pods."""
+"""Notices the jobs that keep losing room to the pods of another scheduler, and says so in their messages.
+
+Such a pod can also take the room of a job's victims. The job then stops evicting for a while, since it would otherwise
+evict one victim after another for that scheduler's backlog.
+"""
 
 import re
 from collections import Counter
@@ -52,7 +56,7 @@ class LostRoom(LoopPart):
 
     @hears(Pod, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
-        """Take note of a win."""
+        """Take note that another scheduler has bound a pod, and of the promises on its node."""
         if not (wins := self._inbound.wins) or wins[-1] is self._last:
             return
         win = self._last = wins[-1]
@@ -67,7 +71,10 @@ class LostRoom(LoopPart):
         return self._report_at
 
     def advance(self, now: float) -> ClusterEvent | None:
-        """Wake the pods that lack room. It may have been gone before they had an attempt."""
+        """Wake the pods that lack room, to update their messages.
+
+        The other scheduler may take freed room before any of them has an attempt. They would then never show the loss.
+        """
         if self._report_at is None or now < self._report_at:
             return None
         self._report_at = None
@@ -93,7 +100,7 @@ class LostRoom(LoopPart):
         return None
 
     def delay(self, pods: Sequence[Pod], now: float) -> PreemptionDelay | None:
-        """Return the delay of a job whose victims' room went to a pod of which more are waiting."""
+        """Return the job's delay if another scheduler's pod took its victims' room, and equal pods still wait."""
         for win in filter(None, (self._promises.get(pod.metadata.uid) for pod in pods)):
             if win.key in self._inbound.waiting.by_key and now < win.time + EVICTION_PAUSE:
                 return PreemptionDelay(win.time + EVICTION_PAUSE, lost_to=win.scheduler)

@@ -1,7 +1,8 @@
 """Finds out, for a fraction of the cost of an attempt, whether a refused job could start or evict by now.
 
 It counts the pods that each node would take, without the rules across nodes, and then asks whether the job has a right
-to evict anybody. `PrecheckResult.NONE` is a proof, unless the job is put off. For everything else it has an attempt.
+to evict anybody. `PrecheckResult.NONE` proves that an attempt would fail, unless the job is put off. With any other
+result the job has its attempt.
 """
 
 from collections.abc import Collection, Hashable, Iterable, Mapping
@@ -78,7 +79,7 @@ class Prechecks:
         self._budget = SearchBudget(steps=POD_STEPS)
 
     def begin(self, sets: Collection[WaitingSet] | WaitingSets, new_terms: ClusterEvent = ClusterEvent.NOTHING) -> None:
-        """Start a call of `decide`, with the steps of one pod for all answers. Only these sets ask for the same."""
+        """Start a call of `decide`. All its prechecks together may take the search steps of one pod."""
         self._budget = SearchBudget(steps=POD_STEPS)
         self._lines = sets.lines if isinstance(sets, WaitingSets) else {}
         self.outdate()
@@ -125,7 +126,7 @@ class Prechecks:
         if may_fit and is_within and (result := self._for_room(equal, ask, shape, is_put_off=is_put_off)):
             return result
         if may_search and is_put_off and ask.sizes:
-            searches = self._is_searcher(equal, ask, is_within=is_within) and not self._rests(equal)
+            searches = self._is_searcher(equal, ask, is_within=is_within) and not self._has_just_searched(equal)
             return PrecheckResult.UNSURE if searches else PrecheckResult.NONE
         if may_search and shape not in self._rights:
             self._rights[shape] = self._preemption.has_rights(self._present(ask, is_within=is_within), ask.least)
@@ -137,10 +138,13 @@ class Prechecks:
     def _is_searcher(self, equal: WaitingSet, ask: _Ask, *, is_within: bool) -> bool:
         """Whether a set that was put off searches for victims now.
 
-        A line has hundreds of sets that differ only in cpu, memory and run time, and mostly lack the same right to the
-        same GPUs. So only the oldest one searches for which the possible victims are enough by counting. If they are
-        not, but moves might add the rest, the oldest of all does. So does the smallest, since counting overlooks that
-        a budget or the like may protect the only victims that would do for an older one.
+        A line has hundreds of sets that differ only in cpu, memory and run time. A search for each would mostly fail in
+        the same way, so at most three of those that want the same devices search:
+
+        - the oldest one for which the possible victims are enough by counting;
+        - the oldest one for which they are enough only together with moves;
+        - the smallest one. Counting overlooks that a PodDisruptionBudget may protect the victims of an older set, and
+          the sets behind that one would then never search.
         """
         group = equal.key.terms, ask.hardware
         is_smallest = self._smallest_of(equal.key.terms).get(ask.hardware) is equal
@@ -161,8 +165,8 @@ class Prechecks:
     def _is_unfinished(self, equal: WaitingSet | None) -> bool:
         return equal is not None and any(self._preemption.backoffs.is_unfinished(one.uid) for one in equal.first)
 
-    def _rests(self, equal: WaitingSet) -> bool:
-        """Whether the set's last search has run out of steps lately. The most promising nodes came first."""
+    def _has_just_searched(self, equal: WaitingSet) -> bool:
+        """Whether the set's last search has run out of steps lately. It tried the best nodes, so the rest can wait."""
         return self._is_unfinished(equal) and self._cluster.clock.now < equal.first[0].settled + UNFINISHED_SECONDS
 
     def _smallest_of(self, terms: str) -> Mapping[Hashable, WaitingSet]:
@@ -175,7 +179,7 @@ class Prechecks:
         return self._smallest[terms]
 
     def _may_move(self, ask: _Ask, nodes: Iterable[IdleNode]) -> bool:
-        """Whether these nodes have the job's devices in all. A move frees none."""
+        """Whether moves might help: they free no devices, so these nodes together must have enough."""
         devices = sum(inf if one.devices is None else one.devices for one in nodes)
         return self._preemption.settings.consolidation and all(one.pods * one.devices <= devices for one in ask.sizes)
 
@@ -193,7 +197,8 @@ class Prechecks:
         closed = tuple(tuple(reserved.closed_to(pod)) for pod, _ in ask.kinds) if without and reserved.terms else ()
         if not any(closed):
             return without
-        # A job that only reservations keep out is to say whose they are. In a long backlog these change all the time.
+        # A job that only reservations keep out names them in its message, so a new one is worth an attempt. A job that
+        # is put off gets only the first, since in a long backlog they change all the time.
         unreported = {terms.number for key, terms in reserved.terms.items() if key not in equal.terms.reserving}
         is_told = unreported.isdisjoint(closed[0]) or (is_put_off and equal.terms.reserving)
         return self._room_for(equal, ask, closed) or (PrecheckResult.NONE if is_told else PrecheckResult.UNSURE)
@@ -212,7 +217,8 @@ class Prechecks:
         kinds = tuple((some[0], len(some)) for some in by_class.values())
         least = self._cluster.charges.least_demand(pods) if len(pods) == preemptor.count else NO_AMOUNTS
         sizes = sizes_of(self._cluster, preemptor.demands)
-        # Rules across nodes, such as an affinity, may keep one job out and not the next.
+        # A rule across nodes, such as an affinity, may keep one job out and not the next. If such a job searched for
+        # others, they would share its failure.
         own = None if preemptor.is_monotone else equal.key.pods
         zones = bound_access(self._cluster.volumes, pods[-1]) if pods[-1].has_storage else ()
         claims = filter(None, map(self._cluster.claims.get, claim_keys(pods[-1]).values()))
@@ -227,12 +233,12 @@ class Prechecks:
         if not cluster.queues or not cluster.limits.has_ceiling(pods[0]):
             return True
         if len(pods) > ask.preemptor.count:
-            # It is open which of them would be placed.
+            # The job has more pods than it needs, and any of them may be placed. A sum of all would refuse it wrongly.
             return any(not isinstance(cluster.limits.verdict(pod), Refusal) for pod, _ in ask.kinds)
         return cluster.limits.has_room(pods[0], ask.least, NO_MORE)
 
     def _room_for(self, equal: WaitingSet, ask: _Ask, closed: Hashable) -> PrecheckResult:
-        # Without a ceiling, the queue makes no difference to the nodes.
+        # A quota or limit can rule out some devices, so the answer is the queue's own. Other queues share theirs.
         if self._cluster.queues and self._cluster.limits.has_ceiling(ask.kinds[0][0]):
             return self._counted(ask)
         key = self._for_nodes(equal), closed
@@ -264,7 +270,7 @@ class Prechecks:
         return PrecheckResult.ROOM if ask.is_plain else PrecheckResult.UNSURE
 
     def _fitting(self, local: PodClass, evaluator: Evaluator, ask: _Ask) -> Collection[str]:
-        """Return the nodes that take a pod. A ranking pays only where many do: its first look reads all nodes."""
+        """Return the nodes that take a pod. If few have idle devices, only those are read: a ranking reads all."""
         cluster = self._cluster
         if (few := self._idle.few_nodes(ask.sizes[0]) if ask.sizes and not ask.kinds[1:] else None) is not None:
             return [node for node in few if not isinstance(evaluator.evaluate(node), RefusedNode)]

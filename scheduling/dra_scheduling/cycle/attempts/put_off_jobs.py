@@ -1,8 +1,8 @@
 """Which waiting jobs are asked after each change, and which only at their line's next turn.
 
-In a full cluster every start and end changes some fair share and some possible victim, and nearly always to no avail.
-A job that only borrows has no promise, so its last refusal may stand for a while. A job within its quota is never put
-off, and neither is any job for room that comes free.
+In a full cluster every start and end changes some fair share and some possible victim, nearly always to no avail. A
+search for each waiting job after each of these would fill the loop. So a job that only borrows, and is guaranteed
+nothing, is *put off*. A job within its quota never is, and neither is any job when room comes free.
 """
 
 from math import ceil

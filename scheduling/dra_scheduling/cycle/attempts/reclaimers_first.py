@@ -1,7 +1,8 @@
 """Gives a ready job its attempt ahead of a borrower whose place it would otherwise reclaim at once.
 
-The order of the queues cannot see this: it knows only the first job of each, and guesses the model that this will get.
-Nobody waits for it, since the borrower is tried again right afterwards. Without models, only a quota counts.
+Without this, the borrower would start only to be evicted. The order of the queues cannot prevent that: it knows only
+the first job of each queue, and guesses which GPU model that job will get. The borrower loses no time, since it is
+tried again right afterwards. Without quotas for models, only a job within its quota goes ahead.
 
 A borrower can still lose its place to the replacement of a pod that was evicted from another model.
 """
@@ -84,7 +85,7 @@ class ReadyReclaimers:
         return bool(table.above_share(leaf, demand, table.deserved(leaf)))
 
     def _rivals(self, victim: VictimCharge) -> Iterator[tuple[Pod, Pod]]:
-        """Yield a pod of each job with room in its share for what the victim borrows, after its queue's first."""
+        """Yield each job whose share has room for what the victim borrows, as its queue's first pod and its own."""
         table, leaf = self._table, self._table.tree.leaf(victim.queue)
         for name, amount in table.tree.models.judged(victim.amounts).items():
             if name in NODE_RESOURCES or not table.above_share(leaf, {name: amount}, table.deserved(leaf)):
@@ -105,7 +106,8 @@ class ReadyReclaimers:
         share = table.deserved(leaf) if needs_quota else table.fair_share(leaf)
         room = share.get(name, 0) - charges.staying(leaf).get(name, 0)
         line = self._order.first_jobs(queue, MOST_PODS, self._decided) if room > 0 else []
-        # Without models, the order of the queues has judged a first gang, whose trial would be costly.
+        # Without models, the order of the queues has already ranked a queue's first job. A trial for a gang is costly,
+        # so it is not repeated here.
         is_judged = line and not table.tree.models and self._cluster.jobs.job_of(line[0]).is_gang
         for pod in line[1:] if is_judged else line:
             if 0 < (charges.demand((pod,)).get(name) or charges.optional_models((pod,)).get(name, 0)) <= room:

@@ -31,7 +31,7 @@ from dra_scheduling.state.assignments import Assignment, Outcome, Waiting
 from dra_scheduling.state.node_state import charge_of
 
 LEAST_PAUSE, PAUSE_A_POD, PAUSE_A_NODE = 0.25, 0.002, 0.0002
-"""The seconds between the attempts of the pods that yield. Another scheduler's burst must not fill the loop."""
+"""The seconds between the attempts of the pods that yield. A burst of other pods would otherwise fill the loop."""
 
 
 class YieldState(Value, frozen=True, kw_only=True):
@@ -70,7 +70,7 @@ class Yielding(LoopPart):
         self.since = dict(state.since) if state else {}
         """By pod UID, since when it has yielded at every attempt."""
         self._due = state.due if state else None
-        """Of this round: when it began, when its first contest ends, and the departures of inbound pods until then."""
+        """When the pods began to wait, when their first contest ends, and how many inbound pods had gone before."""
         if state is not None:
             inbound.restore(state.inbound)
 
@@ -103,7 +103,8 @@ class Yielding(LoopPart):
     def is_reported(self, outcome: Outcome, now: float) -> bool:
         """Follow an outcome, and return whether the pod is to show it.
 
-        One freed GPU makes many refused jobs yield. Their conditions, which autoscalers read, stay unless that lasts.
+        One freed GPU makes many refused jobs yield for a moment. If they lost the condition Unschedulable each time,
+        autoscalers would stop counting them, so it stays unless they yield for long.
         """
         uid = outcome.pod.metadata.uid
         if not is_yielding(outcome):
@@ -131,7 +132,7 @@ class Yielding(LoopPart):
         """Return the outcomes of pods that have only contested room."""
         inbound = self._inbound
         began, until, departures = self._due or (inbound.now, inf, inbound.departures)
-        # The contest for another node may end sooner.
+        # The pod knows only the contest for its best node, and another one may end sooner. So the wait has a limit.
         self._due = began, min(until, contest.until, inbound.now + inbound.waiting.seconds), departures
         message = f"it fits, but {yield_text(contest.scheduler)}"
         return tuple(waiting(pod, Refusal(reason=YIELDING, message=message, wake=FREES_ROOM)) for pod in pods)

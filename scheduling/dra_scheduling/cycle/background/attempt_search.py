@@ -91,7 +91,7 @@ class ForegroundSearch(JobSearch):
         self._ask, self._result, self._is_hard, self._settled = is_long, finding, is_hard, settled
         self._was_long = False
         self._is_thorough = bool(finding and finding.victims and finding.victims.places and not finding.refusals)
-        """Whether the job may fit without the victims by now. Another copy would again miss what is freed meanwhile."""
+        """Whether places are sought without the time limit, to see if the victims that were found are still needed."""
 
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
         """Return what the nodes say to the pod, and the steps."""
@@ -116,10 +116,12 @@ class ForegroundSearch(JobSearch):
         places = () if self._result is None else self._result.places
         placed = checked_places(cluster, trial, places, pods) if places else ()
         found_on, borrows = {one.uid: one.node for one in places}, cluster.reservations.would_be_victim
-        # A result that borrows reserved room is only the fallback, since other room may have come free meanwhile.
+        # A result that borrows reserved room is only the fallback, since other room may have come free meanwhile. The
+        # job would otherwise be evicted later for no need.
         if placed and not any(borrows(one.pod, one.node) for one in placed):
             return JobPlacement(assignments=placed)
-        # Where a few places were lost meanwhile, the others are a good start. Borrowed ones would count as held.
+        # If a few places were lost meanwhile, the search starts from the others. Borrowed ones are left out, since a
+        # hint would keep the job on them although other room is free.
         nodes = {pod.key: (on,) for pod in pods if (on := found_on.get(pod.metadata.uid)) and not borrows(pod, on)}
 
         def near(pod: Pod) -> NodeHints:
@@ -307,7 +309,8 @@ def would_overtake(
     guards = (one for key, one in searches.by_key.items() if key != PLAN and _guards(cluster, queue, one, pod))
     for other in islice(guards, MOST_GUARDS):
         if other.stale:
-            # It has lost one result to other pods already.
+            # Other pods have taken the places of the job's last result. If they passed it again, it would lose this one
+            # too.
             is_behind = job.priority <= other.priority and other.number > 0
         elif cluster.queues and job.queue != other.queue and other.priority <= REPAIR_PRIORITY // 2:
             is_behind = cluster.reservations.rank_of(job, pod) > other.rank

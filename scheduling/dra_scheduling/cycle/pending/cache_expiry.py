@@ -1,4 +1,4 @@
-"""Forgets what was computed for workloads that have gone, long before the caches are full: they may hold 200 MB."""
+"""Forgets what was computed for workloads that have gone, long before the caches are full: they may take 200 MB."""
 
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.cycle.part import LoopPart

@@ -33,7 +33,7 @@ def owners_of(job: Job, pods: Sequence[Pod]) -> tuple[tuple[str, str, str], ...]
 
 
 def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> EquivalenceKey | None:
-    """Return what the pods of one attempt have in common with equal jobs; None if their case is their own."""
+    """Return what the pods of one attempt have in common with equal jobs; None if the job cannot be in a set."""
     jobs = cluster.jobs
     if job.claims or job.preemption_delay or cluster.failed_starts.of(job) or (job.is_gang and jobs.tally(job).counts):
         return None
@@ -41,10 +41,12 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     members = [_member(cluster, job, pod) for pod in pods]
     if None in members or any(hold.pod is not None for hold in holds):
         return None
-    # Its other pods are no victims for it, and decide its queue position.
+    # A job with other pods or a reservation shares its set with no other job. Its pods are victims for any job but
+    # their own, so another job's refusal would not be true of it.
     own = job.key if holds or (not job.is_gang and jobs.size(job) > 1) else None
     policies = job.preemption_policy, sorted({pod.spec.preemption_policy for pod in pods})
-    # A pod's class does not show whether others use the same claim, and so need no further devices.
+    # Pods that share a claim need fewer devices, which their class does not show. Without the shared claims in the key,
+    # such a job would wait behind a larger one.
     users = Counter(key for pod in pods for key in claim_keys(pod).values())
     shared = sorted(key for key, count in users.items() if count > 1)
     protection = cluster.charges.protection
@@ -52,7 +54,8 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     serves = ("serves", job.names_priority) if is_replica else ()
     replica = jobs.services.replica_of(pods[0]) if jobs.rollouts.of(pods[0]) else None
     rolled = (replica.service, replica.cohort, jobs.rollouts.role_of(pods[0])) if replica else ()
-    # Only the first of a set is woken, and it must not stand for a user whose turn comes sooner.
+    # With `fairSharing`, users take turns. Only the first of a set is woken, so in a mixed set a user would miss a
+    # turn.
     user = cluster.users.user_of(pods[0]) or ()
     rights = (*serves, "yielded") if has_yielded(cluster, pods[0]) else serves
     return EquivalenceKey(
@@ -95,14 +98,14 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
     if isinstance(found, Refusal) or any(check.domains for check in found.checks):
         meta, spec = pod.metadata, pod.spec
         across = meta.namespace, meta.labels, owner and owner.uid, spec.affinity, spec.topology_spread_constraints
-    # Such a pod passes reservations.
+    # A pod that a running job needs may pass reservations. It must not wait behind one that these keep out.
     needed = () if (blocking := cluster.jobs.blocking_jobs_if_needed(pod)) is None else (True, *blocking)
-    # Reserved room is not lent to a pod that might not be evicted.
+    # Reserved room is lent only to pods that can be evicted. Such a pod must not wait behind a protected one.
     protected = ("protected",) if is_protected(cluster, pod, cluster.reservations.now) else ()
     key = cluster.pod_classes.lasting_key(pod, resolved)
     avoided = cluster.rejections.avoided_by(pod)
     rejected = (*avoided, cluster.rejections.is_suspect(pod)) if avoided else ()
-    # Messages name them.
+    # A refusal names the pod's volume claims. Copied to an equal job, it would name the wrong ones.
     volumes = volume_claims(pod) if pod.has_storage else ()
     return digest_of((key, across, cluster.jobs.leaf_of(job, pod), *needed, *protected, *rejected, *volumes))
 

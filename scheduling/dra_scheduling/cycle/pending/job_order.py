@@ -63,7 +63,8 @@ class JobOrder:
             yield from self._in_batch(now)
             return
         if len(self._touched) > len(self._queue) + len(self._cluster.queues):
-            # Nobody reads it while one queue at a time has pods, and labels can name any number of queues.
+            # The set is not read while only one queue has pods, and labels can name any number of queues. It would grow
+            # without a limit.
             self._touched.clear()
             self._serving = None
         self._positions, self._refused_early = JobPositions(self._cluster, self._queue.arrival_or_zero), {}
@@ -102,7 +103,7 @@ class JobOrder:
         return list(found.values())
 
     def take_early(self, pod: Pod) -> Iterator[Pod]:
-        """Yield one of the `first_jobs` out of its turn, during a `take`."""
+        """Yield one of the `first_jobs` ahead of the order, during a `take`."""
         yield from self._queue.pop_these((pod.metadata.uid,))
         self._positions.decided(pod)
         self._served_early.add(queue := self._cluster.jobs.job_of(pod).queue)
@@ -117,7 +118,8 @@ class JobOrder:
                 yield batch.pop()
                 self.pods_left -= 1
                 if queue.ready > ready:
-                    # The next of a set of equal jobs may rank before the rest.
+                    # The attempt has woken the next job of its set. Less important pods of the batch would go before
+                    # it.
                     batch += queue.pop(now, queue.ready - ready)
                     batch = sorted_pods(self._cluster, batch, queue.arrival_or_zero)[::-1]
         finally:
@@ -170,7 +172,8 @@ class JobOrder:
         table = self._cluster.shares.current()
         serving = self._serving_order(table, decided)
         while (queue := serving.first()) is not None:
-            # Also if it is passed over, which holds for this call only.
+            # A queue may have nothing to offer in this call only. Unless it is ranked again, the next call would skip
+            # it.
             self._touched.add(queue)
             if head := self._next_of(queue, decided):
                 yield head

@@ -127,7 +127,8 @@ class VictimChanges(LoopPart):
 
     def _of_pod(self, before: Pod | None, pod: Pod) -> ClusterEvent:
         if before is None or not before.spec.node_name:
-            # It may take its queue above the quota, or make another member surplus.
+            # A newly bound pod may take its queue above the quota, or make another member surplus. Either makes new
+            # victims, and no other event would tell the waiting jobs.
             is_counted = self._cluster.queues or self._cluster.jobs.membership(pod)
             return ClusterEvent.VICTIMS if is_counted else ClusterEvent.NOTHING
         if _read_for_rank(before) != _read_for_rank(pod):
@@ -135,7 +136,7 @@ class VictimChanges(LoopPart):
         if is_up(before) != is_up(pod) and self._cluster.charges.protection.may_borrow(
             pod, self._cluster.jobs.job_of(pod)
         ):
-            # Ready replicas get quota first.
+            # Ready replicas get quota first, so this one or another may have lost its protection.
             return NEW_RANK
         is_same = _read_for_protection(before) == _read_for_protection(pod)
         if is_same and self._cluster.budgets:
@@ -147,7 +148,8 @@ class VictimChanges(LoopPart):
             self._note(NEW_RANK)
 
     def _service_changed(self, _: object) -> None:
-        # It may be the turn of another replica to move. The stand-ins of a trial change nothing.
+        # Replicas move one at a time, so the next one may be free to move now. A trial also changes services, by its
+        # stand-ins, and would wake all waiting jobs for nothing.
         if self._cluster.queues and not self._cluster.journal.is_open:
             self._note(ClusterEvent.VICTIMS)
 

@@ -206,12 +206,17 @@ class PendingPods(LoopPart, OldPendingPods):
             self.queue.back_off(uid, 1, now)
 
     def evicts_from(self, pod: Pod) -> float:
-        """Return from when on the pod may evict. Each bind that fails lets its victims back in, to be evicted again."""
+        """Return from when on the pod may evict.
+
+        When its bind fails, its victims start again in the same room. Without a pause they would be evicted once for
+        each failure.
+        """
         request, failures = self._failed.get(pod.key), self.queue.failures_of(pod.metadata.uid)
         if request is None or request.spec.promise is not None or failures.count <= 1:
             return 0.0
         pause = doubling_pause(failures.count - 1, FIRST_EVICTION_PAUSE, LONGEST_EVICTION_PAUSE)
-        # On a free place, a short outage makes many attempts fail. The request's age outlasts a restart.
+        # A short outage makes many binds fail in a row, which would mean the longest pause. So the pause is no longer
+        # than the failures have lasted, counted from the BindRequest's creation, which a restart does not forget.
         first = min(failures.first, seconds_of(request.metadata.creation_timestamp) or failures.first)
         return failures.last + min(pause, FIRST_EVICTION_PAUSE + failures.last - first)
 
@@ -226,7 +231,11 @@ class PendingPods(LoopPart, OldPendingPods):
         return *self._tenant_of(pod), "" if queued_at == pod.metadata.creation_timestamp else queued_at
 
     def _tenant_of(self, pod: Pod) -> tuple[str, int]:
-        """Return the pod's tenant and its job's priority. One that running or evicted pods wait for has none."""
+        """Return the pod's tenant and its job's priority.
+
+        Repairs, system pods and pods with a promise have no tenant. A rate limit would leave their gang or the room of
+        their victims idle.
+        """
         cluster, job = self._cluster, self._cluster.jobs.job_of(pod)
         is_stranded = job.key in cluster.reached_minimums and cluster.repairs.is_under_repair(job)
         if is_stranded or is_system_pod(pod) or cluster.placements.promise_of(pod.metadata.uid) is not None:
@@ -245,9 +254,10 @@ class PendingPods(LoopPart, OldPendingPods):
         """Let the pod of a failed BindRequest back off, whichever of the two was seen first."""
         request = self._failed.get(key) if self._failed else None
         if request is not None and self._is_there(key, request.pod_uid):
-            # The victim backs off instead of the job, which may have many such victims to get past.
+            # The API server has refused an eviction, so that victim is spared for a while. If the job's own back-off
+            # grew too, it would take very long to get past several such victims.
             most = 1 if request.refused_victim else MOST_FAILURES
-            # Not later than now, whatever the binder's clock says.
+            # The binder's clock may be ahead of ours, which would prolong the back-off.
             when = min(now, seconds_of(request.status.last_attempt_time) or now)
             self.queue.back_off(request.pod_uid, request.status.failed_attempts, when, most, now)
             if request.spec.volume_bindings:
@@ -259,7 +269,7 @@ class PendingPods(LoopPart, OldPendingPods):
         return pod is not None and pod.metadata.uid == uid and not pod.spec.node_name
 
     def _reconcile(self, key: ObjectKey, now: float) -> None:
-        """Make the queue hold the pod of this name exactly if it is pending."""
+        """Keep the pod of this name in the queue exactly while it is pending."""
         pod = self._cluster.pod(key)
         if pod is None:
             return

@@ -27,7 +27,7 @@ class EntryState(Enum):
     PACED = "paced"
     """Ready, but its tenant floods the loop."""
 
-    # That of `Enum` is written in Python, and every change of state is counted in a dictionary.
+    # Every change of state is counted in a dictionary, and the hash of `Enum` is slow, since it is written in Python.
     __hash__ = object.__hash__
 
 
@@ -53,7 +53,7 @@ class EquivalenceKey(NamedTuple):
 
 
 class SetMembership(NamedTuple):
-    """The place of a job among equal ones. `first` is the UID of its first pod; places may be held for `owners`."""
+    """A job's set and its sort key there. `first` is the UID of its first pod; places may be held for `owners`."""
 
     key: EquivalenceKey
     turn: JobSortKey
@@ -73,6 +73,7 @@ class SetTerms(msgspec.Struct, kw_only=True):
     told_at: float = 0.0
     due: float = 0.0
     is_owed_turn: bool = False
+    """Whether the first job gets an attempt whatever its precheck says."""
     is_unasked: bool = False
     """Whether a change may have helped, and the set awaits its precheck."""
     may_search: bool = True

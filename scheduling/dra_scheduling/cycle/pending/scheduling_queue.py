@@ -1,8 +1,9 @@
 """Which pending pods are worth a try now: those that are new, or that a change could have helped.
 
 A pod that was refused waits for the kinds of change that its refusal names (`ClusterEvent`), a pod whose bind failed
-for the end of its backoff. Any other change starts a slow safety net, so in a cluster at rest no pod is tried. All work
-is in proportion to the pods that change state. Pods in one of the `sets` of equal jobs are woken by `equal_jobs`.
+for the end of its backoff. Any other change starts a *safety net*: one attempt some minutes later, in case a refusal
+names too little. In a cluster at rest no pod is tried, and all work is in proportion to the pods that change state.
+Pods in one of the `sets` of equal jobs are woken by `equal_jobs`.
 Times are seconds on one clock of the caller's, which is passed in.
 """
 
@@ -43,7 +44,8 @@ MOST_FAILURES = 2**31
 SAFETY_NET = 300.0
 LONGEST_SILENCE = 1_800.0
 """The sets take turns at the safety net, but no message is out of date for longer than this."""
-# A pod whose circumstances keep changing to no avail is tried at once so often, and then at this interval.
+# In a busy cluster, changes wake a refused pod many times a second to no avail. So that it does not fill the loop, it
+# is tried at once only so often, and then at this interval.
 PROMPT_TRIES = 5
 RETRY_INTERVAL = 1.0
 # A pod with a node on its way takes what becomes free elsewhere, but need not be quick about it.
@@ -112,7 +114,7 @@ class SchedulingQueue(OldSchedulingQueue):
 
     @property
     def depth(self) -> Depth:
-        """How many pods are ready, wait for a change, or are held back after a failure."""
+        """How many pods are ready, wait for a change, or back off after a failure."""
         counts = self._counts
         ready = counts[EntryState.READY] + counts[EntryState.PACED]
         return Depth(ready=ready, waiting=counts[EntryState.WAITING], held=counts[EntryState.BACKING_OFF])
@@ -203,12 +205,13 @@ class SchedulingQueue(OldSchedulingQueue):
             for entry in limiter.paced(tenant):
                 self._admit(entry)
         elif placed_kind is not None and (first := limiter.first(tenant)) is not None:
-            # There is room, and the order is to say who gets it.
+            # The flooding tenant has placed a pod, so there is room. If its next pod stayed out of the order, less
+            # important pods would take that room.
             return [self._admit(first)] if not is_costly or limiter.outranks_others(first, now) else []
         return []
 
     def suspend(self, pods: Iterable[Pod], now: float) -> None:
-        """Let pods wait for `activate`, and for no change. The attempt that they had is that of the next equal job."""
+        """Let pods wait for `activate`, and for no change. The next equal job is asked in their place."""
         for entry in filter(None, map(self.entry, pods)):
             self._single_out(entry)
             if entry.state is not EntryState.BACKING_OFF and not entry.node_claim:
@@ -261,7 +264,8 @@ class SchedulingQueue(OldSchedulingQueue):
                 self._activate_or_delay(self._entries[uid], now)
         self.sets.note(change, is_of_object=bool(states))
         masks = [mask for mask in self._by_wake if mask & change]
-        # The end of a nomination may void the promises of a whole gang.
+        # A pod whose promised room is known to be short sleeps through freed room. The end of a nomination still wakes
+        # it, or a gang whose promises that has voided would go on waiting for them.
         lacking = self.lacking_room() if masks and change & PASSING and not change & ClusterEvent.NOMINATIONS else ()
         for mask in masks:
             spared = lacking if (mask & change) | PASSING == PASSING else ()
@@ -298,7 +302,8 @@ class SchedulingQueue(OldSchedulingQueue):
     def wake_nominated(self, node_claim: str, now: float) -> None:
         """Make the pods ready that wait for this NodeClaim, and only these."""
         for uid in list(self._by_node_claim.get(node_claim, ())):
-            # The node's devices may be seen after it, and a pause then would leave them to another pod.
+            # A new node may be seen before its devices, so this attempt may fail. If the pod then had to pause, another
+            # pod would take the devices.
             self._entries[uid].tries = 0
             self._make_ready(self._entries[uid], now)
 
@@ -484,7 +489,7 @@ class SchedulingQueue(OldSchedulingQueue):
             self._set_timer(when, self._entries[uid])
 
     def _single_out(self, entry: QueueEntry) -> None:
-        """Take a job out of its set because of a change of its own. Its attempt passes to the next job."""
+        """Take a job out of its set because it has changed. If it was awake for the set, the next job now has to be."""
         if (equal := self.sets.of(entry)) is not None:
             self.leave_set(entry)
             self.sets.ask((equal,) if equal.jobs else (), may_search=False)
@@ -551,7 +556,11 @@ class SchedulingQueue(OldSchedulingQueue):
             self._admit(entry)
 
     def _is_limited(self, entry: QueueEntry) -> bool:
-        """The first of a set stands for many, and a pod that a node was made for must not lose it."""
+        """Whether the pod is rate limited.
+
+        The first job of a set never is, since all its equals would wait with it. Nor is a pod for which a node was
+        made, since other pods would take that node.
+        """
         return self.rate_limiter.floods(entry.tenant) and entry.membership is None and not entry.is_nominated
 
     def _admit(self, entry: QueueEntry) -> QueueEntry:

@@ -88,7 +88,8 @@ class JobPositions:
             age = (cluster.jobs.queued_at(pod), arrived)
         else:
             missing, rank, task = self._missing_of(job), job.rank, task_order(pod)
-            # A driver alone does no work, so its first executor counts towards the minimum.
+            # A driver alone does no work, so its first executor counts towards the minimum. As surplus it would wait
+            # behind new jobs while the driver idles.
             is_below = missing > 0 or (not missing and cluster.jobs.is_needed_by_running_job(pod))
             is_below = is_below or cluster.jobs.wanted_minimum(job) is not None
             fullness = (
@@ -97,7 +98,7 @@ class JobPositions:
             if job.is_gang and missing > 0:
                 age = self._age_of(job)
             else:
-                # A task priority goes before the order in which the members arrived.
+                # The age is compared before the task priority. With the arrival in it, that priority would never count.
                 age = (min(job.created, cluster.jobs.queued_at(pod)), arrived if task == LAST_TASK else 0.0)
             if self._repairs(job, pod):
                 queue, priority = NO_QUEUE, priority + REPAIR_PRIORITY

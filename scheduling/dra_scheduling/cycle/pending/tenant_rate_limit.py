@@ -1,4 +1,4 @@
-"""Keeps a tenant with very many pods that are costly to decide from holding up the pods of other tenants.
+"""Keeps a tenant with very many pods that are costly to decide from delaying the pods of other tenants.
 
 The ready pods of a tenant that floods wait here, outside of the order of the loop, and enter it a batch at a time.
 `search_policy` says when a tenant floods, and how large batches and pauses are.
@@ -126,8 +126,8 @@ class TenantRateLimiter:
     def due_pods(self, now: float, *, are_others_ready: bool) -> Iterator[QueueEntry]:
         """Yield the pods that enter the order in this call; each is to leave the state before the next is asked for.
 
-        Every other one is that which has waited here longest. Or the first ones, woken again and again, would keep
-        the tenant's later pods from ever having an attempt.
+        Half of them are those that have waited here longest. The tenant's first pods are woken again and again, and
+        would otherwise keep its later pods from ever having an attempt.
         """
         is_shared = now < self._shared_until
         if self._began is not None:

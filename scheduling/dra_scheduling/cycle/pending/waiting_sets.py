@@ -1,4 +1,4 @@
-"""Sets of equal jobs that wait for room. What the first of a set is refused, the others would be refused too.
+"""Sets of equal jobs that wait for room. If the first of a set is refused, the others would be too.
 
 Only the first has attempts, and a release wakes it only if counting finds room or it may evict. An attempt for every
 waiting job would make the cost grow with the square of the backlog. The sets whose jobs have the same terms, such as
@@ -112,7 +112,7 @@ class WaitingSets:
 
     @property
     def state(self) -> tuple[tuple[EquivalenceKey, SetTerms], ...]:
-        """With the seats of the entries, the state from which they can be made again."""
+        """With the memberships of the entries, the state from which they can be made again."""
         return tuple((one.key, one.terms.copy()) for one in self)
 
     def next_time(self) -> float:
@@ -163,7 +163,11 @@ class WaitingSets:
             self.with_unasked.pop(line.terms, None)
 
     def note(self, change: ClusterEvent, *, is_of_object: bool = False) -> None:
-        """Take note of a change. The end of a hold may pass for that of a node, but leaves the nodes as they are."""
+        """Take note of a change.
+
+        The end of a hold wakes pods as the change of a node does, but is not `is_of_object`. If it counted as new
+        terms, it would clear the caches of the prechecks and give sets an attempt for their messages.
+        """
         if self._sets:
             self.change |= change & _HELPS_ANY_JOB
             self.new_terms |= change & _NEW_TERMS if is_of_object else ClusterEvent.NOTHING
