@@ -16,9 +16,10 @@ from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure
 from dra_scheduling.charges.entries import ChargeSources, ClaimEntry, EntryReader, LastCharge, PodEntry
 from dra_scheduling.charges.models_in_use import ModelsInUse
 from dra_scheduling.charges.paused_queues import PausedQueues
-from dra_scheduling.charges.protected_pods import ProtectedPods, WholeGpus
+from dra_scheduling.charges.protected_pods import ProtectedPods
 from dra_scheduling.charges.protection import Protection
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
+from dra_scheduling.charges.replicas.protection_rules import WholeGpus
 from dra_scheduling.charges.restricted_nodes import DOWN, NodeBarrier, barrier_of, is_down
 from dra_scheduling.charges.usable_requests import UsableRequests
 from dra_scheduling.devices.indexed_slice import Reach

@@ -19,7 +19,7 @@ from dra_scenarios.offline import LibraryRun
 from dra_scenarios.scenario import Scenario, differences
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.charges import protected_pods
+from dra_scheduling.charges.replicas import protection_cache
 from dra_scheduling.cluster.pod_placement import NO_HINTS, decide_pod
 from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.jobs.owners.job_labels import SERVES_LABEL
@@ -337,7 +337,9 @@ def test_a_gang_that_grows_in_order_is_not_read_again_for_each_pod(monkeypatch, 
     pods = {"p": {"count": 20, "gpus": 1, "group": "g", **(SERVES if is_serving else {})}}
     world = {"nodes": {"n": {"gpus": 20, "cpu": 64}}, "quotas": {"a": 9}, "groups": {"g": group}, "pods": pods}
     cluster = cluster_with(objects_of(world))
-    monkeypatch.setattr(protected_pods, "minimum_and_surplus", divide := Mock(wraps=protected_pods.minimum_and_surplus))
+    monkeypatch.setattr(
+        protection_cache, "minimum_and_surplus", divide := Mock(wraps=protection_cache.minimum_and_surplus)
+    )
     members = sorted(cluster.pending(), key=lambda pod: pod.rank)
     for pod in reversed(members) if backwards else members:
         cluster.assume(decide_pod(cluster, pod, SearchBudget(), NO_HINTS)[0])

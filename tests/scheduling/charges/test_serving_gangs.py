@@ -10,7 +10,7 @@ from dra_cases.call_counts import calls_of, calls_to
 from dra_cases.gpu_clusters import cluster_with, gpus, objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.charges import protected_pods
+from dra_scheduling.charges.replicas import protection_cache
 from dra_scheduling.charges.replicas.replica_quota import PlacedReplica, ReplicaQuota, ReplicaRank
 from dra_scheduling.jobs.members.minimum_and_surplus import minimum_and_surplus
 from dra_scheduling.jobs.members.rollouts import RolloutRole
@@ -100,7 +100,7 @@ def test_after_any_changes_the_replicas_are_those_of_a_whole_reading(shape: str,
     followed, whole = cluster_with(first), cluster_with(first)
 
     def answers(cluster, least: int) -> object:
-        monkeypatch.setattr(protected_pods, "FOLLOWED_MEMBERS", least)
+        monkeypatch.setattr(protection_cache, "FOLLOWED_MEMBERS", least)
         kept = {key for key, pod in cluster.placements.pods.items() if not cluster.charges.is_preemptible(pod)}
         return kept, gpus(cluster.charges.non_preemptible("a")), cluster.charges.protection.readings
 

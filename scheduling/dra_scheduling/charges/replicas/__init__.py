@@ -1,1 +1,1 @@
-"""Which replicas of services have quota: in their order, in place of equal ones, and during a rollout."""
+"""Which replicas of services have quota: the rules, their order, equal replicas, and rollouts."""
