@@ -66,6 +66,7 @@ nav:
       - reference/input-files.md
       - reference/settings.md
       - reference/job-rules.md
+      - reference/placement.md
       - reference/queue-rules.md
       - reference/gpu-health-rules.md
       - reference/operating-rules.md
