@@ -80,6 +80,13 @@ def _sharing_refusal(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> Re
     return None
 
 
+def bare_class(cluster: Cluster, pod: Pod) -> PodClass | None:
+    """Return the pod's class with its claims as they are now, whatever its queue allows; None if it has none."""
+    resolved = usable_claims(cluster, pod)
+    found = None if isinstance(resolved, Refusal) else cluster.pod_classes.class_of(pod, resolved, cluster.classes)
+    return found if isinstance(found, PodClass) else None
+
+
 def present_class(cluster: Cluster, pod: Pod) -> PodClass | Refusal:
     """Return the pod's class with its claims as they are now, or why no node can take it."""
     resolved = usable_claims(cluster, pod)

@@ -150,13 +150,8 @@ class SearchBackoffs:
         """The state from which another one can be made."""
         return dict(self._by_job)
 
-    @property
-    def unfinished(self) -> set[str]:
-        """The jobs whose searches have domains left."""
-        return {uid for uid, one in self._by_job.items() if one.searched}
-
     def is_unfinished(self, uid: str) -> bool:
-        """Whether the job is among the `unfinished` ones."""
+        """Whether the job's last search has left domains for the next."""
         return uid in self._by_job and bool(self._by_job[uid].searched)
 
     def delayed(self, preemptor: Preemptor, end: float, now: float) -> SearchResult | None:

@@ -32,6 +32,7 @@ class Tried(Struct, frozen=True):
     steps: int = 0
     refused: Sequence[Refused] = ()
     """The outcomes that a new node or victims might change."""
+    is_placed: bool = False
 
     def updated(self, outcomes: Sequence[Outcome], steps: int = 0) -> "Tried":
         """Return the result of a later step, whose outcomes replace those of the same pods."""

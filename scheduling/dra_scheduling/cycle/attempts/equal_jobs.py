@@ -29,7 +29,7 @@ from dra_scheduling.cycle.search_policy import turn_seconds
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.model.crds.holds import MOVE, PAUSED_SIZE, QUEUE_SPEC, QUOTA, RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, Unschedulable, reclaim_delay_of
+from dra_scheduling.state.assignments import Assignment, Outcome, Unschedulable, reclaim_delay_of
 
 COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
 """What `Prechecks` counts. A job that waits for none of this would have more attempts in a set than alone."""
@@ -100,7 +100,8 @@ class EqualJobs:
             self._outdate()
             self._ask_all(now)
         self._has_hold_ended = False
-        self._ask_lines(now)
+        if self._sets.with_unasked:
+            self._ask_lines(now)
 
     def passes_over(self, pod: Pod) -> bool:
         """Whether the pod waits again without an attempt, since earlier jobs have taken the room it woke for."""
@@ -119,11 +120,12 @@ class EqualJobs:
 
     def after_attempt(self, pod: Pod, found: Sequence[Outcome], now: float) -> None:
         """Let a refused job wait with equal ones. If it is no longer like its set, the next one there is ready."""
-        if found and is_yielding(found[0]):
+        is_placed = not found or type(found[0]) is Assignment
+        if not is_placed and is_yielding(found[0]):
             # The job fits, but leaves the room to another scheduler. If it left its set, every equal job would wake in
             # turn, only to yield as well.
             return
-        refused = [one for one in found if type(one) is Unschedulable]
+        refused = [] if is_placed else [one for one in found if type(one) is Unschedulable]
         is_refused = bool(refused) and len(refused) == len(found) and refused[0].pod.key == pod.key
         if not is_refused:
             self._outdate()
@@ -287,7 +289,7 @@ class EqualJobs:
 
     def _ask_lines(self, now: float) -> None:
         """Ask the sets of each line, until one is ready for free room. It may leave none for the rest."""
-        for name, line in sorted(self._sets.with_unasked.items()) if self._sets.with_unasked else ():
+        for name, line in sorted(self._sets.with_unasked.items()):
             if name in self._awaited and self._awaited[name].state is EntryState.READY:
                 continue
             for equal in sorted(line.unasked, key=lambda one: one.order.peek()):

@@ -105,7 +105,7 @@ class JobAttempts:
             allowed = self.background.searches_for(job, may_defer=may_defer)
             for search in allowed.searches:
                 # 2. A free place, or 3. the place that was promised to it.
-                result = self._await_promise(job) or self._place(job, search, reclaimers)
+                result = self._place(job, search, reclaimers)
                 if isinstance(result, Tried) and result.refused and self._may_evict(result.refused):
                     if self.prefers_node(result.refused[0], job.now):
                         # 4. A new node. The job stays refused, so that the next plan in `node_plan` includes it.
@@ -123,7 +123,7 @@ class JobAttempts:
         # 6. A reservation. One ends here if its job starts. A refused job may get one once `reporting` has seen it.
         self._note_result(job, result)
         # 7. The reason to wait.
-        return self._with_reasons(result)
+        return result if result.is_placed else self._with_reasons(result)
 
     def _begin(self, pod: Pod, now: float) -> Attempt:
         """Return the attempt of the pod's job. The queue holds pods, but a gang's members are decided together."""
@@ -147,40 +147,35 @@ class JobAttempts:
             return NO_HINTS
         return NodeHints(nominated=() if held is None else (held.node,), failed=failed, only=only)
 
-    def _await_promise(self, job: Attempt) -> Tried | None:
-        """Return that the job waits if its promise is still being written, or its victims are half evicted."""
-        promises = self.preemption.promises
-        waiting = promises.while_under_way(job.pods, job.now) if promises.held_by(job.pods) else ()
-        return Tried(waiting) if waiting else None
-
     def _place(self, job: Attempt, search: PlaceSearch, reclaimers: ReadyReclaimers | None) -> AttemptResult:
         """Return the job's places, else why it has none. The room that was promised to it counts as free."""
         cluster, promises, pods = self.cluster, self.preemption.promises, job.pods
-        if promised := self._kept_promises(job):
-            pods, search = promises.in_promised_subgroups(pods), beside_promises(cluster, promised, search, job.now)
-        if self.yielding is not None:
-            search = self.yielding.around(search)
-        if reclaimers is not None and not job.lent:
-            search = reclaimers.around(search)
+        if promised := promises.held_by(pods):
+            # Its promise is still being written, or the binder is in the middle of evicting a gang for it. Another
+            # place would overtake that write, or leave half a gang running.
+            if waiting := promises.while_under_way(pods, job.now):
+                return Tried(waiting)
+            if promised := self._kept_promises(job, promised):
+                pods, search = promises.in_promised_subgroups(pods), beside_promises(cluster, promised, search, job.now)
+        search = search if self.yielding is None else self.yielding.around(search)
+        search = search if reclaimers is None or job.lent else reclaimers.around(search)
         try:
             found, steps = allocate_job(cluster, pods, job.budget, job.hints, search)
         except TooLongError:
             return Deferred(job.pods)
-        if found and isinstance(found[0], Overtaken):
+        if found and type(found[0]) is Overtaken:
             return found[0]
         # A job that yields to another scheduler does fit. It would lose its promise if that counted as a refusal.
         if promised and not any(map(is_yielding, found)):
             found = promises.after_attempt(promised, job.pods, found, job.now)
         if not found or isinstance(found[0], Assignment):
-            return Tried(found, steps)
+            return Tried(found, steps, is_placed=True)
         found = self.releases.after_attempt(found, job.now)
         return Tried(found, steps, refused_among(cluster, found))
 
-    def _kept_promises(self, job: Attempt) -> list[Promise]:
-        """Return the job's promises. They end if they are void, or if victims have turned up that leave sooner."""
+    def _kept_promises(self, job: Attempt, promised: list[Promise]) -> list[Promise]:
+        """Return the promises that the job keeps. They end if they are void, or if other victims would leave sooner."""
         promises = self.preemption.promises
-        if not (promised := promises.held_by(job.pods)):
-            return []
         promised = promises.valid(promised, job.now)
         sooner = self.preemption.instead_of_turns(job.pods, job.now, job.budget.is_late)
         if sooner.victims is not None:
@@ -265,9 +260,11 @@ class JobAttempts:
         if job.lent:
             self.preemption.promises.keep_for_moved(job.lent)
         self.equal_jobs.after_attempt(job.members[0], tried.outcomes, job.now)
+        steps = tried.steps
         for outcome in tried.outcomes:
-            self.reporter.allocated(outcome, tried.steps if outcome is tried.outcomes[0] else 0)
-            if isinstance(outcome, Assignment):
+            self.reporter.allocated(outcome, steps)
+            steps = 0
+            if tried.is_placed:
                 # The job may have had a reservation, which can now pass to the next job in the order. If that waited
                 # for the end of the call, later jobs would take the free room first.
                 self.reservations.note(outcome, job.now)
@@ -275,8 +272,6 @@ class JobAttempts:
     def _with_reasons(self, tried: Tried) -> Tried:
         """Return refusals with what the nodes do not say: cool-downs, holds, a stalled rollout, another scheduler."""
         found = tried.outcomes
-        if not found or isinstance(found[0], Assignment):
-            return tried
         of_rollout = remark_on_rollout(self.cluster, found)
         remarks = *remarks_on(self.cluster, found), of_rollout, self.lost_room.remark(found) if self.lost_room else None
         explained = [self.cooldowns.explained(one) for one in found]

@@ -18,7 +18,7 @@ from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_prechecks import usable_claims
+from dra_scheduling.cluster.pod_prechecks import bare_class
 from dra_scheduling.cycle.attempts.idle_room import IdleRoom, PodSizes, has_room, sizes_of
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
@@ -211,7 +211,7 @@ class Prechecks:
         preemptor = waiting_preemptor(self._cluster, pods)
         if preemptor is None:
             return None
-        by_class = grouped_by(pods, lambda pod: self._class_of(pod) if preemptor.classes[1:] else None)
+        by_class = grouped_by(pods, lambda pod: bare_class(self._cluster, pod) if preemptor.classes[1:] else None)
         root = preemptor.job.root
         is_plain = len(by_class) == 1 and preemptor.is_monotone and not (root.children or root.constraint.is_set)
         kinds = tuple((some[0], len(some)) for some in by_class.values())
@@ -251,7 +251,7 @@ class Prechecks:
         cluster, room = self._cluster, 0
         devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
         for pod, count in ask.kinds:
-            found = self._class_of(pod)
+            found = bare_class(self._cluster, pod)
             if found is None or found.refusal is not None:
                 return PrecheckResult.UNSURE
             local = found.local or found
@@ -277,9 +277,3 @@ class Prechecks:
         ranking = local.ordered.ranking
         ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
         return ranking.fits
-
-    def _class_of(self, pod: Pod) -> PodClass | None:
-        cluster = self._cluster
-        resolved = usable_claims(cluster, pod)
-        found = None if isinstance(resolved, Refusal) else cluster.pod_classes.class_of(pod, resolved, cluster.classes)
-        return found if isinstance(found, PodClass) else None

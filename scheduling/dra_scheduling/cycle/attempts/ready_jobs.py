@@ -20,7 +20,7 @@ from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.reporter import Phase
 from dra_scheduling.cycle.search_policy import CALL_PART, RETRIES_SECONDS, foreground_deadline
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Assignment, Outcome, Waiting
+from dra_scheduling.state.assignments import Assignment, Outcome, Unschedulable, Waiting
 from dra_scheduling.victims.settings import EvictionMode
 
 LEAST_STEPS = 25
@@ -104,13 +104,13 @@ class ReadyJobs:
                 entry, outcome = queue.entry(pod), outcomes.get(uid)
                 is_retry = (entry is not None and entry.tries > 0) or uid in queue.round.tried
                 # A member is ready again if its gang was placed without it.
-                is_placed = type(outcome) is Assignment or queue.state_of(uid) is EntryState.READY
-                retried = uid if is_retry and not is_placed else ""
+                in_vain = is_retry and type(outcome) is not Assignment and queue.state_of(uid) is not EntryState.READY
+                retried = uid if in_vain else ""
                 if is_late := is_over():
                     queue.rate_limiter.note_timeout(entry.tenant if entry else "")
                 # A job that may reserve at once does so in the next call. If this one went on, later jobs would take
                 # the free room first.
-                if self._attempts.reservations.reserves_at_once(outcome, now):
+                if type(outcome) is Unschedulable and self._attempts.reservations.reserves_at_once(outcome, now):
                     return ""
                 if is_late or steps <= 0:
                     return retried

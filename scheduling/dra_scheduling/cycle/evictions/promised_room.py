@@ -7,13 +7,13 @@ The answers follow from the cluster alone. A snapshot needs nothing of what is k
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
+from functools import partial
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import grouped, grouped_by
-from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import controller_of
-from dra_scheduling.cluster.pod_prechecks import usable_claims
+from dra_scheduling.cluster.pod_prechecks import bare_class
 from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.pod_class import PodClass
@@ -50,7 +50,7 @@ class _GangRoom:
         if len(held) >= self._needed and _only_room_counts(cluster, pods, held):
             with cluster.statement():
                 self._lift(self.promised.keys())
-                self._kinds = grouped_by(pods, self._class_of)
+                self._kinds = grouped_by(pods, partial(bare_class, self._cluster))
         self._own_room: dict[str, int] = {}
         """By promised node, the bounds of all classes together."""
         self._own_total, self._other_total, self._cursor = 0, 0, -1
@@ -64,7 +64,7 @@ class _GangRoom:
         return (
             cluster.jobs.get(self.job.key) is self.job
             and all(cluster.placements.promise_of(one.assignment.pod.metadata.uid) is one for one in self._first)
-            and all(self._class_of(pods[0]) is one for one, pods in self._kinds.items())
+            and all(bare_class(self._cluster, pods[0]) is one for one, pods in self._kinds.items())
         )
 
     def is_too_small(self) -> bool:
@@ -122,12 +122,6 @@ class _GangRoom:
         for node in sorted(nodes):
             for pod in self.promised[node]:
                 self._cluster.placements.set_plan(pod, None)
-
-    def _class_of(self, pod: Pod) -> PodClass | None:
-        cluster = self._cluster
-        resolved = usable_claims(cluster, pod)
-        found = None if isinstance(resolved, Refusal) else cluster.pod_classes.class_of(pod, resolved, cluster.classes)
-        return found if isinstance(found, PodClass) else None
 
 
 def _only_room_counts(cluster: Cluster, pods: Sequence[Pod], held: Sequence[Promise]) -> bool:
