@@ -98,10 +98,10 @@ class JobAttempts:
         return result
 
     def _schedule(self, job: Attempt, reclaimers: ReadyReclaimers | None, *, may_defer: bool) -> AttemptResult:
-        """Return what becomes of one job."""
+        """Return what becomes of one job. The places that are held for it count as free in steps 1 to 5."""
         with self._lending_held_places(job) if self.cluster.holds else nullcontext(job) as job:  # noqa: PLR1704
-            # 1. May it start? It gets no search while it has to wait for one in the background. Usually it gets
-            #    one, with a time limit. `_place` asks about gates, pauses and limits, before it looks at any node.
+            # 1. May it start? Usually the job is allowed one search, with a time limit, and this loop runs once. It is
+            #    allowed none while it waits for the background. Gates, pauses and limits are asked first in `_place`.
             allowed = self.background.searches_for(job, may_defer=may_defer)
             for search in allowed.searches:
                 # 2. A free place, or 3. the place that was promised to it.
@@ -117,6 +117,7 @@ class JobAttempts:
                     self.background.finish(allowed, search, result, job.now)
                     break
             else:
+                # No search has ended in time. The job has another attempt when the background has a result.
                 return self.background.defer(allowed, job, self._victims_in_background)
         if isinstance(result, Overtaken):
             return result
@@ -158,6 +159,7 @@ class JobAttempts:
             if promised := self._kept_promises(job, promised):
                 pods, search = promises.in_promised_subgroups(pods), beside_promises(cluster, promised, search, job.now)
         search = search if self.yielding is None else self.yielding.around(search)
+        # A job with held places owns its room already, so no reclaimer goes ahead of it.
         search = search if reclaimers is None or job.lent else reclaimers.around(search)
         try:
             found, steps = allocate_job(cluster, pods, job.budget, job.hints, search)
