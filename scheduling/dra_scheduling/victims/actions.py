@@ -44,7 +44,7 @@ MEMBER_STEPS = 2_000
 SMALLEST_PART = 10
 """Each kind of rights gets at least this part of the steps, whatever earlier ones and other jobs take."""
 NEW_SECONDS = 10.0
-HELD_BACK = "reclaim: no queue falls below its quota for a job that its own queue holds back"
+HELD_BACK = "reclaim: another queue would fall below its quota, while an older job of this queue waits for the room"
 AWAITS_BINDS = "preemption: not yet, since pods of other queues that are being bound may go instead"
 
 
@@ -96,7 +96,8 @@ def find_victims(
     """Return who would have to go for the job. The cluster stays as it is."""
     cluster, starts = occupants.cluster, [now]
     result = _find_victims(occupants, preemptor, settings, now, turn, is_late)
-    # Each round closes the nodes of at least one more window.
+    # A maintenance may close the chosen nodes before the victims are gone, and they would be evicted in vain. So the
+    # search is repeated without the nodes that are closed by then.
     while result.victims and (start := missed_start(cluster, result.victims, now)) and start not in starts:
         starts.append(start)
         with cluster.clock.starting_at(*starts):
@@ -127,12 +128,13 @@ def _find_victims(
     if (found := results[0].victims) and (within := _within_quota_by_displacing(cluster, preemptor, found)):
         other = search(within)
         results = [*results, other] if other.victims else [other, *results]
-    # A job that takes a nominee's place ends that promise, so the nominee's victims stay. Without a search in which
-    # they do, the job would count on room that never comes free.
+    # A job that takes a nominated pod's place ends that pod's promise, whose victims then keep running. The job would
+    # count on room that never comes free, so it searches again with these victims in place.
     while (displaced := _displaced(cluster, results[-1])) > ended and (found := results[-1].victims):
         with victims_staying(cluster, ended := displaced):
             results.append(search(_displacing(cluster, preemptor, found)))
     if displaced != ended:
+        # The searches do not agree on which nominated pods go. The last one leaves all of them alone.
         results.append(search(msgspec.structs.replace(preemptor, takes_over=False)))
     steps, placements = sum(one.steps for one in results), sum(one.placements for one in results)
     return msgspec.structs.replace(results[-1], steps=steps, placements=placements)
@@ -237,16 +239,18 @@ class _Searches(msgspec.Struct):
     def _found(self, found: Victims) -> SearchResult:
         cluster, pods = self.occupants.cluster, self.preemptor.needed_pods
         if self.best and self.best.short and cluster.reservations.is_held_back(pods[0], cluster.charges.demand(pods)):
-            # Its own queue keeps room idle. Another queue does not pay for that with its quota.
+            # An older job of the same queue has reserved idle room, which this job may not use. Another queue would
+            # lose a part of its quota although those GPUs are free.
             return SearchResult(message=HELD_BACK, steps=self.steps)
         if self.occupants.binding and _is_hasty(self.occupants, self.preemptor, found, self.now):
             return SearchResult(message=AWAITS_BINDS, retry_at=self.now + BIND_SECONDS, steps=self.steps)
         return SearchResult(victims=found, steps=self.steps, placements=self.placements)
 
     def _failed(self, failures: Mapping[str, NoVictims], unmoved: Collection[str]) -> SearchResult:
-        # One that took several attempts stays at its end. If it started over, two of them might never end together.
+        # A search that is spread over several attempts stays finished until the others are. If it started over, two
+        # such searches might never be finished at the same time.
         searched = {name: one.searched for name, one in failures.items() if one.is_cut or name in self.attempt.searched}
-        # Other rights have said already who stays.
+        # These rights only combine or narrow others, so their messages would repeat those.
         silent = {ReclaimAndMove.title, ConsolidateInTurn.title, EvictPlaceholders.title}
         parts = tuple(_part(title, one) for title, one in failures.items() if title not in silent)
         parts += (RemarkPart((f"a pod in its way is {min(unmoved)}",), Topic.REPLICAS),) if unmoved else ()
@@ -267,7 +271,7 @@ class _Searches(msgspec.Struct):
             widest = reclaim_of(rights) or widest
             yield from (rights,) if rights.is_relevant else ()
             needs_turns |= isinstance(rights, Consolidate) and bool(rights.out_of_turn)
-        # A reclaim that is only delayed is not among the failures.
+        # A reclaim that is delayed or unfinished may still succeed. Nobody is moved until that is known.
         if self.delay or any(one.is_cut for title, one in failures.items() if title != Consolidate.title):
             return
         if widest is not None and widest.victim_attributes and self._may_move(widest):
@@ -277,7 +281,7 @@ class _Searches(msgspec.Struct):
             if was_searched or self.best or any(one.may_move and one.state is OccupantState.RUNNING for one in others):
                 both = ReclaimAndMove(self.occupants, self.preemptor, widest)
                 yield from (both,) if both.is_relevant else ()
-        # Moves in turn take minutes, so they never spare a quota or a service at the cost of the job's start.
+        # Moving replicas one by one takes minutes. A job that has quick victims is not made to wait for that.
         if self.best and not self.best.damage.slowness:
             return
         if needs_turns and (in_turn := ConsolidateInTurn(self.occupants, self.preemptor)).is_relevant:
@@ -292,7 +296,11 @@ class _Searches(msgspec.Struct):
         return is_freed or not is_queue_full(self.occupants.cluster, self.preemptor)
 
     def among_leaving(self) -> Victims | NoVictims | None:
-        """Search the places of terminating pods and their volumes, if the job is a running gang below its minimum."""
+        """Return the room of terminating pods, if the job is a running gang below its minimum.
+
+        Such a gang may have no right to evict anybody. Without a promise, a later job could take the room that is
+        coming free, and the running members would stay idle.
+        """
         if not self.occupants.cluster.jobs.runs_below_minimum(self.preemptor.job):
             return None
         if detached := self.once_detached():
@@ -347,7 +355,10 @@ class _Searches(msgspec.Struct):
         return plan_of(self.occupants.cluster, job, rights, found, self.now) if isinstance(found, Victims) else found
 
     def _on_own_models(self, rights: Rights, steps: int) -> Victims | None:
-        """Search within the quotas of models. A trial takes any idle GPU, which can cost the job its right."""
+        """Search again on only those GPU models of which the job's queue has quota left.
+
+        A trial placement takes any idle GPU. If that is of a model without quota, the job loses its right to reclaim.
+        """
         cluster, job = self.occupants.cluster, self.preemptor
         if not (cluster.charges.optional_models(job.needed_pods) and job.is_within_quota(cluster)):
             return None

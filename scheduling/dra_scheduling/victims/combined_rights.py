@@ -20,11 +20,11 @@ from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.rights import EvictOverruns, Preempt, Rights
 
 OVERRUN_RANK, PREEMPT_RANK = -2, -1
-LOSES_OVERRUN = "of a queue that loses an overrun too"
+LOSES_OVERRUN = "of a queue that already loses a job for its maxRunTime or maxIdleTime"
 
 
 class CombinedRights(Reclaim):
-    """The right to reclaim, with the `grounds` on which pods go whatever their queue holds."""
+    """The right to reclaim, with the `grounds` on which pods go whatever their queue uses."""
 
     title = "all victims together"
 
@@ -96,7 +96,7 @@ class CombinedRights(Reclaim):
         return bool(table.above_share(leaf, growth, table.entitled(leaf)))
 
     def makes_up_for_guess(self, units: Sequence[Unit]) -> bool:
-        """Whether the queue's share calls for victims of its own, while a part of what it holds is only guessed."""
+        """Whether the queue's share calls for victims of its own, while a part of what it uses is only guessed."""
         others = [unit for unit in units if unit.job.queue != self._job.queue]
         is_guessed = len(others) < len(units) and self._job.queue in self._cluster.charges.guessed()
         return is_guessed and bool(self.unjustified(others))
@@ -117,7 +117,11 @@ class CombinedRights(Reclaim):
     def _beside_overruns(
         self, units: Sequence[Unit], overruns: Collection[Unit], reclaimed: Sequence[Unit]
     ) -> dict[Unit, str]:
-        """Return the overruns that a budget keeps, else the units whose replacements could take the place back."""
+        """Return the units that may not go in one plan with these overruns.
+
+        An overrun never violates a budget. And a job above its quota does not also reclaim from an overrun's queue: the
+        two losses could take that queue below its share, and its replacements would take the place back.
+        """
         if not overruns:
             return {}
         violating = Budgets(self._occupants).violations(occupants_of(sorted(units, key=overruns.__contains__)))

@@ -42,7 +42,7 @@ NOT_WORTH = "with more work to lose than a move gains"
 TOO_DEAR = Refusal(
     reason="NoVictims", message="a move would lose more work than it gains", wake=ClusterEvent.ROOM, found=-1
 )
-STUCK = Refusal(reason="NoVictims", message="too few pods have another place", wake=ClusterEvent.ROOM, found=-1)
+STUCK = Refusal(reason="NoVictims", message="too few pods fit on other nodes", wake=ClusterEvent.ROOM, found=-1)
 
 
 class SpareDevices:
@@ -153,7 +153,7 @@ class Consolidate(Rights):
     def why_tied(self, unit: Unit) -> str:
         """Return why the unit would not come back elsewhere even if there were room; empty if it would."""
         if any(one.hold for one in unit.occupants):
-            return "held for a later pod"
+            return "held for a pod that is yet to be created"
         pods = [one.pod for one in unit.occupants]
         if risk := return_risk(self._cluster.jobs, pods):
             return risk.value

@@ -55,7 +55,7 @@ class EvictionBackoff:
         return any(one.spec.pauses for one in self._cluster.eviction_records.values())
 
     def spared_until(self, pods: Iterable[Pod]) -> float:
-        """Return when the pause ends that holds for any of these running pods; 0 if there is none."""
+        """Return when the pause ends that covers any of these running pods; 0 if there is none."""
         records = self._cluster.eviction_records
         for pod in pods if records else ():
             record = records.get(record_key(self._cluster, pod))
@@ -158,7 +158,7 @@ def was_idle(cluster: Cluster, pod: Pod) -> bool:
 
 
 def has_yielded(cluster: Cluster, pod: Pod) -> bool:
-    """Whether the pod's job was evicted for an overrun of either kind, and its queue still has that maximum."""
+    """Whether the pod's job has *yielded*: it was evicted for a `maxRunTime` or `maxIdleTime` that still applies."""
     if was_idle(cluster, pod):
         return True
     marked = _marked(cluster, cluster.yielded.overrun, pod)
@@ -179,7 +179,7 @@ def is_set_back(cluster: Cluster, pod: Pod, now: float) -> bool:
 
 
 def set_back_until(cluster: Cluster, pod: Pod) -> float:
-    """Return until when `is_set_back` holds."""
+    """Return until when `is_set_back` is true."""
     record = cluster.eviction_records.get(record_key(cluster, pod)) if cluster.eviction_records else None
     if record is None or (setback := record.spec.setback) is None:
         return 0.0

@@ -237,7 +237,7 @@ def _each_alone(occupants: Occupants, members: Sequence[Occupant]) -> list[tuple
 
 
 def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tuple[Occupant, ...]]:
-    """Yield members in turn for as long as their job's minimum holds, each with the subgroup that it would break."""
+    """Yield members in turn for as long as their job's minimum is met, each with the subgroup that it would break."""
     job = members[0].job
     leaves = occupants.groups[job.key]
     counts, gone = {name: len(pods) for name, pods in leaves.items()}, set[Occupant]()

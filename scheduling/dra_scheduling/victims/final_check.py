@@ -227,7 +227,11 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
 
 
 def _guessed_full(cluster: Cluster, eviction: ForJob, rights: Rights, units: Sequence[Unit]) -> Iterator[str]:
-    """Yield the preemptor's queues in which the victims may only make up for guessed charges."""
+    """Yield the preemptor's queues that are full only by a guess.
+
+    While a ResourceSlice is missing, the size of a partition is guessed. Nobody is evicted for an excess that may not
+    exist.
+    """
     yield from (
         one.queue for one in cluster.limits.exceeded_by_guesses([one.pod for one in eviction.found.assignments])
     )

@@ -12,7 +12,7 @@ SHOWN_CLAIMS = 2
 
 
 def is_vacated(cluster: Cluster, group: ObjectKey, gone: Container[ObjectKey] = ()) -> bool:
-    """Whether the group holds no room once the pods `gone` have left. Another scheduler's pod always counts."""
+    """Whether the group takes no room once the pods `gone` have left. Another scheduler's pod always counts."""
     pods = filter(None, (cluster.pod(key) for key in cluster.jobs.kubernetes.members_of(group) if key not in gone))
     return not any(
         cluster.placements.takes_room(pod.metadata.uid) or pod.spec.scheduler_name not in cluster.scheduler_names

@@ -19,13 +19,13 @@ def has_running_victims(cluster: Cluster, pod: Pod) -> bool:
 
 
 def evicting_nominees(cluster: Cluster, pods: Iterable[Pod]) -> frozenset[str]:
-    """Return the UIDs of those pods that `has_running_victims` holds for."""
+    """Return the UIDs of those pods for which `has_running_victims` is true."""
     return frozenset(pod.metadata.uid for pod in pods if not pod.spec.node_name and has_running_victims(cluster, pod))
 
 
 @contextmanager
 def victims_staying(cluster: Cluster, nominees: Iterable[str]) -> Iterator[None]:
-    """Let the promises of these pods hold their room, but evict nobody, in a statement around the block."""
+    """Let the promises of these pods keep their room, but evict nobody, in a statement around the block."""
     at = cluster.placements
     with cluster.statement():
         for plan in filter(None, map(at.plan_of, sorted(nominees))):

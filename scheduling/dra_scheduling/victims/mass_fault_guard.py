@@ -6,7 +6,7 @@ it is one machine's. A card counts once, however many partitions of it are publi
 Faulty nodes are counted likewise, among the nodes with GPUs. Their taints seldom have a time, and then belong to
 every wave.
 
-Only `timeAdded` is read, so the guard holds as long as the taints stay, also after a restart.
+Only `timeAdded` is read, so the guard stays on as long as the taints stay, also after a restart.
 
 If taints spread slowly, the pods on the first devices are evicted before the limit is reached.
 """

@@ -186,10 +186,12 @@ class Occupant:
 
     @property
     def stays_behind(self) -> bool:
-        """Whether its gang goes without it: the same as `is_bystander`, by its attributes."""
-        known = self.attributes
-        is_fixed = known.state is OccupantState.FOREIGN or known.is_infrastructure
-        return is_fixed and (known.is_cpu_pod or _lacks_devices(self._cluster, self.pod))
+        """Whether its gang goes without it. This is `is_bystander`, with the half that cannot change cached."""
+        return self._is_immune and _lacks_devices(self._cluster, self.pod)
+
+    @cached_property
+    def _is_immune(self) -> bool:
+        return _is_immune(self._cluster, self.pod)
 
     @property
     def title(self) -> str:
@@ -613,9 +615,15 @@ def _used(tables: dict[Hashable, Table], key: Hashable, new: Callable[[], Table]
 
 
 def is_bystander(cluster: Cluster, pod: Pod) -> bool:
-    """Whether a member has no devices and is no victim for what it is. It stays, and shields no other member."""
-    is_fixed = is_foreign_member(cluster, pod) or MIRROR in pod.metadata.annotations or is_infrastructure(pod)
-    return is_fixed and _lacks_devices(cluster, pod)
+    """Whether a member of a gang has no devices and can never be evicted, such as another scheduler's launcher.
+
+    The rest of its gang is evicted without it. Otherwise adding one such pod would protect a whole gang.
+    """
+    return _is_immune(cluster, pod) and _lacks_devices(cluster, pod)
+
+
+def _is_immune(cluster: Cluster, pod: Pod) -> bool:
+    return is_foreign_member(cluster, pod) or MIRROR in pod.metadata.annotations or is_infrastructure(pod)
 
 
 def _lacks_devices(cluster: Cluster, pod: Pod) -> bool:

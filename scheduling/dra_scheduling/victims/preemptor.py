@@ -70,11 +70,11 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     gain_factor: float = 1.0
     """Multiplies what it gains by a move. Only a search that explains a wait raises it."""
     ties: tuple[Hashable, ...] = ()
-    """Its `_ties` to nodes and to possible victims."""
+    """What sets its search apart from that of an otherwise equal job; see `_ties`."""
     gains_for: float = inf
     """The run time that limits its gain by a move. Where it finds no victims, a shorter equal job finds none."""
     evicted_for: Mapping[str, float] = {}
-    """Its `beneficiaries`."""
+    """The jobs for which it was evicted within the last hour, each with the end of that hour."""
 
     @property
     def is_preemptible(self) -> bool:
@@ -83,7 +83,11 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def outranks_equals(self) -> bool:
-        """Whether it preempts its own priority: a service has the same default as training, which cannot hit back."""
+        """Whether it may preempt pods of its own priority.
+
+        A service and a training job have the same default priority. Without this case, a service within its quota could
+        never get room from training of its queue.
+        """
         return self.is_in_quota and not self.job.names_priority
 
     def outranks(self, priority: int) -> bool:
@@ -121,7 +125,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         """Why the job never evicts, empty if it may. Only a PodGroup of Kubernetes overrides its pods' policy."""
         job = self.job
         if self.is_surge:
-            return "not tried, because a rollout borrows only idle room above the quota"
+            return "not tried, because a rollout may exceed the quota only on idle GPUs"
         if self.has_yielded:
             cause = "its idle GPUs" if self.was_idle else "outrunning its queue's maxRunTime"
             return f"not tried, because it was evicted for {cause}"
@@ -211,7 +215,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
 
 
 def with_present_quota(cluster: Cluster, job: Preemptor) -> Preemptor:
-    """Return the preemptor with the rights that follow from what its queue holds now. A kept one needs this anew."""
+    """Return the preemptor with the rights that follow from what its queue uses now. A cached one needs this anew."""
     return msgspec.structs.replace(
         job,
         is_surge=cluster.limits.borrows_for_rollout(job.needed_pods or job.pods),

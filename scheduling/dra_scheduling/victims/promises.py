@@ -1,4 +1,4 @@
-"""Turns the result of a search into promises, and says when promises no longer hold."""
+"""Turns the result of a search into promises, and says when promises are void."""
 
 from collections import Counter
 from collections.abc import Sequence

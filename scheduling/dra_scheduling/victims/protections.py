@@ -27,7 +27,7 @@ from dra_scheduling.victims.rights import BEING_BOUND, IN_QUOTA, NOT_PREEMPTIBLE
 OVERDUE_SECONDS = 30.0
 """So long after the end of its grace period, nobody counts on a pod to go."""
 BIND_SECONDS = 2.0
-EVICTED_THIS_JOB = "of a job for which this one was evicted within the last hour"
+EVICTED_THIS_JOB = "of the job that evicted the waiting job within the last hour"
 
 
 class Protections:
@@ -123,7 +123,7 @@ class Protections:
         if (due := self._rights.limits.gone_by) < inf and any(
             one.pod.spec.node_name and end_of(one.pod, self._now) > due for one in unit.occupants
         ):
-            return "slower to leave"
+            return "with a longer grace period than the victims"
         if unit.tier == FREE:
             pod = unit.occupants[0].pod
             end = seconds_of(pod.metadata.deletion_timestamp) or inf
@@ -131,7 +131,7 @@ class Protections:
         if unit.job.key == self._preemptor.job.key:
             return "of the same job"
         if not unit.is_surplus and self._cluster.jobs.has_guests(unit.job) and self._needs_guests(unit.job):
-            return "in a gang with guests"
+            return "in a gang that also has pods annotated as guests"
         if self._rights.must_move(unit) and (why := self.pin(unit)):
             return why
         of_job = self._rights.verdict_on(unit) or self._minimum(unit) or self._min_runtime(unit) or self._spared(unit)
@@ -182,6 +182,7 @@ class Protections:
         return spared_message(until) if until and self._lasts(until) else ""
 
     def _promise(self, unit: Unit) -> str:
+        """Protect a nominated pod whose victims still run, in a search that must not end its promise."""
         if self._preemptor.takes_over or not evicting_nominees(self._cluster, (one.pod for one in unit.occupants)):
             return ""
         self._lasts(self._now + BIND_SECONDS)
@@ -213,7 +214,7 @@ class Protections:
         return f"within the min-runtime of {seconds:g}s" if self._lasts(self._started[job.key] + seconds) else ""
 
     def _lasts(self, end: float) -> bool:
-        """Whether a protection with this end still holds. If so, the job is tried again then."""
+        """Whether a protection with this end still lasts. If so, the job is tried again then."""
         if self._now < end:
             self.retry_at = min(self.retry_at, end)
         return self._now < end

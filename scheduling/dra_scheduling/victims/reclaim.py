@@ -34,12 +34,12 @@ from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState,
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights, SearchLimits
 
-GUESSED = "holds parts of devices whose size is unknown until their ResourceSlices are back"
-NEVER_RECLAIMED = "not preemptible, or running since before work without a quota could be reclaimed"
+GUESSED = "uses parts of devices whose size is unknown while their ResourceSlices are missing"
+NEVER_RECLAIMED = "not preemptible, or started before this cluster began to reclaim from jobs without a quota"
 
 
 class Reclaim(Rights):
-    """The right to evict pods of other queues that hold more than they are entitled to."""
+    """The right to evict pods of other queues that use more than they are entitled to."""
 
     reason = RECLAIM
     title = "reclaim"
@@ -71,7 +71,7 @@ class Reclaim(Rights):
         self._rights = ReclaimRights(self._table, self._reclaimer, frozenset())
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
         if not (self.refusal or released) and _lacks_kept_quota(occupants, preemptor):
-            self.refusal = f"pods of other queues free no room in queue {job.queue}"
+            self.refusal = f"queue {job.queue} is full, and evicting pods of other queues would not change that"
         self._ranks: dict[str, int | str] = dict.fromkeys(occupants.present.queues, self.refusal)
         self._ranks.pop(job.queue, None)
         if cluster.queues.has_remainder and occupants.present.has_guests:
@@ -114,7 +114,7 @@ class Reclaim(Rights):
 
     @property
     def has_payers(self) -> bool:
-        """Whether another queue holds more than it may keep."""
+        """Whether another queue uses more than it may keep."""
         return any(isinstance(rank, int) for rank in self._ranks.values())
 
     def protection(self, unit: Unit) -> str:
@@ -125,7 +125,7 @@ class Reclaim(Rights):
         if job.queue == DEFAULT_QUEUE and self._keeps_terms(unit) and self._above_stated() <= 0:
             return NEVER_RECLAIMED
         if job.is_guest and any(map(self._cluster.jobs.is_needed_guest, unit.pods)):
-            return "guests in a gang with other pods"
+            return "annotated as guests, but needed by a gang whose other pods are not"
         pods = list(dict.fromkeys([*unit.occupants, *self._consumers(unit)]))
         why = self._why_kept(unit, pods)
         # With the other consumers it may take too much of a share, although it could go without them.
@@ -165,7 +165,7 @@ class Reclaim(Rights):
         return narrower
 
     def reclaimed(self, units: Sequence[Unit]) -> list[Unit]:
-        """Return the units that go because their queue holds too much."""
+        """Return the units that go because their queue uses too much."""
         return [unit for unit in units if unit.tier != FREE]
 
     def draws(self, units: Sequence[Unit]) -> Iterator[AllowanceDraw]:
@@ -261,7 +261,11 @@ class Reclaim(Rights):
             self._ranks[queue] = classes.setdefault(_rank_class(table, queue), len(classes))
 
     def _stranding_queues(self, occupants: Occupants, preemptor: Preemptor) -> Collection[str]:
-        """Return the queues that lose only pods without devices, whose cpu or memory keeps the job from devices."""
+        """Return the queues that lose only pods without devices.
+
+        Such pods may fill the cpu or memory beside idle GPUs. Their queue borrows no GPU, so without this case the job
+        could never reach those GPUs.
+        """
         queues = {one.queue for one in occupants.attribute_counts if one.is_cpu_pod and one.is_preemptible}
         if not queues:
             return ()
@@ -298,7 +302,11 @@ class Reclaim(Rights):
         return f"{refusal.message} (queue {victim.queue} also {GUESSED})" if is_guessed else refusal.message
 
     def _tally(self, rights: ReclaimRights, units: Sequence[Unit]) -> VictimTally:
-        """Return an empty set of victims. Placeholders, guessed charges and binds that may fail justify none."""
+        """Return an empty set of victims, in which uncertain charges do not count as borrowed.
+
+        These are placeholders, guessed charges and binds that may fail. If they counted, running pods would be evicted
+        for an excess that may not exist.
+        """
         tally = rights.tally()
         tally.write_off(self._placeholders)
         tally.write_off(self._guessed + self._unbound if self._doubts_binds(units) else self._guessed)

@@ -1,4 +1,4 @@
-"""Whom a job may evict. This is all that preemption, reclaim and consolidation differ in."""
+"""Whom a job may evict. Preemption, reclaim and consolidation share one search, and differ only in their `Rights`."""
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from copy import copy
@@ -27,7 +27,7 @@ INFRASTRUCTURE = "node agents or system pods"
 NOT_PREEMPTIBLE = "not preemptible"
 IN_QUOTA = "serving within their queue's quota"
 EQUAL_OR_HIGHER = "of equal or higher priority"
-GUEST = "guests, which are outside the queues"
+GUEST = "annotated as guests, which belong to no queue"
 LAST_REPLICA = "the last ready replica of their service"
 NO_PLACEHOLDER = "of priority 0 or higher"
 RANKED_ABOVE = "ranked above the victims by"
@@ -109,7 +109,7 @@ class Rights:
 
     @property
     def keeps_budgets(self) -> bool:
-        """Whether PodDisruptionBudgets hold even where the settings allow violating them."""
+        """Whether PodDisruptionBudgets apply even where the settings allow violating them."""
         return self.has_moves
 
     def protection(self, unit: Unit) -> str:  # noqa: ARG002 - by default the attributes decide
@@ -196,7 +196,11 @@ class Rights:
         return exact
 
     def _kept_from_borrower(self, units: Sequence[Unit]) -> dict[Unit, str]:
-        """Return the victims of the job's queue and priority if it would borrow: only quota lets it preempt equals."""
+        """Return the victims of the job's own queue and priority, if the job would be above its quota in its place.
+
+        A replica may preempt its equals only because the quota protects it afterwards. Otherwise they could evict it in
+        turn.
+        """
         job, placed = self._job, self._placed
         equals = (
             [one for one in units if (one.job.queue, one.job.priority) == (job.queue, job.priority)] if placed else []
@@ -228,7 +232,7 @@ class Rights:
         if isinstance(rank, str):
             return rank
         if self._job.priority < attributes.priority and self._job.is_placeholder:
-            # Its victim could take the place back.
+            # The victim's replacement would evict the placeholder again.
             return "not evicted for a placeholder"
         harm = attributes.harm if self.weighs_harm and not self._job.is_guest else Harm.RESTART
         return BEING_BOUND if state is OccupantState.BINDING else Tier(state, rank, attributes.priority, harm)
@@ -272,7 +276,7 @@ class Preempt(Rights):
         if not self._preemptor.outranks(attributes.priority):
             return EQUAL_OR_HIGHER
         is_peer = not (attributes.names_priority or self._cluster.queues) and has_default_class(self._job)
-        return "without a named priority, like this job" if is_peer else 0
+        return "of the default priority, like this job" if is_peer else 0
 
 
 class EvictPlaceholders(Preempt):
@@ -351,16 +355,28 @@ class EvictOverruns(Rights):
         return IDLE if self._is_idle(unit) and not self._is_own(unit) else OVERRUN
 
     def protection(self, unit: Unit) -> str:
-        """Spare the job that the waiting pod works for. Of a submitter's job only the namespace is known."""
+        """Return why the unit stays although some of its pods are over a limit.
+
+        The waiting pod may be an executor of the unit, or may have been submitted by it, and would be useless without
+        it. For a submitted pod only the namespace is known, so all units there stay.
+        """
         is_late = (one.attributes.is_overrun or one.is_leaving or one.uid in self._backfills for one in unit.occupants)
         if self.reason_for(unit) != IDLE and not all(is_late):
             if any(one.attributes.is_over_idle_time for one in unit.occupants):
-                return "idle, but of the same job" if self._is_idle(unit) else "idle only in part"
-            return "over their estimates, but entitled to the room"
+                return (
+                    "idle, but of the same workload as the waiting pod"
+                    if self._is_idle(unit)
+                    else "idle, but in a gang whose other pods work"
+                )
+            return "past their expected run time, but not backfilled into this job's reservation"
         jobs, pod = self._cluster.jobs, self._preemptor.pods[0]
         may_be_served = jobs.serves_running_job(pod) and unit.job.key.namespace == pod.metadata.namespace
         drivers = jobs.drivers.possible_drivers(pod)
-        return "the pod may work for them" if may_be_served or any(one.key in drivers for one in unit.pods) else ""
+        return (
+            "possibly the driver of the waiting pod, or the job that submitted it"
+            if may_be_served or any(one.key in drivers for one in unit.pods)
+            else ""
+        )
 
     def _is_idle(self, unit: Unit) -> bool:
         staying = [one for one in unit.occupants if not one.is_leaving] if self._cluster.idle_jobs.over else ()
@@ -373,13 +389,13 @@ class EvictOverruns(Rights):
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         if self._job.manager:
-            return "not evicted for a job without a queue"
+            return "not evicted for a job that belongs to no queue"
         if attributes.is_over_idle_time:
             return IDLE_RANK
         if attributes.is_overrun or (attributes.is_late_backfill and self._backfills):
             return 0
         why = "not over a maxRunTime or maxIdleTime" if self._cluster.idle_jobs.over else "not over a maxRunTime"
-        return f"{why}, nor over an estimate by which they backfilled" if self._backfills else why
+        return f"{why}, nor backfilled and past their expected run time" if self._backfills else why
 
     def _exemption(self, attributes: VictimAttributes) -> str:
         if attributes.is_late_backfill and not attributes.is_over_a_limit:

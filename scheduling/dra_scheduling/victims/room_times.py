@@ -35,7 +35,7 @@ class PodEnd(NamedTuple):
     time: float
     occupant: Occupant
     expected_until: float = inf
-    """Until when the `time` holds if the pod does not change."""
+    """Until when the `time` is valid if the pod does not change."""
     stays: bool = False
     """Whether it is not expected to leave at all."""
 

@@ -256,7 +256,7 @@ def test_an_overrun_does_not_yield_to_a_pod_that_works_for_it(is_submitter):
     owned = {"metadata": {"ownerReferences": [ray_job]}} if is_submitter else world.child_of("long")
     world.put(*objects({"pods": {"worker": OWN | owned}}))
     world.run()
-    assert (world.victims, "the pod may work for them" in world.says["worker"]) == ([], True)
+    assert (world.victims, "possibly the driver of the waiting pod" in world.says["worker"]) == ([], True)
 
 
 def sweep_of(old, new):

@@ -229,7 +229,7 @@ class DecidedEvictions(LoopPart):
     def note_overrun(self, pod: Pod, now: float, *, message: str = "") -> None:
         """Store that the pod's job has outrun its maximum: it is reported with a `message`, or else evicted for it."""
         if not (message or self._cluster.run_limits.end_of_run(pod) <= now):
-            # It has only outlived an estimate, and keeps its rights.
+            # It has outlived only its own estimate, so its next pods may still evict others.
             return
         cluster, key = self._cluster, eviction_backoff.record_key(self._cluster, pod)
         spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(cluster, pod))

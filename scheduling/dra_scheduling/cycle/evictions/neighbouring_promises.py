@@ -1,7 +1,8 @@
-"""Lets a job whose victims are gone start before those of other promises on its nodes.
+"""Lets a job whose victims are gone start, although another job on the same node still waits for its own.
 
-A node counts both a nominee and its victims, although they never run together. So the job's place is asked of the rules
-for each state that is to come instead: before any of the other promises comes true, and after each.
+A node counts both a nominated pod and its victims, which never run together. So the node looks too full, and the job
+would wait for the slowest victim of any neighbour. Instead its place is checked in each state that is to come: before
+any of the other promises is fulfilled, and after each.
 """
 
 from collections.abc import Callable, Sequence
@@ -20,7 +21,7 @@ from dra_scheduling.victims.lost_work import end_of
 
 
 def beside_promises(cluster: Cluster, held: Sequence[Promise], search: PlaceSearch, now: float) -> PlaceSearch:
-    """Return the search for a job that has the `held` promises."""
+    """Return the search for a job that has these promises."""
     at = cluster.placements
     victims = [each.uid for one in held if one.assignment.promise for each in one.assignment.promise.victims]
     # With queues, their order gives away a place that the job has only waited for.

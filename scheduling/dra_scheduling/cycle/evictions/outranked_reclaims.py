@@ -1,11 +1,12 @@
-"""Finds the evictions that would be in vain, because another job would take the place at once.
+"""Finds the evictions that would be in vain, because another waiting job would take the place at once.
 
-That job has no right to the victims, or it would have evicted them itself. It would have one to the evicting job: by a
-higher priority after a reclaim, or by reclaim after a preemption that takes the queue above its fair share.
-A job within its quota never yields. There the higher priority has to wait, if it would pass its own eviction on.
+That other job has no right to the victims, or it would have evicted them itself. But it has a right to the evicting job
+once that runs, so two jobs would lose their work for one start. There are three cases:
 
-For an hour after its own eviction, a job does not go above the quota by preempting one that has started within it
-since.
+- A job reclaims, and a job of its queue with a higher priority would preempt it. A job within its quota evicts anyway.
+- A job preempts and takes its queue above the fair share, and a job of another queue would reclaim the place.
+- A job that was evicted within the last hour would go above the quota by preempting one that has started since.
+  That one would reclaim in turn, and the evictions could go round in a circle.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -34,7 +35,7 @@ from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionSettings
 
 WAIT_SECONDS = 900.0
-"""Only an overdue job holds up later ones. With reservations off, it is overdue after so long."""
+"""Only an overdue job blocks later ones. With reservations off, it is overdue after so long."""
 MOST_RIVALS = 3
 """So many jobs of each sort are tried."""
 TRIAL_STEPS = 10_000
@@ -52,7 +53,7 @@ class OutrankedReclaims:
     ) -> str:
         """Return who would take the place of these victims from the job, as a message; empty if nobody would."""
         job = preemptor.job
-        if not self._cluster.queues or not self._may_yield(preemptor, found):
+        if not self._cluster.queues or not self._may_stand_back(preemptor, found):
             return ""
         if found.reason == PREEMPT:
             if other := self._reclaimer(occupants, job, found, settings, now):
@@ -73,10 +74,10 @@ class OutrankedReclaims:
     def taker(self, preemptor: Preemptor, found: Victims, now: float) -> JobKey | None:
         """Return the job of a higher priority that would fit instead of the reclaiming one, but not beside it.
 
-        Within an unlimited quota it yields only to a recent victim, which would otherwise pass its eviction on.
+        Within an unlimited quota it stands back only for a recent victim, which would otherwise evict in turn.
         """
         cluster, job = self._cluster, preemptor.job
-        if found.reason != RECLAIM or not self._may_yield(preemptor, found):
+        if found.reason != RECLAIM or not self._may_stand_back(preemptor, found):
             return None
         firsts = self._firsts(now).get(job.queue, ()) if cluster.eviction_records else ()
         pods = [pod for pod in firsts if was_victim(cluster, pod, now)]
@@ -133,18 +134,21 @@ class OutrankedReclaims:
         return next((one.job.key for one in paid if not one.pod.spec.node_name or one.started >= since), None)
 
     def _growth(self, job: Job, found: Victims) -> Amounts:
-        """Return what the job's queue holds more once it has the place of these victims."""
+        """Return what the job's queue uses more once it has the place of these victims."""
         charges = self._cluster.charges
         freed = charges.freed_by(one.pod for one in found.pods).get(job.queue, {})
         return {name: one for name, one in plus(charges.demand_at(found.assignments), freed, -1).items() if one > 0}
 
-    def _may_yield(self, preemptor: Preemptor, found: Victims) -> bool:
+    def _may_stand_back(self, preemptor: Preemptor, found: Victims) -> bool:
         """Whether running pods would go for a job that can be a victim itself, and has no members that wait for it."""
         may_be_victim = preemptor.is_preemptible and not preemptor.job.manager
         return bool(found.cost.pods) and may_be_victim and not preemptor.is_awaited(self._cluster)
 
     def _may_share_loss(self, preemptor: Preemptor) -> bool:
-        """Whether it has a right that its queue's batch jobs lack. They would take its places one after the other."""
+        """Whether the job is a service that may reclaim only because nodes are missing.
+
+        The batch jobs of its queue lack that right. With a higher priority they would take each place that it reclaims.
+        """
         return preemptor.serves and MissingNodes(self._cluster).shortage() is not None
 
     def _has_no_place(self, pod: Pod) -> bool:

@@ -70,7 +70,7 @@ MAY_EVICT = RELEASED | NEW_RIGHTS | ClusterEvent.NODE | ClusterEvent.SLICES
 """Nodes and devices that are of no use to the job may take a pod that consolidation moves."""
 PROMISE_STEPS = 1_500
 """The work around a successful search, so that a call of `decide` ends after a few dozen of them."""
-NODES_FIRST = "preemption: not yet, since new nodes will spare some of its victims"
+NODES_FIRST = "preemption: not yet, because fewer pods have to be evicted once its new nodes are ready"
 FindVictims = Callable[[Occupants, Preemptor, EvictionSettings, float, SearchAttempt, IsLate], SearchResult]
 
 
@@ -136,7 +136,7 @@ class Preemption(LoopPart):
         return any(self.usable_rights(preemptor, least))
 
     def usable_rights(self, preemptor: Preemptor, least: Amounts) -> Iterator[Rights]:
-        """Yield the kinds of rights for which `has_rights` holds."""
+        """Yield the kinds of rights for which `has_rights` is true."""
         if self.settings.mode is EvictionMode.OFF or preemptor.prohibition:
             return
         self.occupants.refresh()
@@ -196,7 +196,11 @@ class Preemption(LoopPart):
         return self._promised(preemptor, result.victims, refused, now), result.steps + PROMISE_STEPS
 
     def instead_of_turns(self, pods: Sequence[Pod], now: float, is_late: IsLate) -> SearchResult:
-        """Return the victims of a job within quota that only awaits the turn of replicas, or a slow terminating pod."""
+        """Return quicker victims for a job within its quota that has a promise, but evicts nobody just now.
+
+        It waits for replicas that move one by one, or for a pod with a long grace period. Without this search it would
+        go on waiting after quick victims have become available.
+        """
         cluster, held = self._cluster, self.promises.held_by(pods)
         victims = (each.uid for one in held if one.assignment.promise for each in one.assignment.promise.victims)
         is_slow = awaits_slow_pod(cluster, held, now)
@@ -337,7 +341,7 @@ class Preemption(LoopPart):
         result = self._searched(preemptor, now, is_late, find, may_wait=now < end)
         if result.delay is None or not result.delay.spared_work:
             return result
-        # The search may be that of an equal job of another age.
+        # The result may be that of an equal job of another age, whose delay ends at another time.
         self.backoffs.delay(preemptor, delay := replace(result.delay, until=max(end, now)), now)
         return delayed_result(delay, result.steps)
 

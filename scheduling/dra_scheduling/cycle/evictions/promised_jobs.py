@@ -253,14 +253,18 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         return found
 
     def valid(self, held: list[Promise], now: float) -> list[Promise]:
-        """Return the promises of a job, or withdraw them if they no longer hold."""
+        """Return the promises of a job, or withdraw them if they are void."""
         if held and is_void(self._cluster, held, now):
             self.withdraw(held)
             return []
         return held
 
     def in_promised_subgroups(self, pods: Sequence[Pod]) -> list[Pod]:
-        """Return the pods that may use the promised room. A smaller sibling would fit first, and waste victims."""
+        """Return the members of the subgroups that have promises.
+
+        A member of another subgroup may be smaller, and fit as soon as the first victim is gone. It would take a part
+        of the room, and the victims would have been evicted in vain.
+        """
         jobs = self._cluster.jobs
         job = jobs.job_of(pods[0])
         leaves = {jobs.leaf_of(job, pod) for pod in pods if self.held_by((pod,))}
@@ -305,7 +309,8 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
 
     def clear_way(self, found: Victims, now: float) -> Victims:
         """End the holds and nominations among the victims, hold the places of moved ones, and return the pods."""
-        # Held places need no eviction. Those of a gang with running victims go with the first of these.
+        # A held place has no pod to evict, so its hold simply ends. If its gang also has running victims, the hold ends
+        # only with their eviction, which may yet be refused.
         later = {one for unit in found.units if not all(each.hold for each in unit.occupants) for one in unit.occupants}
         self._cluster.holds.end(*(one.hold for one in found.pods if one.hold is not None and one not in later))
         found = replace(found, pods=[one for one in found.pods if one.hold is None])

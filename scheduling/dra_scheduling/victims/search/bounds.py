@@ -188,7 +188,7 @@ class RoomBound:
         return [rest for gap in self.gaps[node].gaps if (rest := gap.rest(freed))]
 
     def gap_gain(self, occupant: Occupant) -> Mapping[str, int]:
-        """Return what the occupant holds of the gaps."""
+        """Return what the occupant uses of the gaps."""
         return self.gaps[occupant.node].gain(occupant) if occupant.node in self.gaps else {}
 
     def shortage(self) -> Refusal:

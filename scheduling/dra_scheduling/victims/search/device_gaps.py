@@ -1,4 +1,4 @@
-"""What keeps each partition or shared device of a node from being free, and what each occupant holds of that.
+"""What keeps each partition or shared device of a node from being free, and what each occupant uses of that.
 
 Such devices cannot be counted: two victims on different cards free no whole card.
 """
@@ -47,7 +47,7 @@ class Gap(NamedTuple):
 
 
 class DeviceGaps:
-    """The gaps of the devices that a pod could use on one node. They hold until the node changes."""
+    """The gaps of the devices that a pod could use on one node. They are valid until the node changes."""
 
     def __init__(self, cluster: Cluster, gaps: list[Gap]) -> None:
         self._cluster, self.gaps = cluster, gaps
@@ -56,7 +56,7 @@ class DeviceGaps:
 
     @classmethod
     def on(cls, cluster: Cluster, node: str, need: LeastNeed) -> "DeviceGaps | None":
-        """Return the gaps; None if pods of other nodes may hold such devices."""
+        """Return the gaps; None if pods of other nodes may use such devices."""
         gaps: list[Gap] = []
         all_criteria = dict.fromkeys(ask.alternative.criteria for one in need.requests for ask in one)
         for pool in cluster.pools.on_node(cluster.nodes[node].place):

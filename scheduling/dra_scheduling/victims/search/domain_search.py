@@ -74,7 +74,7 @@ class DomainSearch:
         return next((bound for bound in self._bounds if not bound.is_met), None)
 
     def gap_gains(self, one: Occupant) -> Hashable:
-        """Return a value that is equal for occupants that hold the same of the same cards."""
+        """Return a value that is equal for occupants that use the same of the same cards."""
         return tuple([frozenset(bound.gap_gain(one).items()) for bound in self._bounds if bound.gaps])
 
     def placement(self, units: Sequence[Unit]) -> tuple[Assignment, ...]:

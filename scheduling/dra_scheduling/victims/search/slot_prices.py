@@ -1,6 +1,6 @@
 """Lower bounds of what room for one more member of a gang costs on each node, kept until the node changes.
 
-They hold whichever pods are protected, so no pod is judged for them. Costs grow with time, so an old bound is raised
+They apply whichever pods are protected, so no pod is judged for them. Costs grow with time, so an old bound is raised
 by the least that they have grown, and is renewed only when it is then the lowest. Pods of equal age stay in order.
 """
 
@@ -160,7 +160,7 @@ class SlotPrices:
 
 
 def member_prices(pods: Sequence[tuple[Mapping[str, int], int]], counts: NodeCounts, count: int) -> list[int]:
-    """Return a loss for each member that a node could hold, given the gain and the loss of its candidates.
+    """Return a loss for each member that a node could take, given the gain and the loss of its candidates.
 
     Room for any number of members costs at least the sum of the first so many.
     """
@@ -206,7 +206,7 @@ def _least_price(
 
 
 def _lacking(counts: NodeCounts) -> dict[str, int]:
-    """Return what keeps the node from holding one more member, by resource."""
+    """Return what keeps the node from taking one more member, by resource."""
     wanted, free = pods_within(counts.need, counts.free) + 1, counts.free
     return {name: wanted * each - free[name] for name, each in counts.need.items() if wanted * each > free[name]}
 

@@ -100,7 +100,7 @@ class Trials:
             return self._place(self._pods, nodes, self._share.untimed, lambda pod: hints.get(pod.key, NO_HINTS))
 
     def room_check(self, nodes: Collection[str]) -> Callable[[], bool]:
-        """Return a function that says whether the nodes may hold the job, for far less than a placement."""
+        """Return a function that says whether the nodes may take the job, for far less than a placement."""
         return room_check(self._cluster, self._statement, self._pods, self._share, nodes)
 
     def still_fit(self, assignments: Sequence[Assignment]) -> bool:
@@ -219,7 +219,11 @@ class Trials:
         return frozenset(one.node for key in keys for one in reserved.holds_of(key))
 
     def _open_to_moves(self, closed: frozenset[str]) -> frozenset[str] | None:
-        """Return the nodes for moved pods, None for all: not the reserved ones, if the job itself would fit there."""
+        """Return the nodes for moved pods, None for all.
+
+        The job may fit on nodes that another job has reserved, and only be kept out of them. If it moved a pod there
+        instead, it would get round the reservation at that pod's cost.
+        """
         if not closed:
             return None
         with self._cluster.reservations.waived():

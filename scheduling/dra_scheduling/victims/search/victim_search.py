@@ -64,7 +64,9 @@ ALL_GONE, STAYING = "no room even with every allowed victim gone", "pods that st
 SHOWN = 4
 OF_MINIMUM = "needed for the minimum of their gang"
 NO_VICTIMS = Refusal(reason="NoVictims", message="No preemption victims found for incoming pod", wake=ClusterEvent.ROOM)
-NOT_TOGETHER = Refusal(reason="NoVictims", message="the pods in its way may not all go", wake=ClusterEvent.ROOM)
+NOT_TOGETHER = Refusal(
+    reason="NoVictims", message="the pods in its way cannot all be evicted together", wake=ClusterEvent.ROOM
+)
 
 
 class Victims(msgspec.Struct, frozen=True, kw_only=True):
@@ -187,7 +189,11 @@ class VictimSearch:
         return msgspec.structs.replace(best, spared=self._protections.spared(best.pods, best.cost.tier))
 
     def _sparing_gangs(self, found: list[Victims]) -> list[Victims]:
-        """Return the solutions so far. If the last stops a gang and one pod would do, no gang of its tier goes."""
+        """Return the solutions so far, without those that stop a gang where evicting one pod would do.
+
+        A young gang can lose less work than one old pod, and so be cheaper. Many pods would then restart in place of
+        one.
+        """
         tier = found[-1].cost.tier
         if not found[-1].stops_gang or self._lone_tier is not None or tier <= self._without_lone:
             return found
@@ -217,7 +223,11 @@ class VictimSearch:
         return best
 
     def _freeing_quota(self) -> Victims | None:
-        """Return victims in the first domain where only the right to them was lacking, and own pods can give it."""
+        """Return victims that include pods of the job's own queue on other nodes.
+
+        Lower priorities of the queue may use its quota on nodes that are of no use to the job. Unless they go too, the
+        job is above its quota, and may not reclaim the node that it needs.
+        """
         for nodes, refusal in self._candidates.refused if self._rights.may_free_quota else ():
             if refusal is NOT_TOGETHER and not self._trials.is_spent:
                 search, units = self._begin(nodes, frees_quota=True)
@@ -397,7 +407,11 @@ class VictimSearch:
     def _within_allowances(
         self, search: DomainSearch, units: list[Unit], found: Victims | Refusal
     ) -> Victims | Refusal:
-        """Choose anew, knowing what each can give. Dropping the units that spoil a set never undoes a bad start."""
+        """Choose the victims anew, knowing how much each queue, budget, gang and service can lose.
+
+        The first node that was chosen may have used up what a queue borrows. Dropping the refused units keeps that
+        node, although two others would have done.
+        """
         if search.has_gaps and (isinstance(found, Victims) or self._rights.limits.keeps_shares):
             # A node has hundreds of sets of partitions or shares. Less lost work or a fair share is not worth them.
             return found
@@ -432,7 +446,11 @@ class VictimSearch:
             yield from (AllowanceDraw(unit, (service,), 1, spare) for unit in some)
 
     def _keeping_minimums(self, search: DomainSearch, found: Victims, units: list[Unit]) -> Victims:
-        """Return the victims with a surplus in place of each gang whose minimum need not go."""
+        """Return the victims with only the surplus of each gang whose minimum need not go.
+
+        A whole gang is one unit, and `shrink` puts back only whole units. So a Spark driver would be evicted where some
+        of its executors would do.
+        """
         spare = grouped((one.job.key, one) for one in units if one.is_surplus) if found.stops_gang else {}
         for gang in [unit for unit in found.units if unit.is_gang and unit.job.key in spare]:
             used = {one.node for one in found.assignments}
@@ -509,6 +527,7 @@ class VictimSearch:
         return left
 
     def _cheaper(self, search: DomainSearch, units: list[Unit], known: Cost | None) -> Victims | None:
+        """Return the cheapest allowed subset of a few units. The greedy choice can miss it, or find none."""
         sets = search.subsets(units, known)
         priced = [(cost_of(one, self._now, len(self._budgets.violations(occupants_of(one)))), one) for one in sets]
         priced.sort(key=lambda pair: pair[0])
@@ -591,7 +610,11 @@ class VictimSearch:
         )
 
     def _rearranged(self, moved: Sequence[Unit], solution: Solution) -> tuple[Solution, dict[str, Assignment]] | None:
-        """Return other places for a gang of unequal members, and the moves: a small one may have taken their room."""
+        """Return other places for a gang of unequal members, and the moves.
+
+        A small member may have been placed in the only room that a moved pod fits into. Without a second try, the order
+        of the members would decide whether the gang starts.
+        """
         if not self._preemptor.classes[1:]:
             return None
         nodes = next((one for one in self._preemptor.domains or () if solution.assignments[0].node in one), ())
