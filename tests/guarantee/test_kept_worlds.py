@@ -142,25 +142,6 @@ WORLDS = {
         Wish("new", "Job", "a", gpus=3),
         rival=Rival((0.03,)),
     ),
-    "a new job awaits the binds of borrowers, and does not preempt its own queue": Plan(
-        (NodeSet("n0", 8),),
-        (QueueSet("a", 6), QueueSet("b", 2), QueueSet("c", 0)),
-        (
-            Wish("kept", "Pod", "b"),
-            Wish("high", "Job", "a", priority="high"),
-            Wish("own", "Group", "a", priority="low", size=3, head_gpus=1),
-            Wish("lent", "Job", "c", gpus=2),
-            Wish("late", "MPI", "c", size=2, leaves_launcher=True),
-            Wish("new", "Job", "a", gpus=3),
-        ),
-        (
-            *(Step(5 * at, "submit", name) for at, name in enumerate(["kept", "high", "own", "lent", "late"], 2)),
-            Step(35, "finish", "own"),
-            Step(35, "submit", "new"),
-        ),
-        rival=Rival((0.03,), nominates=True),
-        rest_seconds=300,
-    ),
     "no pod moves whose place the job's own victim would take back by fair share": world(
         TWO_NODES,
         (QueueSet("a", 3), QueueSet("dept", 5), QueueSet("b", 4, parent="dept"), QueueSet("c", 1, parent="dept")),
@@ -528,29 +509,6 @@ WORLDS = {
         ("delete", "slow"),
         Wish("new", "LWS", "a", size=2, is_staged=True),
     ),
-    "no borrower is moved to a GPU that a later member needs": world(
-        (*TWO_NODES, NodeSet("n2", 4)),
-        (QueueSet("a", 4), QueueSet("b", 7)),
-        Wish("cpu", "Job", "b", gpus=0, cpus=40),
-        Wish("elastic", "Gang", "b", size=4, surplus=3, is_semi=True),
-        Wish("web", "Deployment", "b", priority="", gpus=2, size=3),
-        Wish("own", "Deployment", "a", gpus=0, cpus=40),
-        Wish("wide", "Deployment", "b", size=2, cpus=60),
-        Wish("new", "Gang", "a", size=4, surplus=3, cpus=30, is_semi=True),
-        has_brake=True,
-    ),
-    "idle GPUs of another model do not make a move safe": world(
-        (NodeSet("n0", 4, model="y"), NodeSet("n1", 4, model="x"), NodeSet("n2", 4, model="x")),
-        (QueueSet("a", 5), QueueSet("b", 0), QueueSet("c", 0)),
-        Wish("small", "Gang", "b"),
-        Wish("filler", "Pod", "c", gpus=2),
-        Wish("first", "Job", "b", priority="low", gpus=2),
-        Wish("other", "Pod", "c", gpus=2),
-        Wish("second", "Gang", "b", priority="low", gpus=2),
-        ("delete", "filler"),
-        ("delete", "other"),
-        Wish("new", "Job", "a", gpus=3, size=2, model="x"),
-    ),
     "a gang that has its quota by displacing a nominee reclaims before it preempts": world(
         (*TWO_NODES, NodeSet("n2", 4)),
         (QueueSet("a", 10), QueueSet("b", 0), QueueSet("c", 0)),
@@ -622,28 +580,6 @@ def starts(history, name):
 
 def evictions(history):
     return [one for _, one in history if isinstance(one, Evicted)]
-
-
-@pytest.mark.parametrize("kind", ["Gang", "Job", "Deployment"])
-@pytest.mark.parametrize(("size", "quota", "moves"), [(4, 4, 0), (4, 3, 0), (3, 4, 1)])
-def test_a_borrower_is_moved_unless_further_pods_need_the_idle_gpu(kind, size, quota, moves):
-    plan = WORLDS["no borrower is moved to a GPU that a later member needs"]
-    new = Wish("new", kind, "a", size=size, surplus=(size - 1) * (kind == "Gang"), cpus=30)
-    queues = QueueSet("a", quota), QueueSet("b", 11 - quota)
-
-    history, found = judge(plan._replace(queues=queues, wishes=(*plan.wishes[:-1], new)))
-
-    assert (found, [one.reason for one in evictions(history)].count(MOVE)) == ([], moves)
-
-
-@pytest.mark.parametrize("is_staged", [False, True])
-def test_a_job_within_quota_gets_the_room_that_it_has_long_waited_for(is_staged):
-    plan = WORLDS["a leader waits for the pod that is leaving its worker's place"]
-    new = plan.wishes[-1]._replace(is_staged=is_staged)
-
-    history, _ = judge(plan._replace(wishes=(*plan.wishes[:-1], new)))
-
-    assert (starts(history, "new"), evictions(history)) == ([210, 210], [])
 
 
 @pytest.mark.parametrize(

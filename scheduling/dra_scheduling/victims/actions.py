@@ -19,7 +19,6 @@ from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.promises import missed_start
-from dra_scheduling.victims.protections import BIND_SECONDS
 from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove, reclaim_of
 from dra_scheduling.victims.reclaim_delay import reclaim_delay
@@ -43,9 +42,7 @@ MEMBER_STEPS = 2_000
 """What a search may spend for each pod to be placed, on top of the steps in the settings."""
 SMALLEST_PART = 10
 """Each kind of rights gets at least this part of the steps, whatever earlier ones and other jobs take."""
-NEW_SECONDS = 10.0
 HELD_BACK = "reclaim: another queue would fall below its quota, while an older job of this queue waits for the room"
-AWAITS_BINDS = "preemption: not yet, since pods of other queues that are being bound may go instead"
 
 
 class SearchAttempt(msgspec.Struct, frozen=True, kw_only=True):
@@ -125,9 +122,6 @@ def _find_victims(
         return _Searches(occupants, job, settings, now, budget, turn).result()
 
     results = [search(preemptor)]
-    if (found := results[0].victims) and (within := _within_quota_by_displacing(cluster, preemptor, found)):
-        other = search(within)
-        results = [*results, other] if other.victims else [other, *results]
     # A job that takes a nominated pod's place ends that pod's promise, whose victims then keep running. The job would
     # count on room that never comes free, so it searches again with these victims in place.
     while (displaced := _displaced(cluster, results[-1])) > ended and (found := results[-1].victims):
@@ -144,18 +138,6 @@ def _displacing(cluster: Cluster, job: Preemptor, found: Victims) -> Preemptor:
     """Return the job with the quota that it frees by the nominees among its victims."""
     nominees = (one.pod for one in found.pods if not (one.hold or one.pod.spec.node_name))
     return msgspec.structs.replace(job, displaces=cluster.charges.freed_by(nominees).get(job.job.queue, {}))
-
-
-def _within_quota_by_displacing(cluster: Cluster, job: Preemptor, found: Victims) -> Preemptor | None:
-    """Return the job as it is without the nominees among its victims, if that brings it within its quota.
-
-    It may then reclaim. Without a search for that, it would preempt running pods of its own queue instead.
-    """
-    states = {one.attributes.state for one in found.pods}
-    if found.reason != PREEMPT or not states >= {OccupantState.NOMINATED, OccupantState.RUNNING}:
-        return None
-    other = _displacing(cluster, job, found)
-    return other if other.is_within_quota(cluster) and not job.is_within_quota(cluster) else None
 
 
 def find_placeholders(
@@ -242,8 +224,6 @@ class _Searches(msgspec.Struct):
             # An older job of the same queue has reserved idle room, which this job may not use. Another queue would
             # lose a part of its quota although those GPUs are free.
             return SearchResult(message=HELD_BACK, steps=self.steps)
-        if self.occupants.binding and _is_hasty(self.occupants, self.preemptor, found, self.now):
-            return SearchResult(message=AWAITS_BINDS, retry_at=self.now + BIND_SECONDS, steps=self.steps)
         return SearchResult(victims=found, steps=self.steps, placements=self.placements)
 
     def _failed(self, failures: Mapping[str, NoVictims], unmoved: Collection[str]) -> SearchResult:
@@ -383,22 +363,6 @@ class _Searches(msgspec.Struct):
         self.steps += search.steps
         self.placements += trials.placements
         return found
-
-
-def _is_hasty(occupants: Occupants, preemptor: Preemptor, found: Victims, now: float) -> bool:
-    """Whether a new job within its quota would preempt its own queue while borrowers of others are being bound.
-
-    They can be reclaimed in a moment. An older job was tried before them, and in a busy cluster binds never cease.
-    """
-    queue, created = preemptor.job.queue, max(pod.metadata.creation_timestamp for pod in preemptor.pods)
-    if now >= seconds_of(created) + NEW_SECONDS:
-        return False
-    lost = (one.attributes for unit in found.lost for one in unit.occupants)
-    return (
-        any(one.queue == queue and one.state is OccupantState.RUNNING and not one.is_placeholder for one in lost)
-        and any(one.queue != queue and one.is_preemptible for one in occupants.binding)
-        and preemptor.is_within_quota(occupants.cluster)
-    )
 
 
 def rights_of(

@@ -16,7 +16,6 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, LONE_POD, Job, MemberGroup
-from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -98,12 +97,6 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         """Whether its queue stays within its quota with it, once the placeholders and what it `displaces` are gone."""
         has_quota = bool(cluster.queues) and not self.job.manager
         return has_quota and quota_position(cluster, self.job, self.needed_pods, self.displaces).is_within_quota
-
-    def is_awaited(self, cluster: Cluster) -> bool:
-        """Whether running members cannot work without these pods. A launcher or head leaves no device idle."""
-        if not cluster.jobs.runs_below_minimum(self.job):
-            return False
-        return all(map(is_cpu_pod, self.pods)) or not all(is_cpu_pod(pod) for pod, _ in cluster.jobs.places(self.job))
 
     @property
     def uid(self) -> str:

@@ -34,7 +34,7 @@ from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState,
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights, SearchLimits
 
-GUESSED = "uses parts of devices whose size is unknown while their ResourceSlices are missing"
+GUESSED = "uses parts of devices whose size is unknown until their ResourceSlices are back"
 NEVER_RECLAIMED = "not preemptible, or started before this cluster began to reclaim from jobs without a quota"
 
 

@@ -23,6 +23,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.missing_nodes import MissingNodes
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.members.cpu_jobs import has_idle_members
 from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
@@ -142,7 +143,7 @@ class OutrankedReclaims:
     def _may_stand_back(self, preemptor: Preemptor, found: Victims) -> bool:
         """Whether running pods would go for a job that can be a victim itself, and has no members that wait for it."""
         may_be_victim = preemptor.is_preemptible and not preemptor.job.manager
-        return bool(found.cost.pods) and may_be_victim and not preemptor.is_awaited(self._cluster)
+        return bool(found.cost.pods) and may_be_victim and not has_idle_members(self._cluster.jobs, preemptor.job)
 
     def _may_share_loss(self, preemptor: Preemptor) -> bool:
         """Whether the job is a service that may reclaim only because nodes are missing.

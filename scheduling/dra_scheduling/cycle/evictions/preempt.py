@@ -16,7 +16,6 @@ from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.basics.refusals import ClusterEvent, in_short
 from dra_scheduling.basics.short_texts import LONGEST_CLAUSE, shortened
 from dra_scheduling.charges.queue_limits import FREES_QUOTA
-from dra_scheduling.charges.quota_position import quota_position
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.background.result_checks import as_victims
@@ -24,14 +23,13 @@ from dra_scheduling.cycle.background.search_results import FoundVictims
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions, DecidedState
 from dra_scheduling.cycle.evictions.outranked_reclaims import OutrankedReclaims
 from dra_scheduling.cycle.evictions.promised_jobs import NEW_RIGHTS, SHOWN_VICTIMS, PromisedJobs
-from dra_scheduling.cycle.evictions.vain_moves import without_vain_moves
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.search_policy import SearchBackoff, SearchBackoffs
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import DEFAULT_GRACE_SECONDS, Pod
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import (
     Outcome,
@@ -60,7 +58,7 @@ from dra_scheduling.victims.lost_work import SLOW_SECONDS
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_preemptor
 from dra_scheduling.victims.promises import awaits_slow_pod, staying_pods
-from dra_scheduling.victims.reclaim_delay import delay_end, reclaim_delay
+from dra_scheduling.victims.reclaim_delay import delay_end
 from dra_scheduling.victims.rights import BEING_BOUND, Preempt, Rights
 from dra_scheduling.victims.search.damage import seconds_to_leave
 from dra_scheduling.victims.search.victim_search import Victims
@@ -227,26 +225,9 @@ class Preemption(LoopPart):
         if not found.pods:
             # Nothing else would wake a gang for which the search found a place that is free already.
             self._cluster.holds.wake()
-        # If it lost the place after a long wait, it would have to evict after all.
-        is_long = not found.cost.pods and seconds_to_leave(found, now) > DEFAULT_GRACE_SECONDS
-        keeps_place = is_long and job.is_within_quota(self._cluster) and not self._has_earlier_within_quota(job)
-        waiting = self.promises.make(job.pods, found, now, refused, keeps_place=keeps_place)
+        waiting = self.promises.make(job.pods, found, now, refused)
         self.follow(found, now)
         return waiting
-
-    def _has_earlier_within_quota(self, job: Preemptor) -> bool:
-        """Whether another job has waited as long, has no place, and fits into its queue's quota."""
-        cluster, jobs = self._cluster, self._cluster.jobs
-        since, judged = min(map(jobs.queued_at, job.pods)), {job.job.key}
-        for pod in self._waiting(inf):
-            other = jobs.job_of(pod)
-            if other.key in judged or other.manager or jobs.queued_at(pod) > since or self.promises.held_by((pod,)):
-                continue
-            if quota_position(cluster, other, cluster.reservations.attempt_of(other, pod)).is_within_quota:
-                return True
-            if other.is_gang:
-                judged.add(other.key)
-        return False
 
     def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
         """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
@@ -275,14 +256,10 @@ class Preemption(LoopPart):
             return replace(result, message=message, parts=parts, steps=result.steps + steps)
         if why := eviction_refusal(self._cluster, ForJob(occupants, preemptor, found), self.settings, now):
             return replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
-        found = without_vain_moves(occupants, preemptor, found, self.settings, now)
-        # The search knew these victims only as moves, which no delay spares.
-        if found is not result.victims and (delay := reclaim_delay(occupants, preemptor, found, self.settings, now)):
-            return delayed_result(delay, result.steps)
         if message := self._outranked.objection(occupants, preemptor, found, self.settings, now):
             return replace(result, victims=None, message=message, retry_at=self._outranked.lapses_at(preemptor, now))
         if self.settings.mode is EvictionMode.ON:
-            return replace(result, victims=found)
+            return result
         report = _report(found)
         return replace(result, victims=None, message=report.forms[-1], parts=(report,))
 

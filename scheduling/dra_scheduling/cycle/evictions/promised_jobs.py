@@ -82,8 +82,12 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self._withdrawn = {one.pod.metadata.uid: one for one in withdrawn}
         self._touched = {one.assignment.pod.metadata.uid for one in cluster.placements.promised()}
         """The pods whose promises may have nothing left to wait for."""
-        self._awaiting_others = set(heirs)
-        """The pods that keep their place: they await another job's victims, were moved, or wait long within quota."""
+        self._firm = set(heirs)
+        """The pods whose promises `end_without_victims` leaves alone, although they evict nobody.
+
+        They await the victims of another job, or the place to which they were moved. If the room went to a third job,
+        they would evict a second time, or would have been moved to nowhere.
+        """
         self._are_moves_checked = False
         self._room = PromisedRoom(cluster)
         pods.queue.lacking_room, pods.queue.promise_pause = self._room.lacking_room, self._pause
@@ -95,7 +99,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
 
     def saved(self) -> Mapping[str, object]:
         """Return the promises, and the places of the pods that they move."""
-        awaiting = tuple(sorted(filter(self._placements.promise_of, self._awaiting_others)))
+        awaiting = tuple(sorted(filter(self._placements.promise_of, self._firm)))
         return {
             "promises": self._placements.promised(),
             "withdrawn_promises": tuple(self._withdrawn.values()),
@@ -128,9 +132,9 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             promises = self._placements.promised()
             self._wasted.promised(one.assignment for one in promises)
             self._touched = {one.assignment.pod.metadata.uid for one in promises}
-            # No object says which of them await a place that they were moved to, so all that still wait keep theirs.
+            # No object says which promises are firm, so all that still wait count as firm.
             waiting = filter(self._placements.awaits_victims, promises)
-            self._awaiting_others.update(one.assignment.pod.metadata.uid for one in waiting)
+            self._firm.update(one.assignment.pod.metadata.uid for one in waiting)
 
     def observe(self, value: KubernetesObject, now: float) -> None:
         """Retry at once the pods whose last victim, claim or attachment is gone, or whose node is lost."""
@@ -194,7 +198,8 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
     def end_without_victims(self, now: float) -> bool:
         """Withdraw the promises that evicted nobody, once their places are free; return whether there were any.
 
-        Who gets such a promise depends on who happens to search first. The order of the queues is to give the place.
+        The room of a terminating pod is promised to whichever job happens to search first. If that job kept it, it
+        would pass the jobs that are ahead of it in the order of the queues.
         """
         cluster, queue, ended = self._cluster, self._pods.queue, False
         touched, self._touched = self._touched if cluster.queues else set(), set()
@@ -220,7 +225,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         terms = [one.assignment.promise for one in held if one.assignment.promise]
         if any(one.victims for one in terms) or not any(one.awaited for one in terms):
             return False
-        if any(one.assignment.pod.metadata.uid in self._awaiting_others for one in held):
+        if any(one.assignment.pod.metadata.uid in self._firm for one in held):
             return False
         jobs = self._cluster.jobs
         if jobs.runs_below_minimum(jobs.job_of(held[0].assignment.pod)):
@@ -281,21 +286,9 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self.withdraw(held)
         return found
 
-    def make(
-        self,
-        pods: Sequence[Pod],
-        found: Victims,
-        now: float,
-        refused: Sequence[Outcome] = (),
-        *,
-        keeps_place: bool = False,
-    ) -> list[Outcome]:
-        """Promise the victims' place to the job that was `refused` so, and return what its pods wait for.
-
-        With `keeps_place`, `end_without_victims` leaves it the promise.
-        """
-        self._note_awaiting_others(replace(found, pods=[one for one in found.pods if one.hold is None]))
-        self._awaiting_others.update(one.pod.metadata.uid for one in found.assignments if keeps_place)
+    def make(self, pods: Sequence[Pod], found: Victims, now: float, refused: Sequence[Outcome] = ()) -> list[Outcome]:
+        """Promise the victims' place to the job that was `refused` so, and return what its pods wait for."""
+        self._note_firmness(found)
         found = self.clear_way(found, now)
         for assignment in promised(self._cluster, found, expiry(found, now) + detach_seconds(self._cluster, found)):
             self._wasted.promised((assignment,))
@@ -322,20 +315,21 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self.moves.hold(HeldMove(uid, to, last if uid in found.later else first) for uid, to in found.moves.items())
         return found
 
-    def _note_awaiting_others(self, found: Victims) -> None:
-        if len(self._awaiting_others) > 2 * len(self._pods.queue):
-            self._awaiting_others = set(filter(self._placements.promise_of, self._awaiting_others))
+    def _note_firmness(self, found: Victims) -> None:
+        """Make the promises firm if they await pods that were evicted for another job, or displace a firm one."""
+        if len(self._firm) > 2 * len(self._pods.queue):
+            self._firm = set(filter(self._placements.promise_of, self._firm))
         uids = {one.pod.metadata.uid for one in found.assignments}
-        is_victim = self._placements.is_victim
-        if any(is_victim(one.uid) or was_evicted(one.pod) or one.uid in self._awaiting_others for one in found.pods):
-            self._awaiting_others |= uids
+        is_victim, pods = self._placements.is_victim, (one for one in found.pods if one.hold is None)
+        if any(is_victim(one.uid) or was_evicted(one.pod) or one.uid in self._firm for one in pods):
+            self._firm |= uids
         else:
-            self._awaiting_others -= uids
+            self._firm -= uids
 
     def keep_for_moved(self, lent: Mapping[str, Hold]) -> None:
         """Let moved pods keep the promises that they have got for their held places, which are `lent` by UID."""
         moved = (uid for uid, hold in lent.items() if hold.kind == MOVE)
-        self._awaiting_others.update(filter(self._placements.promise_of, moved))
+        self._firm.update(filter(self._placements.promise_of, moved))
 
     def condition_of(self, outcome: Outcome) -> Nominated | None:
         """Return the condition of a pod that has a promise."""

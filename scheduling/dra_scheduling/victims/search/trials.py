@@ -199,7 +199,11 @@ class Trials:
             return {} if self._lacks_quota(placed) else self.move(placed, pods, self._open_to_moves(closed))
 
     def _lacks_quota(self, placed: Iterable[Assignment]) -> bool:
-        """Whether reserved quota keeps the job as a whole out. A move frees none, though the moved pod might pass."""
+        """Whether the job may not start because an older job has reserved its queue's limit or quota.
+
+        A move frees no quota. Without this check, a pod would be evicted only because its replacement may pass that
+        reservation.
+        """
         if not self._cluster.holds.count_of(QUOTA):
             return False
         limits = self._cluster.limits
