@@ -63,6 +63,8 @@ nav:
       - nodes/providers.md
   - Reference:
       - reference/cli.md
+      - reference/json.md
+      - reference/messages.md
       - reference/input-files.md
       - reference/settings.md
       - reference/job-rules.md

@@ -20,7 +20,7 @@ def test_every_message_in_the_tables_of_troubleshooting_is_in_the_code() -> None
     parts = {part.strip() for span in re.findall(r"`([^`]+)`", "".join(cells)) for part in span.split("…")}
     unescaped = code.replace("\\'", "'")
 
-    assert len(parts) > 100
+    assert len(parts) > 5
     assert {part for part in parts if part not in unescaped} == set()
 
 

@@ -147,7 +147,7 @@ def test_every_section_that_the_product_names_is_listed_as_released() -> None:
 
 
 def test_every_reason_why_a_pod_waits_has_a_remedy() -> None:
-    assert set(reasons()) - code_spans("docs/operate/troubleshooting.md") == set()
+    assert set(reasons()) - code_spans("docs/reference/messages.md") == set()
 
 
 def test_every_label_and_annotation_of_our_own_is_listed() -> None:

@@ -1,4 +1,4 @@
-"""Writes what is generated from settings, metrics, alerts and CRDs: `python -m dra_operating.pages`."""
+"""Writes what is generated from settings, metrics, alerts, messages and CRDs: `python -m dra_operating.pages`."""
 
 import json
 import re
@@ -10,6 +10,8 @@ from typing import Any
 import yaml
 
 from dra_operating.crd_pages import crd_pages, definitions
+from dra_operating.json_page import json_page
+from dra_operating.messages_page import messages_page
 from dra_operator.__main__ import DEFAULTS
 from dra_operator.alerts import ALERTS, Alert
 from dra_operator.metrics import METRICS, PREFIX, Metric
@@ -175,6 +177,8 @@ def generated() -> Mapping[Path, str]:
     return {
         DEPLOYMENT: deployment_page(),
         METRICS_PAGE: metrics_page(),
+        ROOT / "docs/reference/messages.md": messages_page(),
+        ROOT / "docs/reference/json.md": json_page(),
         SCRAPING: scraping(),
         RULES: rules(),
         CRD_SCHEMAS: crd_schemas(),

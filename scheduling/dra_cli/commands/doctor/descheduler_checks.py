@@ -17,7 +17,7 @@ _PROGRAM = re.compile(r"(^|/)descheduler([:@]|$)")
 _SPREADING = {"RemoveDuplicates": "namespaces", "LowNodeUtilization": "evictableNamespaces"}
 """The plugins that undo packing, each with its argument that leaves namespaces out."""
 _SELECTORS = ("labelSelector", "namespaceLabelSelector")
-_PAGE = "(the manual: Troubleshooting, The descheduler)"
+_PAGE = "(docs/operate/troubleshooting.md#the-descheduler)"
 
 
 class _PluginConfig(Value, frozen=True):
