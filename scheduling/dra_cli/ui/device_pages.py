@@ -195,5 +195,5 @@ def _binds(snapshot: Snapshot, entry: DeviceEntry) -> Iterator[HoldLine]:
         if commitment is None or placements.pods[key].spec.node_name:
             continue
         if any(entry[:3] in held_by("", one.allocation).everything for one in commitment.intents):
-            why = "promised to a pod that waits for its victims" if commitment.is_nominated else "for a pod being bound"
+            why = "kept for a pod that waits for its victims" if commitment.is_nominated else "for a pod being bound"
             yield HoldLine(str(key), entry.device, why, pod=key)

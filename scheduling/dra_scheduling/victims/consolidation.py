@@ -154,7 +154,7 @@ class Consolidate(Rights):
         if risk := return_risk(self._cluster.jobs, pods):
             return risk.value
         if any(map(self._cluster.opt_in.is_handed_back, pods)):
-            return "would come back as a pod of another scheduler"
+            return "would be recreated as a pod of another scheduler"
         if any(entry.resource_claim_name for pod in pods for entry in pod.spec.resource_claims):
             return "tied to a named ResourceClaim"
         return ""

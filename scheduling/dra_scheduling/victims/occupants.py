@@ -196,7 +196,7 @@ class Occupant:
     @property
     def title(self) -> str:
         """What messages call it."""
-        return str(self.pod.key) if self.hold is None else f"the place held {self.hold.reason}"
+        return str(self.pod.key) if self.hold is None else f"the room held {self.hold.reason}"
 
     @property
     def claims(self) -> list[ResourceClaim]:

@@ -120,7 +120,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         if self.is_surge:
             return "not tried, because a rollout may exceed the quota only on idle GPUs"
         if self.has_yielded:
-            cause = "its idle GPUs" if self.was_idle else "outrunning its queue's maxRunTime"
+            cause = "its idle GPUs" if self.was_idle else "exceeding its queue's maxRunTime"
             return f"not tried, because it was evicted for {cause}"
         if self.is_suspect:
             return f"not tried, because {SUSPECT}"

@@ -171,7 +171,7 @@ def test_an_overrun_gets_one_event_of_each_leader_and_runs_on_until_a_job_would_
     assert repeated == [notice] * 2
     assert not any(isinstance(one, EvictionRecord) for one in world.objects)
     assert notice.startswith("MaxRunTimeExceeded: ")
-    assert "long has outrun the maxRunTime of queue own (2h)" in notice
+    assert "long has exceeded the maxRunTime of queue own (2h)" in notice
     assert world.victims == []
     world.put(*objects({"pods": {"job": OTHER}}))
     world.run()
@@ -236,7 +236,7 @@ def test_recreated_pods_evict_nobody_and_their_record_ends_with_them(is_record_l
         world.restart()
         world.run(2 * HOUR)
     assert world.victims == ["long"]
-    assert "it was evicted for outrunning its queue's maxRunTime" in world.says["again"]
+    assert "it was evicted for exceeding its queue's maxRunTime" in world.says["again"]
     world.ends("again", "longer")
     for index in range(2):
         world.put(*objects({"pods": {f"small{index}": OTHER | {"gpus": 1}}}))
@@ -324,7 +324,7 @@ def test_an_overrun_goes_together_with_another_victim_and_each_for_its_own_reaso
     world.run(3)
 
     assert world.placed == {"job": "a"}
-    assert "it was evicted for outrunning its queue's maxRunTime" in world.says["again"]
+    assert "it was evicted for exceeding its queue's maxRunTime" in world.says["again"]
 
 
 def test_a_budget_keeps_an_overrun_beside_a_borrower_even_if_budgets_are_best_effort():

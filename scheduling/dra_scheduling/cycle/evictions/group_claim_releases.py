@@ -58,7 +58,7 @@ class GroupReleases:
         start = self._request(refused[min(refused)], unused, now)
         why = "because its PodGroup has no placed pods and does not fit"
         if start > now:
-            why += f"; a force-deleted member is in cool-down until {time_of(start)}"
+            why += f"; a force-deleted member may still run until {time_of(start)}"
         refusal = being_released(in_short(sorted({str(one.claim) for one in unused}), SHOWN_CLAIMS), why)
         return [waiting(one.pod, refusal) if one.pod.key in refused else one for one in found]
 

@@ -64,7 +64,7 @@ class OverrunJobs(LoopPart):
             if limit and (known is None or seconds_of(known.time) < limit.start):
                 name, rule = cluster.jobs.name_of(cluster.jobs.job_of(pod).key), queue_run_times(cluster.jobs, pod)
                 message = (
-                    f"{name.short} has outrun the maxRunTime of queue {rule.set_by} "
+                    f"{name.short} has exceeded the maxRunTime of queue {rule.set_by} "
                     f"({written_duration(limit.seconds)}), and can be evicted when another job waits for its room"
                 )
                 self._evictions.note_overrun(pod, now, message=message)

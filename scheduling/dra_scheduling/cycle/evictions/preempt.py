@@ -282,7 +282,7 @@ class Preemption(LoopPart):
 
     def needless(self, refused: Sequence[Refused]) -> Sequence[Outcome]:
         """Return the outcomes of a job that only waits for devices in cool-down."""
-        why = "preemption: not needed, it fits once the devices in cool-down are free"
+        why = "preemption: not needed, it fits once the devices of force-deleted pods are free"
         return _as_delayed(_explained(refused, why))
 
     def _count_wait(self, preemptor: Preemptor, result: SearchResult, now: float) -> None:

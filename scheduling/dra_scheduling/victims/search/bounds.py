@@ -25,7 +25,9 @@ NOT_HELPFUL = Refusal(
     reason="PreemptionNotHelpful", message="Preemption is not helpful for scheduling", wake=ClusterEvent.NODE
 )
 OTHER_WAY_STAYS = Refusal(
-    reason="TooFewVictims", message="pods that got its devices the other way would stay", wake=ClusterEvent.ROOM
+    reason="TooFewVictims",
+    message="pods that got devices from the other of device plugin and DRA would stay",
+    wake=ClusterEvent.ROOM,
 )
 
 
