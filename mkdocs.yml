@@ -64,9 +64,9 @@ nav:
   - Reference:
       - reference/cli.md
       - reference/json.md
-      - reference/messages.md
       - reference/input-files.md
       - reference/settings.md
+      - reference/messages.md
       - reference/job-rules.md
       - reference/placement.md
       - reference/queue-rules.md

@@ -64,7 +64,7 @@ waits:
       text: Check that the binder runs.
     - reasons: [ShardHasNoLeader]
       says: ["no scheduler leads the shard"]
-      text: "Correct the label, or start that [shard](../operate/scaling.md#shards)."
+      text: "Correct the label, or start that [shard](../operate/scaling.md#divide-the-cluster-into-shards)."
     - reasons: [BindFailed]
       says: ["Could not bind to"]
       text: "It is retried. See [volumes](#volumes)."
@@ -141,7 +141,7 @@ waits:
       text: Enable that feature gate.
     - reasons: [FractionNotSupported]
       says: ["but no claim for a GPU"]
-      text: "Install the [policy for fractions](../operate/install.md#policies-for-fractions), and recreate the pod."
+      text: "Install the [policy for fractions](operating-rules.md#policies-for-fractions), and recreate the pod."
     - reasons: [FractionNotSupported]
       says: ["unsupported: annotation … asks for a GPU"]
       text: Replace KAI's annotations for NvFractions or MIG by `gpu-memory` or a claim.
@@ -292,7 +292,7 @@ waits:
       text: "Wait: an existing node will fit."
     - reasons: [WaitingForPlannedPods, BlocksPlannedPod, DomainUndecided]
       says: ["planned and not bound yet", "not known before its launch"]
-      text: "Wait for the [planned pods](../nodes/planning.md#affinity-and-spread)."
+      text: "Wait for the [planned pods](node-rules.md#planning)."
     - reasons: [GangNotPlanned]
       says: ["only if its whole minimum fits"]
       text: Allow nodes for the whole gang.
