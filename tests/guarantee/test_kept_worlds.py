@@ -69,7 +69,7 @@ WORLDS = {
         Wish("small", "Job", "a"),
         Wish("new", "RayService", "a"),
     ),
-    "a job within quota gets an idle GPU before a borrower, also behind a large job of its queue": Plan(
+    "a job within quota starts in time, also behind a large job of its queue": Plan(
         (NodeSet("n0", 8),),
         (QueueSet("a", 4), QueueSet("b", 4)),
         (

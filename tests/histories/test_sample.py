@@ -206,7 +206,3 @@ ONCE_FAILED = {
 @pytest.mark.parametrize("seed", ONCE_FAILED.values(), ids=list(ONCE_FAILED))
 def test_they_hold_in_seeds_that_once_failed(seed):
     assert judged(plan_of(seed))[1] == [], f"make histories SEED={seed}"
-
-
-def test_a_job_that_goes_ahead_of_a_borrower_is_that_of_the_user_whose_turn_it_is():
-    assert judged(plan_of(FIRST_DAY_TWO + 241))[1] == []

@@ -1,6 +1,6 @@
 """Deprecated methods and classes of the loop, which only old programs use."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from typing import Any
 
 from dra_deprecated.old_members import OldAttribute, warn
@@ -91,11 +91,27 @@ class ClockDeadlines:
 
 
 class ReclaimerFirstError(Exception):
-    """What ended an attempt before it could return `Overtaken`."""
+    """What ended an attempt whose place the job of `pod` would reclaim. Nothing raises it now."""
 
     def __init__(self, pod: Pod) -> None:
         super().__init__(pod.key)
         self.pod = pod
+
+
+class ReadyReclaimers:
+    """The jobs that once went ahead of a borrower whose place they would reclaim. There are none now."""
+
+    may_matter = False
+
+    def __init__(self, cluster: Cluster, order: object, decided: Container[str], now: float) -> None:
+        """Take what earlier releases took."""
+
+    def around(self, search: Any) -> Any:  # noqa: ANN401  a `PlaceSearch`, whose module is above this one
+        """Return the search as it is."""
+        return search
+
+    def check(self, placed: object, budget: object) -> None:
+        """Let the places stand."""
 
 
 class OldPromisedJobs:

@@ -157,34 +157,3 @@ a gang whose minimum fits does claim one:
   pods: {a: {runs: {big: 4}}, c: {count: 5, group: g}}
   ends: {a@big: 2, c@big: 2}
   evicted: 2
-a pod borrows no model that a waiting one would reclaim:
-  quotas: {a: {models: {big: {quota: 1}}}, b: {models: {big: {quota: 2}}}, c: {}}
-  pods: {b0: {runs: big}, a1: {runs: big}, a2: {gpus: 4, runs: small, only: small}, c3: {count: 2}, a4: {}}
-  ends: {a@big: 2, a@small: 1, b@big: 1, c@big: 1}
-a borrower leaves room to the second job of another queue: &second
-  quotas: {a: {models: {small: {quota: 4}}}, b: {}}
-  pods:
-    <<: &line {b0: {runs: small}, a1: {gpus: 3, runs: small, only: small}, b4: {gpus: 2}, b6: {}}
-    a5: {count: 4, only: big}
-  ends: {a@small: 1, a@big: 3, b@small: 1, b@big: 1}
-a gang borrows that room if its eviction would not make the shares more even:
-  <<: *second
-  groups: {g: {min: 2, queue: a}}
-  pods: {<<: *line, a5: {gpus: 2, count: 2, group: g, only: big}}
-  ends: {a@small: 1, a@big: 2, b@small: 1}
-a replica within its quota is no borrower:
-  <<: *second
-  pods: {<<: *line, a5: {gpus: 4, only: big, replicaOf: web}}
-  ends: {a@small: 1, a@big: 1, b@small: 1}
-a nominee gives way before it is bound, though another pod of its queue is being bound:
-  quotas: {a: {models: {small: {quota: 1}}}, b: {models: {small: {quota: 3}}}, c: {quota: 1}}
-  pods:
-    a0: {gpus: 4, runs: big}
-    b1: {gpus: 2, runs: small}
-    a2: {gpus: 2, runs: small}
-    b3: {}
-    c4: {}
-    b5: {only: small}
-    c6: {gpus: 2}
-  ends: {a@big: 1, b@big: 1, b@small: 2, c@big: 1}
-  evicted: 2

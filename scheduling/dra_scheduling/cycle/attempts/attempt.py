@@ -8,7 +8,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster.pod_placement import HintsOf
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, Refused, Waiting
+from dra_scheduling.state.assignments import Outcome, Refused
 
 
 class Attempt(Struct, frozen=True):
@@ -47,11 +47,4 @@ class Deferred(Struct, frozen=True):
     steps: int = 0
 
 
-class Overtaken(Waiting, frozen=True, kw_only=True):
-    """The result that the job has a place which the job of the pod `by` would reclaim. That one is tried first."""
-
-    by: Pod
-    steps: int = 0
-
-
-AttemptResult = Tried | Deferred | Overtaken
+AttemptResult = Tried | Deferred

@@ -16,10 +16,9 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints
 from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job, other_members
-from dra_scheduling.cycle.attempts.attempt import Attempt, AttemptResult, Deferred, Overtaken, Tried
+from dra_scheduling.cycle.attempts.attempt import Attempt, AttemptResult, Deferred, Tried
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
 from dra_scheduling.cycle.attempts.lost_room import LostRoom
-from dra_scheduling.cycle.attempts.reclaimers_first import ReadyReclaimers
 from dra_scheduling.cycle.attempts.stalled_rollouts import remark_on_rollout
 from dra_scheduling.cycle.attempts.yielding import Yielding
 from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts, JobSearch
@@ -67,23 +66,15 @@ class JobAttempts:
     yielding: Yielding | None
     lost_room: LostRoom | None
 
-    def attempt(
-        self,
-        pod: Pod,
-        outcomes: dict[str, Outcome],
-        now: float,
-        *,
-        may_defer: bool = True,
-        reclaimers: ReadyReclaimers | None = None,
-    ) -> AttemptResult:
+    def attempt(self, pod: Pod, outcomes: dict[str, Outcome], now: float, *, may_defer: bool = True) -> AttemptResult:
         """Return the result of trying the pod's job, and add its outcomes to `outcomes`, by UID.
 
-        A job that is deferred or meets a defect has no outcomes. Only one of the `reclaimers` can overtake it.
+        A job that is deferred or meets a defect has no outcomes.
         """
         self.reservations.before_attempt(pod, now)
         self.reporter.allocating(pod)
         try:
-            result = self._schedule(self._begin(pod, now), reclaimers, may_defer=may_defer)
+            result = self._schedule(self._begin(pod, now), may_defer=may_defer)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._back_off_after_defect(pod, error, now)
             return Tried(())
@@ -93,11 +84,11 @@ class JobAttempts:
             if pod.metadata.uid not in outcomes:
                 # The gang's minimum was met without this pod. It would stay pending without an attempt as surplus.
                 self.pods.queue.requeue((pod,), now)
-        elif isinstance(result, Deferred):
+        else:
             self.pods.queue.suspend([one for one in result.pods if may_defer and one.metadata.uid not in outcomes], now)
         return result
 
-    def _schedule(self, job: Attempt, reclaimers: ReadyReclaimers | None, *, may_defer: bool) -> AttemptResult:
+    def _schedule(self, job: Attempt, *, may_defer: bool) -> AttemptResult:
         """Return what becomes of one job. The places that are held for it count as free in steps 1 to 5."""
         with self._lending_held_places(job) if self.cluster.holds else nullcontext(job) as job:  # noqa: PLR1704
             # 1. May it start? Usually the job is allowed one search, with a time limit, and this loop runs once. It is
@@ -105,7 +96,7 @@ class JobAttempts:
             allowed = self.background.searches_for(job, may_defer=may_defer)
             for search in allowed.searches:
                 # 2. A free place, or 3. the place that was promised to it.
-                result = self._place(job, search, reclaimers)
+                result = self._place(job, search)
                 if isinstance(result, Tried) and result.refused and self._may_evict(result.refused):
                     if self.prefers_node(result.refused[0], job.now):
                         # 4. A new node. The job stays refused, so that the next plan in `node_plan` includes it.
@@ -119,8 +110,6 @@ class JobAttempts:
             else:
                 # No search has ended in time. The job has another attempt when the background has a result.
                 return self.background.defer(allowed, job, self._victims_in_background)
-        if isinstance(result, Overtaken):
-            return result
         # 6. A reservation. One ends here if its job starts. A refused job may get one once `reporting` has seen it.
         self._note_result(job, result)
         # 7. The reason to wait.
@@ -148,7 +137,7 @@ class JobAttempts:
             return NO_HINTS
         return NodeHints(nominated=() if held is None else (held.node,), failed=failed, only=only)
 
-    def _place(self, job: Attempt, search: PlaceSearch, reclaimers: ReadyReclaimers | None) -> AttemptResult:
+    def _place(self, job: Attempt, search: PlaceSearch) -> AttemptResult:
         """Return the job's places, else why it has none. The room that was promised to it counts as free."""
         cluster, promises, pods = self.cluster, self.preemption.promises, job.pods
         if promised := promises.held_by(pods):
@@ -159,14 +148,10 @@ class JobAttempts:
             if promised := self._kept_promises(job, promised):
                 pods, search = promises.in_promised_subgroups(pods), beside_promises(cluster, promised, search, job.now)
         search = search if self.yielding is None else self.yielding.around(search)
-        # A job with held places owns its room already, so no reclaimer goes ahead of it.
-        search = search if reclaimers is None or job.lent else reclaimers.around(search)
         try:
             found, steps = allocate_job(cluster, pods, job.budget, job.hints, search)
         except TooLongError:
             return Deferred(job.pods)
-        if found and type(found[0]) is Overtaken:
-            return found[0]
         # A job that yields to another scheduler does fit. It would lose its promise if that counted as a refusal.
         if promised and not any(map(is_yielding, found)):
             found = promises.after_attempt(promised, job.pods, found, job.now)

@@ -9,9 +9,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from dra_scheduling.cycle.attempts.attempt import Overtaken
 from dra_scheduling.cycle.attempts.job_attempts import JobAttempts
-from dra_scheduling.cycle.attempts.reclaimers_first import ReadyReclaimers
 from dra_scheduling.cycle.attempts.reporting import Reporting
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, decided
 from dra_scheduling.cycle.pending.equivalence import kind_of
@@ -21,12 +19,9 @@ from dra_scheduling.cycle.reporter import Phase
 from dra_scheduling.cycle.search_policy import CALL_PART, RETRIES_SECONDS, foreground_deadline
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, Unschedulable, Waiting
-from dra_scheduling.victims.settings import EvictionMode
 
 LEAST_STEPS = 25
 """What a pod costs at least, in search steps."""
-MOST_RECLAIMERS = 8
-"""So many jobs may go ahead of one borrower."""
 
 
 class ReadyJobs:
@@ -89,16 +84,13 @@ class ReadyJobs:
         self, outcomes: dict[str, Outcome], admitted: list[QueueEntry], now: float, steps: int, limit: int
     ) -> str:
         """Add outcomes until a limit is reached. Return the last pod's UID if its retry placed nothing, else ""."""
-        queue, retried, reclaimers = self._queue, "", None
+        queue, retried = self._queue, ""
         is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
-        if self._cluster.queues and self._attempts.preemption.settings.mode is EvictionMode.ON:
-            ready = ReadyReclaimers(self._cluster, self._order, outcomes, now)
-            reclaimers = ready if ready.may_matter else None
         with closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:
                 uid = pod.metadata.uid
                 if uid not in outcomes and not self._equal.passes_over(pod):
-                    steps -= max(self._attempt(pod, outcomes, now, reclaimers), LEAST_STEPS)
+                    steps -= max(self._attempts.attempt(pod, outcomes, now).steps, LEAST_STEPS)
                     admitted += self._count_attempt(pod, outcomes.get(uid), now)
                 self._equal.follow_holds(now)
                 entry, outcome = queue.entry(pod), outcomes.get(uid)
@@ -115,22 +107,6 @@ class ReadyJobs:
                 if is_late or steps <= 0:
                     return retried
         return "" if self._order.pods_left else retried
-
-    def _attempt(self, pod: Pod, outcomes: dict[str, Outcome], now: float, reclaimers: ReadyReclaimers | None) -> int:
-        """Return the steps of the pod's attempt, and of the jobs that go first since they would reclaim its place."""
-        steps, attempt = 0, self._attempts.attempt
-        if reclaimers is not None and self._may_be_overtaken(pod):
-            for _ in range(MOST_RECLAIMERS):
-                result = attempt(pod, outcomes, now, reclaimers=reclaimers)
-                if not isinstance(result, Overtaken):
-                    return steps + result.steps
-                steps += sum(attempt(one, outcomes, now).steps for one in self._order.take_early(result.by))
-        return steps + attempt(pod, outcomes, now).steps
-
-    def _may_be_overtaken(self, pod: Pod) -> bool:
-        # A promised place was judged when it was promised. Only the model of its devices can make it a borrowed one.
-        is_promised = not self._cluster.queues.models and self._cluster.placements.promise_of(pod.metadata.uid)
-        return not (is_promised or self._queue.is_repair(pod))
 
     def _count_attempt(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:
         """Count the attempt towards a flood of its tenant; return the rate-limited pods that this makes ready."""

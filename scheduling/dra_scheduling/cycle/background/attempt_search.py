@@ -28,7 +28,7 @@ from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job
-from dra_scheduling.cycle.attempts.attempt import Attempt, Deferred, Overtaken, Tried
+from dra_scheduling.cycle.attempts.attempt import Attempt, Deferred, Tried
 from dra_scheduling.cycle.background import result_checks
 from dra_scheduling.cycle.background.result_checks import checked_places, checked_victims, job_basis, places_in
 from dra_scheduling.cycle.background.search_results import BackgroundResult, FoundVictims
@@ -216,9 +216,9 @@ class BackgroundAttempts:
         # would go back to the background for ever.
         return AllowedSearches((first, JobSearch()) if own.is_last else (first,), key, may_defer, own)
 
-    def finish(self, allowed: AllowedSearches, search: JobSearch, result: Tried | Overtaken, now: float) -> None:
+    def finish(self, allowed: AllowedSearches, search: JobSearch, result: Tried, now: float) -> None:
         """End the job's search in the background, if it had one and is decided now."""
-        if allowed.ended is None or isinstance(result, Overtaken):
+        if allowed.ended is None:
             return
         missed = allowed.ended.missed if search.has_used_finding else ClusterEvent.NOTHING
         refused = [one for one in result.outcomes if isinstance(one, Refused)]

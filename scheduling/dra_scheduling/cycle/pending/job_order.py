@@ -5,15 +5,13 @@ A cluster without Queues and groups needs none of this, and is served in batches
 """
 
 from collections.abc import Container, Generator, Iterable, Iterator
-from heapq import merge
-from itertools import islice
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.pending.scheduling_queue import JobHeap, SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSortKey, SortKey, sort_key_of, sorted_pods
 from dra_scheduling.cycle.pending.user_turns import Turn, UserHeap, turn_of, with_pod
-from dra_scheduling.jobs.job import GUEST_QUEUE, JobKey
+from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
@@ -46,8 +44,6 @@ class JobOrder:
         """The tickets of lone pods whose place was checked in this call: decisions about others do not move them."""
         self._touched = queue.touched_queues
         """The queues whose next job the serving order may not know."""
-        self._served_early: set[str] = set()
-        """The queues to rank again before the next pod."""
         self._serving: ServingOrder | None = None
         self._tree_revision = self._mark = 0
         self.pods_left = 0
@@ -85,29 +81,6 @@ class JobOrder:
                 self.pods_left -= 1
             if self.pods_left <= 0 or not self._queue.ready:
                 return
-
-    def queues(self) -> list[str]:
-        """Return the queues that have pods to hand out."""
-        return sorted({*self._ready, *self._delayed} - {NO_QUEUE, GUEST_QUEUE})
-
-    def has_others_than(self, queue: str) -> bool:
-        """Whether another queue has a ready pod."""
-        return len(self._ready) > (queue in self._ready)
-
-    def first_jobs(self, queue: str, pods: int, decided: Container[str]) -> list[Pod]:
-        """Return a pod of each job among so many of the queue's next pods."""
-        heaps, found = (one[queue] for one in (self._ready, self._delayed) if queue in one), dict[JobKey, Pod]()
-        for _, uid in islice(merge(*(one.in_order() for one in heaps), key=self._turn), pods):
-            if uid not in decided:
-                found.setdefault(self._cluster.jobs.job_of(pod := self._queue[uid].pod).key, pod)
-        return list(found.values())
-
-    def take_early(self, pod: Pod) -> Iterator[Pod]:
-        """Yield one of the `first_jobs` ahead of the order, during a `take`."""
-        yield from self._queue.pop_these((pod.metadata.uid,))
-        self._positions.decided(pod)
-        self._served_early.add(queue := self._cluster.jobs.job_of(pod).queue)
-        self._touched.add(queue)
 
     def _in_batch(self, now: float) -> Iterator[Pod]:
         queue = self._queue
@@ -178,9 +151,6 @@ class JobOrder:
             if head := self._next_of(queue, decided):
                 yield head
             serving.update(table, {queue: self._next_demand(queue, decided)})
-            while self._served_early:
-                other = self._served_early.pop()
-                serving.update(table, {other: self._next_demand(other, decided)})
 
     def _serving_order(self, table: ShareTable, decided: Container[str]) -> ServingOrder:
         """Return the order of the previous call, with the queues ranked again that have changed since."""

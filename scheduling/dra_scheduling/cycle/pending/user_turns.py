@@ -6,8 +6,7 @@ A pod for which a node was launched has had its turn, and stays ahead until it s
 even to a new job, but a job that needs several devices, or none, keeps its reservation until it starts.
 """
 
-from collections.abc import Container, Iterator, Sequence
-from heapq import merge
+from collections.abc import Container, Sequence
 from typing import Any
 
 from dra_scheduling.basics.keyed_heap import KeyedHeap
@@ -75,12 +74,6 @@ class UserHeap(KeyedHeap[str, JobSortKey]):
     def first_except(self, users: Container[User | None]) -> tuple[JobSortKey, str] | None:
         """Like `peek`, among the pods of all other users."""
         return next((self._lines[user].peek() for _, user in self._ranked().in_order() if user not in users), None)
-
-    def in_order(self) -> Iterator[tuple[JobSortKey, str]]:
-        """Yield the pods in their order at the present shares."""
-        self._shares.refresh()
-        lines = (one.in_order() for one in self._lines.values())
-        yield from merge(*lines, key=lambda one: turn_of(self._shares, one[0], self._users[one[1]]))
 
     def _ranked(self) -> KeyedHeap[User, Turn]:
         changes = self._shares.refresh()

@@ -918,19 +918,6 @@ nor have those that take nothing of its limit:
     - {end: [x]}
     - {end: [p1], started: {big: a}}
 
-a kept quota counts on all pods that end before the nodes are free:
-  nodes: {a: {gpus: 4}, b: {gpus: 3}}
-  quotas: {q: 6, r: 1}
-  pods:
-    x: *drip
-    y: {gpus: 2, runs: b, queue: q, started: 0, limit: 300}
-    big: {gpus: 4, queue: q}
-  steps:
-    - {wait: 15, reserved: {a: big}}
-    - {add: {pods: {guest: {gpus: 1, queue: r, limit: 600, selector: *on-a}}}, started: {guest: a}}
-    - {add: {pods: {long: {gpus: 1, queue: q}}}, started: {long: b}}
-    - {end: [x, y, guest], started: {big: a}}
-
 a job behind a kept quota does not reserve free nodes:
   nodes: {a: {gpus: 4}, b: {gpus: 2}}
   quotas: {q: 4, r: 1}
