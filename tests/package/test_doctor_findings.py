@@ -125,7 +125,7 @@ BOLD = pod("bold", tolerations=[{"operator": "Exists"}])
         (
             [pod("stray", "dra-scheduler", nodeName="other"), pod("web", nodeName="other")],
             TAINT["key"],
-            "us, give team/stray their selector and toleration",
+            "this scheduler, give team/stray their selector and toleration",
         ),
         ([BOLD], "nvidia.com/gpu", "taint some nodes"),
     ],
