@@ -96,7 +96,7 @@ class ProtectedPods(ProtectionCache):
         return is_left and self.fits_quota(job, amounts)
 
     def used(self, queue: str, resource: str) -> int:
-        """Return how much of a quota the protected replicas hold."""
+        """Return how much of a quota the protected replicas use."""
         quota = self._quotas.get(self._tree.path(queue)[-1])
         return 0 if quota is None else quota.used[queue, resource] - quota.of_minimums[queue, resource]
 

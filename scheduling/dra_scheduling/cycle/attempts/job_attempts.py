@@ -116,7 +116,7 @@ class JobAttempts:
         return result if result.is_placed else self._with_reasons(result)
 
     def _begin(self, pod: Pod, now: float) -> Attempt:
-        """Return the attempt of the pod's job. The queue holds pods, but a gang's members are decided together."""
+        """Return the attempt of the pod's job. The queue has pods, but a gang's members are decided together."""
         budget, members = attempt_budget(self.background.deadlines), (pod,)
         if not (others := other_members(self.cluster, pod)):
             return Attempt(members, members, budget, now, self._hints, NOTHING_LENT)

@@ -97,7 +97,7 @@ class EarlyChecks:
                     self._verdicts[node] = _Verdict(assignments, victims, basis)
 
     def still_true(self, preemptor: Preemptor, victims: Collection[Occupant]) -> dict[str, Sequence[Assignment]]:
-        """Return, by node, the assignments that hold without another trial. The occupants must be up to date."""
+        """Return, by node, the assignments that are valid without another trial. The occupants must be up to date."""
         self._drop_changed()
         if not self._verdicts or not self._has_independent_nodes(preemptor):
             return {}

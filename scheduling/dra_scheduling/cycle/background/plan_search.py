@@ -22,7 +22,7 @@ PlanSteps = Generator[int, None, ProvisioningResult]
 def find_plan(
     searches: BackgroundSearches, is_long: IsLate, cluster: Cluster, pods: Sequence[Pod], options: PlanOptions
 ) -> PlanSteps:
-    """Return the plan that was made in the background if it still holds, else a new one.
+    """Return the plan that was made in the background if it is still valid, else a new one.
 
     Raises `TooLongError` once it has handed that to the background.
     """

@@ -35,7 +35,7 @@ from dra_scheduling.victims.search.victim_search import Victims
 
 _KINDS = {kind.__name__: kind for kind in (Unschedulable, Waiting, OutOfBudget)}
 SettledNodes = Callable[[Preemptor, Sequence[Occupant]], Mapping[str, Sequence[Assignment]]]
-"""Returns, by node, the assignments that are known to hold once these victims are gone."""
+"""Returns, by node, the assignments that are known to be valid once these victims are gone."""
 
 
 def pods_basis(pods: Iterable[Pod]) -> str:

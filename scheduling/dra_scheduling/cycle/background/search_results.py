@@ -61,7 +61,7 @@ class FoundVictims(Value, frozen=True, kw_only=True):
     spared: dict[str, int] = field(default_factory=dict)
     pods_on: dict[str, str] = field(default_factory=dict)
     room: tuple[int, ...] = ()
-    """For each demand of a gang, how many pods its domain holds at most once the victims are gone."""
+    """For each demand of a gang, how many pods its domain takes at most once the victims are gone."""
     message: str = ""
     retry_at: float | None = None
     searched: dict[str, int] = field(default_factory=dict)
