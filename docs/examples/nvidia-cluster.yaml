@@ -27,7 +27,9 @@ spec:
   nodeName: n1
   pool: {name: n1, generation: 1, resourceSliceCount: 1}
   devices:
-    - {name: gpu-0, attributes: {type: {string: gpu}, productName: {string: NVIDIA L4}}}
+    - name: gpu-0
+      attributes: {type: {string: gpu}, productName: {string: NVIDIA L4}}
+      capacity: {memory: {value: 24Gi}}
 ---
 apiVersion: v1
 kind: Node
@@ -42,6 +44,8 @@ spec:
   nodeName: n2
   pool: {name: n2, generation: 1, resourceSliceCount: 1}
   devices:
-    - {name: gpu-0, attributes: {type: {string: gpu}, productName: &h100 {string: NVIDIA H100 80GB HBM3}}}
+    - name: gpu-0
+      attributes: {type: {string: gpu}, productName: &h100 {string: NVIDIA H100 80GB HBM3}}
+      capacity: {memory: {value: 80Gi}}
     - {name: gpu-1-mig-4g40gb-0, attributes: {type: {string: mig}, productName: *h100, profile: {string: 4g.40gb}}}
     - {name: gpu-1-mig-1g10gb-4, attributes: {type: {string: mig}, productName: *h100, profile: {string: 1g.10gb}}}

@@ -119,6 +119,15 @@ def test_either_way_to_declare_a_run_time_gives_the_next_job_its_start(word: str
     assert line["expectedStart"] == "2026-05-04T13:30:00Z"
 
 
+def test_the_selector_for_memory_takes_only_the_large_gpu() -> None:
+    template, pod = saved(DEVICES, "h100.yaml")
+    template["spec"]["spec"]["devices"]["requests"][0]["exactly"] |= snippet(DEVICES, "40Gi")
+
+    assert nodes([*example("nvidia-cluster"), template, pod, merged(pod, {"metadata": {"name": "next"}})]) == {
+        "h100": "n2"
+    }
+
+
 def test_a_protected_job_is_not_preempted() -> None:
     cluster = changed(example("first-job-cluster"), pretrain={"metadata": snippet(EVICTION, "non-preemptible")})
 

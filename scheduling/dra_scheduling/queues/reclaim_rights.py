@@ -161,13 +161,16 @@ class ReclaimRights:
         parts = {name: some[queue] for name, some in self._parts.items() if queue in some}
         return {**deserved, **parts} if self._is_within_quota(self._pairs[victim.queue][0], parts) else deserved
 
-    def _nothing_left(self, queue: str, kept: Amounts, taken: Amounts) -> Refusal:
-        """Return that the queue keeps the victim. With earlier victims `taken`, it may well be above its quota now."""
+    def _nothing_left(self, queue: str, victim: VictimCharge, kept: Amounts, taken: Amounts) -> Refusal:
+        """Return that the queue keeps the victim.
+
+        The queue may well be above its quota now, if earlier victims are `taken` or the victim's surplus goes first.
+        """
         is_cut = any(
             kept[name] == some.get(queue) != self._table.deserved(queue)[name] for name, some in self._parts.items()
         )
         what = f"would fall below its {'part of the remaining nodes' if is_cut else 'quota'}"
-        if any(taken.values()):
+        if any(taken.values()) or last_part(victim) != victim.amounts:
             return _refusal("WithinQuota", f"queue {queue} {what} {_IF_ALL}")
         return _refusal("WithinQuota", f"queue {queue} {what if is_cut else 'has not borrowed what the job needs'}")
 
@@ -203,7 +206,7 @@ class ReclaimRights:
         own, other = self._pairs[victim.queue]
         rests, over = self._above_quota(victim, taken)
         if not over:
-            return self._nothing_left(other.name, self._kept(victim, other.name, other.deserved), taken)
+            return self._nothing_left(other.name, victim, self._kept(victim, other.name, other.deserved), taken)
         is_unwritten = self._is_unwritten(victim, over)
         # A queue that has to keep to its quota of cpu can ask the same of the job.
         if self._is_within_quota(own, set(over) - _OF_NODES if is_unwritten else over):
@@ -314,7 +317,7 @@ class ReclaimRights:
             rests = plus(plus(self._below[queue].held, taken.get(queue, NO_AMOUNTS), -1), victim.amounts, -1)
             deserved = self._kept(victim, queue, self._table.deserved(queue))
             if all(rests.get(name, 0) + last.get(name, 0) <= deserved[name] for name in at_stake):
-                return self._nothing_left(queue, deserved, taken.get(queue, NO_AMOUNTS))
+                return self._nothing_left(queue, victim, deserved, taken.get(queue, NO_AMOUNTS))
         return None
 
     def hardship(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Refusal | None:

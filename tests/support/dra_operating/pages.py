@@ -69,7 +69,8 @@ def metrics_page() -> str:
         <!-- generated: python -m dra_operating.pages -->
 
         Every process serves `/metrics` at `DRA_HTTP_ADDRESS`, on Linux with the usual `process_*` metrics. Every
-        replica counts devices, so take their `max`. The label `queue` is empty in a cluster without Queues.
+        replica reports `dra_scheduler_devices` for the whole cluster, so take its `max`, not its sum.
+        The label `queue` is empty in a cluster without Queues.
 
         ## Prometheus
 
