@@ -1,8 +1,9 @@
-"""What `damage` and `SearchLimits` have replaced. Only old programs come here, by the table of moved names."""
+"""Preferences and passes that the search no longer has. Only old programs come here, by the table of moved names."""
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.restarts import RESTART_SECONDS
 from dra_scheduling.model.crds.bindrequests import OVERRUNS
+from dra_scheduling.victims.actions import SearchResult
 from dra_scheduling.victims.eviction_units import OWN_WORK_RANK
 from dra_scheduling.victims.lost_work import SLOW_SECONDS
 from dra_scheduling.victims.occupants import OccupantState
@@ -69,6 +70,16 @@ def may_replace_for_time(sooner: Victims, first: Victims, queue: str) -> bool:
 def is_slow(found: Victims, now: float) -> bool:
     """Whether quicker victims are worth a search. If nobody has to go, the wait must outweigh a victim's restart."""
     return seconds_to_leave(found, now) > (SLOW_SECONDS if found.cost.pods else RESTART_SECONDS)
+
+
+def find_leaving(*_: object, **__: object) -> SearchResult:
+    """Return no victims: a job whose reclaim is delayed is promised no place."""
+    return SearchResult()
+
+
+def without_vain_moves(occupants: object, preemptor: object, found: Victims, settings: object, now: float) -> Victims:  # noqa: ARG001  as released
+    """Return the victims as they are: a move stays a move."""
+    return found
 
 
 def _passes_eviction_on(other: Victims, first: Victims) -> bool:
