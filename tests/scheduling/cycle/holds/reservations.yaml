@@ -382,6 +382,16 @@ a pod that takes a reserved device makes the job reserve another:
     - {add: {pods: {late: {gpus: 1}}}}
     - {end: [x], started: {big: a}}
 
+a device that comes free early is reserved in place of a later one:
+  nodes: {a: {gpus: 3}}
+  steps:
+    - {add: {pods: {soon: {gpus: 1, limit: 60}, later: {gpus: 1, limit: 120}, early: {gpus: 1, limit: 600}}}, started: {soon: a, later: a, early: a}}
+    - {add: {pods: {big: {gpus: 2}}}}
+    - {wait: 15, reserved: {a: big}}
+    - {end: [early], wait: 1}
+    - {add: {pods: {long: {gpus: 1}}}, says: {long: reserved for Pod default/big}}
+    - {end: [soon], started: {big: a}}
+
 the shares that the job leaves over stay open:
   nodes: {a: {}}
   slices: [{name: a, pool: a, node: a, devices: [{name: g, shared: true, has: {memory: "10"}}, {name: h, shared: true, has: {memory: "10"}}]}]
