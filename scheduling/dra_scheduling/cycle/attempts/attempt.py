@@ -36,6 +36,8 @@ class Tried(Struct, frozen=True):
 
     def updated(self, outcomes: Sequence[Outcome], steps: int = 0) -> "Tried":
         """Return the result of a later step, whose outcomes replace those of the same pods."""
+        if len(self.outcomes) == len(outcomes) == 1:
+            return Tried(outcomes, self.steps + steps)
         by_uid = {one.pod.metadata.uid: one for one in (*self.outcomes, *outcomes)}
         return Tried(list(by_uid.values()), self.steps + steps)
 

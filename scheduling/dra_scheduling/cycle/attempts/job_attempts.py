@@ -209,8 +209,7 @@ class JobAttempts:
             found, steps = preemption.search(refused, now, job.budget.is_late, search.find_victims, nodes_come_first)
         except TooLongError:
             return Deferred(job.pods)
-        has_none = all(isinstance(one, Refused) and not reclaim_delay_of(one) for one in found)
-        if both and has_none and not self.background.searches.is_planning:
+        if both and not self.background.searches.is_planning and all(map(_has_no_victims, found)):
             # Neither new nodes nor victims are enough on their own. Without this, a gang that needs both never starts.
             both.without_victims(refused, now)
         return tried.updated(found, steps)
@@ -261,7 +260,7 @@ class JobAttempts:
         found = tried.outcomes
         of_rollout = remark_on_rollout(self.cluster, found)
         remarks = *remarks_on(self.cluster, found), of_rollout, self.lost_room.remark(found) if self.lost_room else None
-        explained = [self.cooldowns.explained(one) for one in found]
+        explained = list(map(self.cooldowns.explained, found))
         for remark in filter(None, remarks):
             explained = [add_remark(one, remark) for one in explained]
         return Tried(explained, tried.steps)
@@ -272,6 +271,11 @@ class JobAttempts:
         self.cluster.forget(pod.metadata.uid)
         self.pods.queue.back_off(pod.metadata.uid, 1, now)
         self.reporter.failed(Phase.ALLOCATE, error, (pod,))
+
+
+def _has_no_victims(outcome: Outcome) -> bool:
+    """Whether a search has found none. A job in its reclaim delay has some, and only spares them for now."""
+    return isinstance(outcome, Refused) and not reclaim_delay_of(outcome)
 
 
 keep_old_names(__name__)
