@@ -8,7 +8,7 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: 'No replica leads the role {{ $labels.role }}: nothing of it is done. See /readyz of its pods.'
+      summary: No replica leads the role {{ $labels.role }}, so its work is not done. See /readyz of its pods.
   - alert: DraSchedulerPodsWait
     expr: sum by (reason) (dra_scheduler_pending_pods{reason!="Nominated"}) > 0
     for: 60m

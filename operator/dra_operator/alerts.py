@@ -30,7 +30,7 @@ ALERTS = (
         condition=f"(max by (role) (%leading) < 1{_OR_ABSENT}) unless on (role) %role_idle",
         minutes=2,
         severity="critical",
-        summary="No replica leads the role {{ $labels.role }}: nothing of it is done. See /readyz of its pods.",
+        summary="No replica leads the role {{ $labels.role }}, so its work is not done. See /readyz of its pods.",
     ),
     Alert(
         name="DraSchedulerPodsWait",

@@ -128,6 +128,14 @@ def test_the_selector_for_memory_takes_only_the_large_gpu() -> None:
     }
 
 
+@pytest.mark.parametrize(("count", "used"), [(3, 0), (5, 4)])
+def test_the_pytorch_job_gets_four_nodes_or_none(count: int, used: int) -> None:
+    node = example("reclaim-cluster")[0]
+    cluster = [merged(node, {"metadata": {"name": f"n{one}"}}) for one in range(count)]
+
+    assert len(set(nodes([*cluster, *saved(GANGS, "pytorch.yaml")]).values())) == used
+
+
 def test_a_protected_job_is_not_preempted() -> None:
     cluster = changed(example("first-job-cluster"), pretrain={"metadata": snippet(EVICTION, "non-preemptible")})
 
