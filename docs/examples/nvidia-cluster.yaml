@@ -46,6 +46,6 @@ spec:
   devices:
     - name: gpu-0
       attributes: {type: {string: gpu}, productName: &h100 {string: NVIDIA H100 80GB HBM3}}
-      capacity: {memory: {value: 80Gi}}
+      capacity: {memory: {value: 81559Mi}}
     - {name: gpu-1-mig-4g40gb-0, attributes: {type: {string: mig}, productName: *h100, profile: {string: 4g.40gb}}}
     - {name: gpu-1-mig-1g10gb-4, attributes: {type: {string: mig}, productName: *h100, profile: {string: 1g.10gb}}}

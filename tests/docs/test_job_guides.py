@@ -121,7 +121,7 @@ def test_either_way_to_declare_a_run_time_gives_the_next_job_its_start(word: str
 
 def test_the_selector_for_memory_takes_only_the_large_gpu() -> None:
     template, pod = saved(DEVICES, "h100.yaml")
-    template["spec"]["spec"]["devices"]["requests"][0]["exactly"] |= snippet(DEVICES, "40Gi")
+    template["spec"]["spec"]["devices"]["requests"][0]["exactly"] |= snippet(DEVICES, "compareTo")
 
     assert nodes([*example("nvidia-cluster"), template, pod, merged(pod, {"metadata": {"name": "next"}})]) == {
         "h100": "n2"
