@@ -23,8 +23,7 @@ from dra_binder.prechecks import special_claims
 from dra_binder.progress import Progress
 from dra_binder.steps import read_pod
 from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
-from dra_scheduling.extended_resources.resource_names import is_cpu_pod
-from dra_scheduling.jobs.members.device_members import with_devices
+from dra_scheduling.extended_resources.resource_names import is_cpu_pod, with_devices
 from dra_scheduling.model.crds.bindrequests import IDLE, PENDING, BindPromise, BindRequest, Victim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.gpu_idle import pod_idle_since

@@ -186,7 +186,7 @@ class Cluster:
             unread_kinds,
             lambda pod: pod.spec.scheduler_name in self.scheduler_names,
             features,
-            device_terms=opt_in,
+            device_names=opt_in.resources,
         )
         self.opt_in.is_guest, self._remainder_since = self.jobs.remainder.is_guest, dict[str, float]()
         self.clock = ClusterClock()

@@ -11,9 +11,9 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.extended_resources.resource_names import with_devices
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.members.device_members import with_devices
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.gpu_idle import SKEW_SECONDS, IdleSpell, differs_only_in_proof, idle_spell
 from dra_scheduling.model.pods import Pod
@@ -163,7 +163,7 @@ class IdleJobs:
     def _device_holders(self, members: Iterable[Pod]) -> list[Pod]:
         alive = (pod for pod in members if not (pod.is_finished or pod.metadata.is_deleting))
         placed = (pod for pod in alive if pod.spec.node_name or self._placements.is_committed(pod.key))
-        return with_devices(placed, self._jobs.device_terms)
+        return with_devices(placed, self._jobs.device_names)
 
     def _touch(self, pods: Iterable[Pod]) -> None:
         if self.pods:

@@ -11,10 +11,10 @@ from typing import NamedTuple
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of, written_duration
+from dra_scheduling.extended_resources.resource_names import with_devices
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
-from dra_scheduling.jobs.members.device_members import with_devices
 from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.jobs.run_times import overlong_seconds, queue_run_times, too_long_refusal
 from dra_scheduling.model.ids import ObjectKey
@@ -182,7 +182,7 @@ class RunLimits:
 
     def _deciding(self, members: list[Pod]) -> list[Pod]:
         """Return the members whose limits are the run's. Once one with devices runs, none without prolongs it."""
-        working = with_devices(members, self._jobs.device_terms)
+        working = with_devices(members, self._jobs.device_names)
         return working if any(map(_runs, working)) else members
 
     def _of_members(self, job: Job) -> str | None:

@@ -1,5 +1,8 @@
-"""Which resource names are extended resources, and the name under which every DeviceClass can be asked for."""
+"""Which resource names are extended resources or devices, and which pods ask for them."""
 
+from collections.abc import Iterable
+from enum import IntEnum
+from fnmatch import fnmatchcase
 from functools import lru_cache
 
 from dra_scheduling.basics.label_syntax import DNS_SUBDOMAIN, NAME_PART
@@ -10,6 +13,17 @@ NATIVE_DOMAIN = "kubernetes.io/"
 QUOTA_PREFIX = "requests."
 MAX_DOMAIN = 253 - len(QUOTA_PREFIX)
 """The quota name `requests.<name>` has to be a qualified name, too."""
+DEVICE_RESOURCES = (
+    "*/*gpu*",
+    "nvidia.com/*",
+    "amd.com/*",
+    "gpu.intel.com/*",
+    "habana.ai/*",
+    "aws.amazon.com/neuron*",
+    "google.com/tpu",
+    "huawei.com/Ascend*",
+)
+"""Not all extended resources: ordinary pods ask for some, such as the network interfaces of EKS."""
 
 
 def implicit_name(class_name: str) -> str:
@@ -46,3 +60,42 @@ def is_cpu_pod(pod: Pod) -> bool:
             if amount.nano and is_extended_name(name):
                 return False
     return True
+
+
+@lru_cache(maxsize=4096)
+def is_device_name(name: str, known: tuple[str, ...]) -> bool:
+    """Whether the resource is a device, by these patterns or as the implicit name of a class."""
+    return name.startswith(IMPLICIT_PREFIX) or any(fnmatchcase(name, one) for one in known)
+
+
+class DeviceRank(IntEnum):
+    """What a pod asks for. The members of the highest rank above `NONE` have their job's devices."""
+
+    NONE = 0
+    OTHER_RESOURCE = 1
+    KNOWN_DEVICE = 2
+
+
+def device_rank(pod: Pod, known: tuple[str, ...]) -> DeviceRank:
+    """Return the rank of one pod. A claim counts as a known device."""
+    if pod.spec.resource_claims:
+        return DeviceRank.KNOWN_DEVICE
+    rank = DeviceRank.NONE
+    for one in (*pod.spec.containers, *pod.spec.init_containers):
+        for name, amount in (*one.resources.limits.items(), *one.resources.requests.items()):
+            if amount.nano and is_device_name(name, known):
+                return DeviceRank.KNOWN_DEVICE
+            if amount.nano and is_extended_name(name):
+                rank = DeviceRank.OTHER_RESOURCE
+    return rank
+
+
+def with_devices(members: Iterable[Pod], known: tuple[str, ...] = DEVICE_RESOURCES) -> list[Pod]:
+    """Return the members that have their job's devices. Only they keep it from eviction, by being young or busy.
+
+    Beside known devices, other extended resources are none. A launcher often has a network device, and a tenant
+    could otherwise shield a gang by adding any pod that asks for one.
+    """
+    ranked = [(pod, rank) for pod in members if (rank := device_rank(pod, known))]
+    highest = max((rank for _, rank in ranked), default=DeviceRank.NONE)
+    return [pod for pod, rank in ranked if rank is highest]

@@ -8,6 +8,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.mappings import add_count, move_member
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.extended_resources.resource_names import DEVICE_RESOURCES
 from dra_scheduling.jobs.drivers import DriverIndex
 from dra_scheduling.jobs.index.job_objects import GroupDefinitions
 from dra_scheduling.jobs.index.job_watchers import JobWatcher
@@ -38,7 +39,6 @@ from dra_scheduling.jobs.members.rollouts import PodFacts, Rollouts
 from dra_scheduling.jobs.members.siblings import Siblings
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.members.sweep_limits import SweepLimits
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex
 from dra_scheduling.jobs.owners.owner_kinds import application_of
@@ -73,14 +73,14 @@ class JobIndex(GroupDefinitions):
         is_ours: Callable[[Pod], bool] = lambda _pod: True,
         features: Features = DEFAULT_FEATURES,
         *,
-        device_terms: OptInTerms = BY_LABEL_ONLY,
+        device_names: tuple[str, ...] = DEVICE_RESOURCES,
     ) -> None:
         self._placements, self._grouping, self._unread_kinds = placements, grouping, unread_kinds
-        self.is_ours, self.device_terms, self._has_queues = is_ours, device_terms, False
+        self.is_ours, self.device_names, self._has_queues = is_ours, device_names, False
         self._owners, self._siblings = OwnerIndex(self._keep_queues, self.retime, placements.pods), Siblings()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
         self.drivers, self.kept_queues = DriverIndex(placements.pods), KeptQueues()
-        self.services, self.sweeps, self._grants = ServiceIndex(), SweepLimits(), GroupGrants(device_terms)
+        self.services, self.sweeps, self._grants = ServiceIndex(), SweepLimits(), GroupGrants(device_names)
         facts = PodFacts(
             lambda pod: self._owners.former_lineage(pod).kind,
             lambda pod: self._description(self.membership(pod)).is_spare,

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Mapping
 
 from msgspec.structs import replace
 
+from dra_scheduling.extended_resources.resource_names import DeviceRank, device_rank
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES, SYSTEM_NAMESPACE
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
@@ -122,9 +123,7 @@ class OptIn:
 
 def asks_for_devices(pod: Pod, terms: OptInTerms) -> bool:
     """Whether the pod has a claim, or asks for more than 0 of a resource that counts as a device."""
-    resources = (one.resources for one in (*pod.spec.init_containers, *pod.spec.containers))
-    asked = (item for one in resources for item in (*one.limits.items(), *one.requests.items()))
-    return bool(pod.spec.resource_claims) or any(amount.nano and terms.is_device(name) for name, amount in asked)
+    return device_rank(pod, terms.resources) is DeviceRank.KNOWN_DEVICE
 
 
 def _needs_hami(pod: Pod) -> bool:

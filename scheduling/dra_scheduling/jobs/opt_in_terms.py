@@ -1,27 +1,15 @@
 """The options of the admission policy for opting in, as the setting DRA_OPT_IN has them."""
 
 import re
-from fnmatch import fnmatchcase
 
 import msgspec
 
 from dra_scheduling.basics.label_syntax import is_label_key, is_label_value
-from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
+from dra_scheduling.extended_resources.resource_names import DEVICE_RESOURCES, is_device_name
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.namespaces import NAMESPACE_QUEUE_LABEL
 from dra_scheduling.model.node_selectors import Toleration
 
-DEVICE_RESOURCES = (
-    "*/*gpu*",
-    "nvidia.com/*",
-    "amd.com/*",
-    "gpu.intel.com/*",
-    "habana.ai/*",
-    "aws.amazon.com/neuron*",
-    "google.com/tpu",
-    "huawei.com/Ascend*",
-)
-"""Not all extended resources: ordinary pods ask for some, such as the network interfaces of EKS."""
 RESOURCE_PATTERN = r"^[-a-z0-9.*]+/[-A-Za-z0-9_.*]+$"
 TENANT_LABEL = NAMESPACE_QUEUE_LABEL
 EFFECTS = ("NoSchedule", "PreferNoSchedule", "NoExecute")
@@ -38,7 +26,7 @@ class OptInTerms(Value, frozen=True, kw_only=True, forbid_unknown_fields=True):
 
     def is_device(self, resource: str) -> bool:
         """Whether `all_devices` takes the pods that ask for this resource."""
-        return resource.startswith(IMPLICIT_PREFIX) or any(fnmatchcase(resource, one) for one in self.resources)
+        return is_device_name(resource, self.resources)
 
 
 BY_LABEL_ONLY = OptInTerms()

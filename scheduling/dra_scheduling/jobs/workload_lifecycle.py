@@ -12,7 +12,7 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.jobs.families.built_in import JOB, progress_of
 from dra_scheduling.jobs.families.family import GroupedBy, MemberPlace, UngroupableError
 from dra_scheduling.jobs.job import Job, JobKey, LaterMembers
-from dra_scheduling.jobs.members.member_counts import CountedJob, CountedPod, MemberCounts, MemberState, state_of
+from dra_scheduling.jobs.members.member_counts import CountedJob, CountedPod, CountedState, MemberCounts, state_of
 from dra_scheduling.jobs.members.membership import NOT_CREATED, GroupSource, Membership, group_key
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.owner_kinds import family_of, owner_kind
@@ -223,7 +223,7 @@ def later_members(
     for key, counted in sorted(members.pods.items()) if late else ():
         if members.is_current(counted.place) and key in pods:
             counts[job.leaf_at(counted.place.subgroup, counted.place.ordinal, counted.place.replica)] += 1
-            if counted.state is not MemberState.COMPLETED:
+            if counted.state is not CountedState.COMPLETED:
                 leaders.setdefault("", pods[key])
                 leaders.setdefault(counted.place.subgroup, pods[key])
     for one in late if leaders else ():

@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.device_measure import counts_for
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
-from dra_scheduling.jobs.opt_in_terms import DEVICE_RESOURCES, OptInTerms
+from dra_scheduling.extended_resources.resource_names import DEVICE_RESOURCES, IMPLICIT_PREFIX
+from dra_scheduling.jobs.opt_in_terms import OptInTerms
 from dra_scheduling.queues.amounts import GPU, INFINITE
 
 SHOWN = 5

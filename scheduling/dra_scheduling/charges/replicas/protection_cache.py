@@ -275,7 +275,7 @@ class ProtectionCache(ProtectionRules):
         placed = list(filter(self._stays, pods))
         parts = minimum_and_surplus(jobs, job, placed) if isinstance(subject, JobKey) else [placed]
         ranked = next((pod for pod in pods if self._is_ranked(pod, job)), None)
-        if ranked and jobs.services.replica_of(ranked) and book is not None:
+        if ranked and jobs.services.replica_of(ranked) and book is not None and self._devices_serve(pods):
             joined = joining_minimum(book, job, parts)
             if len(pods) >= FOLLOWED_MEMBERS and ranked is pods[0] and self._is_followed(book, job, ranked):
                 self._note_gang(book, job, pods, parts, joined)

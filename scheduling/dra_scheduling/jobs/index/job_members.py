@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.extended_resources.resource_names import with_devices
 from dra_scheduling.jobs.index.job_lookup import JobLookup
 from dra_scheduling.jobs.job import (
     LONE_POD,
@@ -11,13 +12,11 @@ from dra_scheduling.jobs.job import (
     JobKey,
     LaterMembers,
 )
-from dra_scheduling.jobs.members.device_members import with_devices
 from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
 from dra_scheduling.jobs.members.membership import (
     GroupSource,
     has_completed,
 )
-from dra_scheduling.jobs.opt_in_terms import OptInTerms
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -26,7 +25,7 @@ from dra_scheduling.model.pods import Pod
 class JobMembers(JobLookup):
     """The questions about a job's pods."""
 
-    device_terms: OptInTerms
+    device_names: tuple[str, ...]
     """Which extended resources are known to be devices."""
     _tallies: dict[JobKey, MemberTally]
     _guests: dict[JobKey, set[ObjectKey]]
@@ -107,7 +106,7 @@ class JobMembers(JobLookup):
         placed = self.placed(job)
         times = _start_times(placed) or [0.0]
         # The group's owner can write its time and add members without devices. Neither may extend a min-runtime.
-        latest = max(_start_times(with_devices(placed, self.device_terms)) or times)
+        latest = max(_start_times(with_devices(placed, self.device_names)) or times)
         return min(max(seconds_of(job.last_start), min(times)), latest)
 
     def later_members(self, job: Job) -> Sequence[LaterMembers]:

@@ -14,9 +14,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import count_member, exchange
+from dra_scheduling.extended_resources.resource_names import DEVICE_RESOURCES, DeviceRank, device_rank
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
-from dra_scheduling.jobs.members.device_members import DeviceRank, device_rank
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.grant import Grant, grant_of
@@ -76,8 +75,8 @@ def _precedence(devices: DeviceRank, member: _Member) -> tuple[bool, int, bool]:
 class GroupGrants:
     """The grants of each group's running members."""
 
-    def __init__(self, terms: OptInTerms = BY_LABEL_ONLY) -> None:
-        self._terms = terms
+    def __init__(self, device_names: tuple[str, ...] = DEVICE_RESOURCES) -> None:
+        self._device_names = device_names
         self._members: dict[ObjectKey, tuple[JobKey, _Member]] = {}
         self._counts: dict[JobKey, dict[_Member, int]] = {}
 
@@ -98,7 +97,7 @@ class GroupGrants:
         """Take over a pod, or with None forget it; return the groups whose set of grants has changed."""
         now = None
         if pod and group and (grant := grant_of(pod)) and not (pod.is_finished or pod.metadata.is_deleting):
-            devices = device_rank(pod, self._terms)
+            devices = device_rank(pod, self._device_names)
             now = group, _Member(Grant(grant.preemptibility, grant.serves), kept_queue(pod), devices)
         elif key not in self._members:
             return []

@@ -13,7 +13,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
 
-class MemberState(Enum):
+class CountedState(Enum):
     """The state of a member. A pod that is terminating or has failed has none."""
 
     PENDING = auto()
@@ -21,18 +21,18 @@ class MemberState(Enum):
     COMPLETED = auto()
 
 
-def state_of(pod: Pod) -> MemberState | None:
+def state_of(pod: Pod) -> CountedState | None:
     """Return the state of a member."""
     if pod.is_finished or pod.metadata.is_deleting:
-        return MemberState.COMPLETED if has_completed(pod) else None
-    return MemberState.BOUND if pod.spec.node_name else MemberState.PENDING
+        return CountedState.COMPLETED if has_completed(pod) else None
+    return CountedState.BOUND if pod.spec.node_name else CountedState.PENDING
 
 
 class CountedPod(NamedTuple):
     """A member. `job` is the name of the Job that controls it; `uid` is empty if the pod names its group itself."""
 
     place: MemberPlace
-    state: MemberState
+    state: CountedState
     job: str = ""
     uid: str = ""
 
@@ -71,7 +71,7 @@ class MemberCounts:
         for one, step in ((exchange(self.pods, key, counted), -1), (counted, 1)):
             if one is not None:
                 self._count_pod(one, step)
-                if one.state is not MemberState.COMPLETED:
+                if one.state is not CountedState.COMPLETED:
                     add_count(self.runs, one.place.run, step)
         self._follow_runs()
 
@@ -114,10 +114,10 @@ class MemberCounts:
             self._count_pod(counted, 1)
 
     def _count_pod(self, counted: CountedPod, step: int) -> None:
-        place, is_bound = counted.place, counted.state is MemberState.BOUND
+        place, is_bound = counted.place, counted.state is CountedState.BOUND
         if not self.is_current(place):
             return
-        if counted.state is MemberState.COMPLETED:
+        if counted.state is CountedState.COMPLETED:
             self._count_job(counted.job, -1)
             add_count(self._completed, counted.job, step)
             add_count(self.done, place.part, step)
