@@ -128,6 +128,7 @@ class RoomTimes:
         self._special = self._own.union(*members, (cluster.placements.node_of(driver.key),) if driver else ())
         self._job = job.key, since
         self._victims: frozenset[str] = frozenset()
+        self._reclaims = True
         self._aged: set[str] = set()
         """The nodes with old pods, whose ends depend on how long the job has waited."""
         self._kept: dict[str, _KeptSlots] = occupants.table((RoomSlot, demand, staying))
@@ -140,6 +141,15 @@ class RoomTimes:
         """The nodes that could take a pod of the job if they were empty."""
         return self._counts.keys()
 
+    def assume_reserved(self, nodes: Collection[str]) -> bool:
+        """Judge these nodes as if the job had reserved them, unless it has any; return whether it had none."""
+        if self._own:
+            return False
+        self._own, self._special = set(nodes), self._special.union(nodes)
+        # What follows from an assumption is not kept for the next review.
+        self._slots, self._kept_for_job = {}, {}
+        return True
+
     def assume_evicted(self, uids: Collection[str]) -> bool:
         """Count these pods as gone in place of those of the last call; return whether they are others."""
         if self._victims == (victims := frozenset(uids)):
@@ -147,6 +157,12 @@ class RoomTimes:
         self._special |= {one.node for one in map(self._occupants.by_uid.get, victims) if one}
         self._victims, self._slots, self._kept_for_job = victims, {}, {}
         return True
+
+    def assume_no_reclaim(self) -> bool:
+        """Count the borrowers of other queues as gone no longer; return whether they were."""
+        did, self._reclaims = self._reclaims, False
+        self._slots, self._kept_for_job = {}, {}
+        return did
 
     def slots(self) -> Mapping[str, Sequence[RoomSlot]]:
         """Return, by node, when it has room for the job's first, second ... pod. Counting errs towards early."""
@@ -310,6 +326,7 @@ class RoomTimes:
         reserved = self._cluster.reservations
         terms = reserved.terms.get(self._preemptor.job.key)
         is_exempt = one.hold is not None or one.is_leaving or one.attributes.is_infrastructure
+        is_exempt |= not self._reclaims and one.job.queue != self._preemptor.job.queue
         time, end = inf if terms is None or is_exempt else reserved.evictable_from(one.pod, terms), self._end(one)
         return PodEnd(time, one, self.now) if time < end.time else end
 

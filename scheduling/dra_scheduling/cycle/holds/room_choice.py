@@ -17,7 +17,7 @@ from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod
 from dra_scheduling.cycle.holds.pool_room import PoolRoom, RoomAndLimits
 from dra_scheduling.cycle.holds.reservation_record import QuotaToReserve, ReservationRecord, RoomToReserve
 from dra_scheduling.fit.backfill import BRIEF_SECONDS
-from dra_scheduling.model.crds.holds import ReservedCeiling
+from dra_scheduling.model.crds.holds import ReservedCeiling, whole_amounts
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.quota_times import QuotaTimes
@@ -118,15 +118,37 @@ class ClaimChoice:
             if limits.is_behind(self._earlier):
                 return NoRoom.LIMIT_TAKEN
             if found is NoRoom.NO_NODES and self._needed:
-                return RoomToReserve(QuotaToReserve(limits.reserved(self._earlier), self._needed), fit=present)
+                claims = RoomToReserve(QuotaToReserve(limits.reserved(self._earlier), self._needed), fit=present)
+                counts_again = self._lacks_quota_for(present) and self._times.assume_no_reclaim()
+                return NoRoom.COUNT_AGAIN if counts_again else claims
         if isinstance(found, NoRoom):
             return self._only_quota() if found is NoRoom.NO_NODES else found
         room, along = found.room, limits.along_with(found.room)
+        may_lend = along is not None and any(room.pods.values())
+        # The job had reserved only room in its queue, and now takes nodes too. The ends of pods on reserved nodes are
+        # judged differently, so the next review would choose other nodes, and the reservation would move to and fro.
+        if may_lend and self._job.key in self._reserved.quotas and self._times.assume_reserved(room.pods):
+            return NoRoom.COUNT_AGAIN
+        if self._lacks_quota_for(room) and self._times.assume_no_reclaim():
+            return NoRoom.COUNT_AGAIN
         awaited = (self._needed or ()) if along is None else along
         quota = self._with_quota(QuotaToReserve(limits.reserved(self._earlier), awaited), room)
         return (
             RoomToReserve(quota, fit=room) if along is None else RoomToReserve(quota, room, found.node_pools, fit=room)
         )
+
+    def _lacks_quota_for(self, room: FreeRoom) -> bool:
+        """Whether the room counts on a reclaim for which the job will not have the quota.
+
+        The job may reclaim only after some pods of its own queue have ended, and this room does not await them. If it
+        were reserved, the next review would withdraw it, and each review would rewrite the holds twice.
+        """
+        terms, queue = self._reserved.terms.get(self._job.key), self._job.queue
+        reclaims = any(one.time == -inf and one.occupant.job.queue != queue for one in room.ends)
+        if not (reclaims and terms and terms.may_reclaim):
+            return False
+        own = [one.occupant.pod for one in room.ends if one.occupant.job.queue == queue]
+        return not self._reserved.fits_quota(queue, whole_amounts(terms.demand), own)
 
     def _only_quota(self) -> RoomToReserve | NoRoom:
         """Return a claim on its queue's limit alone, for a job that new nodes will serve.

@@ -630,3 +630,12 @@ def test_a_gang_that_a_plan_has_just_refused_gets_its_new_node_once_its_reserved
     world.ends("x")
     world.wait(20)
     assert len(world.cluster.inventory.claims) == 1
+
+
+def test_a_review_does_not_count_on_a_reclaim_for_which_the_quota_is_not_free():
+    world = Waiting(CASES["a job goes on lending if it lacks the quota to take the room back sooner"])
+    awaited = []
+    world.cluster.holds.watchers.append(lambda _, hold: awaited.append(hold.reservation.awaited))
+    world.wait(900)
+    world.take({"add": {"pods": {"tiny": {"cpu": 1, "queue": "q", "priority": 5}}}, "wait": 1})
+    assert awaited == [("x",)]
