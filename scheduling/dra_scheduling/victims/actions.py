@@ -304,7 +304,10 @@ class _Searches(msgspec.Struct):
         )
 
     def best_under(self, rights: Rights) -> VictimPlan | NoVictims:
-        """Return the best plan so far, improved under these rights field by field. Without one, search a first."""
+        """Return a plan that these rights cannot improve in any field of its damage.
+
+        It starts from `self.best`, the plan of the earlier rights, or from a new search if they found none.
+        """
         if rights.refusal:
             return NoVictims(message=rights.refusal)
         plan = self.best or self._search(rights, self.budget.steps, self.attempt.searched.get(rights.title, 0))
@@ -394,7 +397,8 @@ def rights_of(
     if not ((has_queue or has_others) and any(one.victim_attributes for one in grounds)):
         yield preempt
     elif (has_others or preemptor.displaces) and preemptor.is_within_quota(occupants.cluster):
-        # Its own queue loses nothing that the others could give together.
+        # Borrowers, overruns and placeholders may free enough together, though none of them does alone. If `preempt`
+        # came first, the job would evict its own queue's work while other queues keep what they borrowed.
         yield from (CombinedRights(occupants, preemptor, grounds=grounds), preempt)
     else:
         yield preempt

@@ -154,7 +154,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             due = [one for one in freed if one.assignment.pod.metadata.uid not in lacking] + self._unsafe_moves()
             self._touched.update(one.assignment.pod.metadata.uid for one in waiting)
             if len(self._touched) > 2 * len(self._pods.queue):
-                # A replica that only stands by never ends any.
+                # A standby scheduler never ends promises, so nothing else empties this set, and it would grow for ever.
                 self._touched = set(filter(placements.promise_of, self._touched))
         else:
             return

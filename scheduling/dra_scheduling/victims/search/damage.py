@@ -1,7 +1,8 @@
 """The one order of plans, and the limits under which a search looks for a better plan.
 
 A search prices victims one by one, by their `Cost`. What only a whole set does, such as stopping a service, is its
-`Damage`. A new preference is a field of that, with its limit in `narrowings`, or else a veto in `is_better`.
+`Damage`. So a new preference for some pods over others goes into their `Harm` or `Cost`. One about the whole set is a
+field of `Damage`, with its limit in `narrowings`, or else a veto in `is_better`.
 """
 
 from collections.abc import Collection, Iterable, Iterator
@@ -30,16 +31,17 @@ class Damage(NamedTuple):
     violations: int = 0
     """Of PodDisruptionBudgets."""
     own_work: bool = False
-    """Whether the job preempts running work of its own queue."""
+    """Whether the job preempts running work of its own queue. The order of the rights avoids that, not a limit."""
     short: bool = False
     """Whether a queue falls below its quota."""
     outages: int = 0
     """How many services lose their last ready replica."""
     slowness: int = 0
-    """How often five minutes double until the victims are gone. It counts only for a job within its quota."""
+    """0 if the victims are gone within 5 minutes, 1 within 10, 2 within 20 and so on. Only for a job within quota."""
     is_exposed: bool = False
     """Whether a job within its quota gets a GPU model that it only borrows, and that a victim could reclaim."""
     stops_gang: bool = False
+    """Whether a whole gang goes. `VictimSearch` avoids that by itself, so it has no limit."""
     exceeds_branch: bool = False
     """Whether the job's department takes more than it is entitled to, so that the victims could reclaim from it."""
     is_unfair: bool = False
@@ -110,7 +112,8 @@ def is_better(cluster: Cluster, other: VictimPlan, first: VictimPlan) -> bool:
     # A wait or a share is not worth more of the own queue's work, nor a higher priority even if it has no replacement.
     spared = [one for one in before.union(first.replaced) - after if not (one.is_leaving or one.job.is_placeholder)]
     if mine.slowness < theirs.slowness:
-        # Quick pods would have gone in any case. For their sake the job would wait beyond what its quota promises.
+        # The slow plan also had victims that stop quickly, and the faster plan happens to spare them. If they could
+        # veto it, the job would wait for the slow victims, although its quota promises a prompt start.
         spared = [one for one in spared if one.pod.grace_seconds > SLOW_SECONDS]
     return len(_preempted(other.victims)) <= len(_preempted(first.victims)) and not _outrank(taken, spared)
 
