@@ -23,7 +23,7 @@ from dra_binder.prechecks import special_claims
 from dra_binder.progress import Progress
 from dra_binder.steps import read_pod
 from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
-from dra_scheduling.extended_resources.resource_names import is_cpu_pod, with_devices
+from dra_scheduling.extended_resources.resource_names import may_have_accelerators
 from dra_scheduling.model.crds.bindrequests import IDLE, PENDING, BindPromise, BindRequest, Victim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.gpu_idle import pod_idle_since
@@ -89,14 +89,13 @@ class EvictionAttempt:
         return shortage
 
     async def _for_each_victim(self, action: Callable[[Victim, Pod], Awaitable[None]]) -> Bound | Stop | None:
-        unmeasured = self._idle_victims_without_devices()
         for victim in self._promise.victims:
             pod = self._ports.view.pod(victim.key)
             if pod is None or pod.metadata.uid != victim.uid:
                 pod = await self._read(victim)
             if pod is None or not _is_running(pod):
                 continue
-            if (stop := await self._void() or self._woken(victim, pod, unmeasured)) is not None:
+            if (stop := await self._void() or self._woken(victim, pod)) is not None:
                 return stop
             try:
                 await action(victim, pod)
@@ -120,15 +119,9 @@ class EvictionAttempt:
         node = progress.request.spec.selected_node
         return Retry(f"node {node} does not exist") if self._ports.view.node(node) is None else None
 
-    def _idle_victims_without_devices(self) -> set[ObjectKey]:
-        """Return those that only go with their idle gang, such as a launcher. Nothing says that they are idle."""
-        keys = (one.key for one in self._promise.victims if self._promise.reason_for(one) == IDLE)
-        pods = list(filter(None, map(self._ports.view.pod, keys)))
-        return {pod.key for pod in pods} - {pod.key for pod in with_devices(pods)}
-
-    def _woken(self, victim: Victim, pod: Pod, unmeasured: set[ObjectKey]) -> Stop | None:
+    def _woken(self, victim: Victim, pod: Pod) -> Stop | None:
         """Return why a victim stays that was chosen for its idleness. The scheduler may not have seen it wake yet."""
-        if self._promise.reason_for(victim) != IDLE or is_cpu_pod(pod) or victim.key in unmeasured:
+        if self._promise.reason_for(victim) != IDLE or not may_have_accelerators(pod):
             return None
         is_idle = pod_idle_since(pod, seconds_between(EPOCH, self._ports.clock.now())) is not None
         return None if is_idle else GiveUp(f"the GPUs of {victim.key} are no longer known to be idle")

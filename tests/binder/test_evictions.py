@@ -171,3 +171,15 @@ def test_an_idle_victim_stays_once_it_has_woken_or_its_proof_has_lapsed(age, evi
     world.finish()
 
     assert world.terminating() == evicted
+
+
+@pytest.mark.parametrize(("resource", "evicted"), [("rdma/hca", "c"), ("example.com/a100", "")])
+def test_a_victim_that_is_not_known_to_be_idle_goes_only_if_it_has_no_accelerator(resource, evicted) -> None:
+    world = GangWorld()
+    victim, container = world.add_victim("c"), Container("main", ResourceRequirements({resource: Quantity.parse("1")}))
+    world.server.put(replace(world.pod("c"), spec=replace(world.pod("c").spec, containers=(container,))))
+    world.add_member("a", None, promise=replace(promise(victim), reason=IDLE))
+
+    world.finish()
+
+    assert world.terminating() == evicted

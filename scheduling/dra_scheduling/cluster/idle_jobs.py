@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import exchange, move_member
-from dra_scheduling.extended_resources.resource_names import with_devices
+from dra_scheduling.extended_resources.resource_names import may_have_accelerators
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.ids import ObjectKey
@@ -138,7 +138,7 @@ class IdleJobs:
         members = [lone] if lone else list(self._jobs.members(Job(key=run)))
         if (before is None) != (found is None) or was_over != is_over:
             self._jobs.retime(pod.key for pod in members)
-        for one in self._device_holders(members) if was_over and not is_over else ():
+        for one in filter(self._holds_devices, members) if was_over and not is_over else ():
             for watcher in self.watchers:
                 watcher(one)
         return (pods[min(keys)], before, found) if keys and found else None
@@ -148,7 +148,9 @@ class IdleJobs:
         jobs, job = self._jobs, self._jobs.job_of(pod)
         members = jobs.members(job) if run_key(pod, job).kind != LONE_POD else (self._placements.pods.get(pod.key),)
         spells: list[IdleSpell] = []
-        for one in self._device_holders(filter(None, members)):
+        for one in members:
+            if one is None or not self._holds_devices(one):
+                continue
             if one.key not in self.pods or (spell := idle_spell(one)) is None or jobs.is_exempt_from_idle_time(one):
                 return None, inf
             spells.append(spell)
@@ -160,10 +162,10 @@ class IdleJobs:
         ahead = [time for time in (since + limit / 2, since + limit) if now < time]
         return Idleness(since, IdleStage(IdleStage.OVER - len(ahead)), limit, set_by), min([lapse, *ahead])
 
-    def _device_holders(self, members: Iterable[Pod]) -> list[Pod]:
-        alive = (pod for pod in members if not (pod.is_finished or pod.metadata.is_deleting))
-        placed = (pod for pod in alive if pod.spec.node_name or self._placements.is_committed(pod.key))
-        return with_devices(placed, self._jobs.device_names)
+    def _holds_devices(self, pod: Pod) -> bool:
+        if pod.is_finished or pod.metadata.is_deleting or not may_have_accelerators(pod):
+            return False
+        return bool(pod.spec.node_name) or self._placements.is_committed(pod.key)
 
     def _touch(self, pods: Iterable[Pod]) -> None:
         if self.pods:

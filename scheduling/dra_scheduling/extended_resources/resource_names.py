@@ -24,6 +24,8 @@ DEVICE_RESOURCES = (
     "huawei.com/Ascend*",
 )
 """Not all extended resources: ordinary pods ask for some, such as the network interfaces of EKS."""
+NETWORK_PREFIXES = ("rdma/", "vpc.amazonaws.com/", "networking.gke.io", "mellanox.com/")
+"""How the names of extended resources begin that are known to be network devices."""
 
 
 def implicit_name(class_name: str) -> str:
@@ -62,6 +64,19 @@ def is_cpu_pod(pod: Pod) -> bool:
     return True
 
 
+def may_have_accelerators(pod: Pod) -> bool:
+    """Whether the pod has a claim, or an extended resource that is not known to be a network device.
+
+    Such a member has to be measured idle before its gang is. `with_devices` would be too bold for that: a member that
+    computes on an unknown accelerator would go with its idle neighbours.
+    """
+    resources = (one.resources for one in (*pod.spec.containers, *pod.spec.init_containers))
+    asked = (name for one in resources for name, amount in (one.limits | one.requests).items() if amount.nano)
+    return bool(pod.spec.resource_claims) or any(
+        is_extended_name(name) and not name.startswith(NETWORK_PREFIXES) for name in asked
+    )
+
+
 @lru_cache(maxsize=4096)
 def is_device_name(name: str, known: tuple[str, ...]) -> bool:
     """Whether the resource is a device, by these patterns or as the implicit name of a class."""
@@ -90,8 +105,8 @@ def device_rank(pod: Pod, known: tuple[str, ...]) -> DeviceRank:
     return rank
 
 
-def with_devices(members: Iterable[Pod], known: tuple[str, ...] = DEVICE_RESOURCES) -> list[Pod]:
-    """Return the members that have their job's devices. Only they keep it from eviction, by being young or busy.
+def with_devices(members: Iterable[Pod], known: tuple[str, ...]) -> list[Pod]:
+    """Return the members that have their job's devices. Only their starts, limits and grants protect it.
 
     Beside known devices, other extended resources are none. A launcher often has a network device, and a tenant
     could otherwise shield a gang by adding any pod that asks for one.

@@ -189,6 +189,16 @@ def test_a_gang_is_idle_only_if_all_its_gpus_are(names, victims, asks):
     assert sorted(world.victims) == list(victims)
 
 
+@pytest.mark.parametrize("device", ["xilinx.com/fpga", "example.com/a100"])
+def test_a_gang_is_not_idle_while_a_member_may_work_on_an_unknown_device(device):
+    member = {"gpus": 2, "group": "g", "runs": "a", "started": 9 * HOUR}
+    pods = {"x": member, "c": member | {"gpus": 0, "asks": {device: 1}}, "job": WAITS}
+    world = world_of(pods, groups={"g": {"min": 2, "queue": "own"}})
+    idle(world, "x")
+    world.run()
+    assert world.victims == []
+
+
 @pytest.mark.parametrize("last", "xy")
 def test_a_gang_is_idle_since_its_last_member_is(last):
     member = {"gpus": 2, "group": "g", "runs": "a", "started": 9 * HOUR}

@@ -1,8 +1,8 @@
 """Runs the loop's long searches and the forecast of queue positions on a copy of the process, one at a time.
 
 These still run on the scheduling thread: checking and recording a decision or a plan, the first search for victims
-after a start, the first selector, the attempts of promised jobs, and the searches for spares, for the move of a gang,
-for reserved room, for new nodes together with victims, and for nodes to remove.
+after a start, the first selector, the attempts of promised jobs, and the searches for spares, for reserved room,
+for new nodes together with victims, and for nodes to remove.
 """
 
 import threading

@@ -11,10 +11,10 @@ from dra_access.gpu_use.idle_spells import GpuActivity, PodGpuUse
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.cluster.idle_jobs import run_key
+from dra_scheduling.extended_resources.resource_names import may_have_accelerators
 from dra_scheduling.jobs.job import KUEUE_WORKLOAD, LONE_POD, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.job_names import WorkloadName
-from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
 from dra_scheduling.jobs.members.membership import GroupSource, named_group
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.kueue import GROUP_NAME_KEY, QUEUE_NAME_LABEL
@@ -117,7 +117,8 @@ def _name_of(jobs: JobIndex, run: JobKey, pod: Pod) -> WorkloadName:
 
 def _is_starting(pod: Pod) -> bool:
     """Whether a member has devices but does not run yet, and so has no reading."""
-    return bool(pod.spec.node_name) and pod.status.phase != "Running" and not pod.is_finished and not is_cpu_pod(pod)
+    is_starting = bool(pod.spec.node_name) and pod.status.phase != "Running" and not pod.is_finished
+    return is_starting and may_have_accelerators(pod)
 
 
 def _queue_of(job: Job, labelled: Iterable[ObjectMeta], *, has_default: bool) -> str:

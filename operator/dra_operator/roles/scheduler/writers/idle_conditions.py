@@ -29,8 +29,7 @@ from dra_operator.watch.workqueue import WorkQueue
 from dra_operator.watch.writer import Writer
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.gpu_setting import gpu_named
-from dra_scheduling.extended_resources.resource_names import with_devices
-from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
+from dra_scheduling.extended_resources.resource_names import may_have_accelerators
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import Victim
 from dra_scheduling.model.ids import ObjectKey
@@ -61,7 +60,6 @@ class IdleConditionWriter(Writer):
         self._api, self._cache, self._show, self._may_write = api, cache, show, may_write
         self._server, self._step = settings.prometheus, settings.prometheus_step_seconds
         self._names, self._gpu = settings.scheduler_name, gpu_named(settings.gpu)
-        self._device_names = opt_in_terms_of(settings.opt_in).resources
         self._proven: dict[str, IdleSpell] = {}
         """By UID, the spells that the last reading has proved."""
         self._active: set[str] = set()
@@ -106,11 +104,8 @@ class IdleConditionWriter(Writer):
     async def confirms(self, victims: Iterable[Victim]) -> bool:
         """Read once more, and return whether these pods are still in their spells. Without an answer, they are not."""
         found = ((one.uid, self._cache.get(Pod, one.key)) for one in victims)
-        present = [pod for uid, pod in found if pod and pod.metadata.uid == uid]
-        # The victims can be of several jobs. Whatever has the condition has devices, be they known by name or not.
-        with_gpus = {pod.key for pod in with_devices(present, self._device_names)}
-        running = (pod for pod in present if not (pod.is_finished or pod.metadata.is_deleting))
-        pods = [pod for pod in running if pod.key in with_gpus or idle_spell(pod)]
+        running = (pod for uid, pod in found if pod and pod.metadata.uid == uid and not pod.metadata.is_deleting)
+        pods = [pod for pod in running if not pod.is_finished and may_have_accelerators(pod)]
         if not pods or self._server is None:
             return not pods
         self._awaiting.append(answer := asyncio.get_running_loop().create_future())
