@@ -12,7 +12,7 @@ from dra_builders.worlds import manifests
 from dra_cases.command import dra
 
 PAGE = (Path(__file__).parents[3] / "docs/use/gangs.md").read_text()
-_, TRAINING, SERVING, OF_KUBERNETES = re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL)
+_, _, TRAINING, SERVING, OF_KUBERNETES = re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL)
 MESSAGE, _ = re.findall(r"```text\n(.*?)```", PAGE, re.DOTALL)
 
 

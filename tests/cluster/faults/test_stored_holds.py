@@ -40,7 +40,7 @@ def test_the_device_of_a_force_deleted_pod_stays_taken_over_a_restart(site, oper
     site.pod("next", from_template("gpu", "gpus"))
     operator.run()
 
-    site.pending("next", "forced deletion", "old was deleted while its containers were running")
+    site.pending("next", "are blocked until", "old was deleted while its containers were running")
 
 
 @pytest.mark.controlplane

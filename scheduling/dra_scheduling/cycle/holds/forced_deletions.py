@@ -119,9 +119,9 @@ class CooldownHolds(LoopPart):
         if node is None:
             return outcome
         first = by_node[node]
-        where = f"devices on node {node} are blocked after a forced deletion"
+        where = f"devices on node {node} are blocked"
         whole = f"{where} until {time_of(first.until)}: {_why(first.pod)}"
-        return add_remark(outcome, worded(RemarkKind.HELD, where, whole))
+        return add_remark(outcome, worded(RemarkKind.HELD, f"{where} after a forced deletion", whole))
 
     def _first_by_node(self) -> _ByNode:
         first: dict[str, PodCooldown] = {}

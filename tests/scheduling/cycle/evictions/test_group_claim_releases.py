@@ -93,7 +93,7 @@ def test_the_cool_down_outlasts_the_claim() -> None:
     world.drop(Pod, "old")
     world.drop(ResourceClaim, "c")
     add(world, h=PREEMPTOR)
-    assert "forced deletion" in world.says["h"]
+    assert "are blocked" in world.says["h"]
 
 
 def test_a_replacement_does_not_return_to_promised_devices_even_after_a_restart() -> None:

@@ -86,7 +86,7 @@ def after(events: tuple[Event, ...], seconds: float = SECONDS) -> World:
 def test_after_a_forced_deletion_the_next_pod_waits_and_is_told_why(case: str) -> None:
     world = after(FORCED[case])
 
-    assert "forced deletion until 2026-01-01T00:00:45Z: pod default/old was deleted while" in said(world.decide())
+    assert "are blocked until 2026-01-01T00:00:45Z: pod default/old was deleted while" in said(world.decide())
     assert world.pause() == SECONDS
     world.now += SECONDS
     assert names(world.decide(), Assignment) == ["new"]
@@ -133,7 +133,7 @@ def test_a_snapshot_keeps_the_cooldown() -> None:
 
     world.resume()
 
-    assert "forced deletion" in said(world.decide())
+    assert "are blocked" in said(world.decide())
     assert world.pause() == SECONDS
 
 
