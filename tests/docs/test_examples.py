@@ -91,7 +91,7 @@ def test_a_sample_of_json_is_a_part_of_what_its_command_prints(name: str) -> Non
 
 
 def test_the_manifests_of_the_pages_about_devices_are_those_that_their_commands_run() -> None:
-    first_day = blocks("docs/use/devices.md", "yaml")[:3]
+    first_day = [one for one in blocks("docs/use/devices.md", "yaml") if "apiVersion" in one][:3]
     fraction, _ = blocks("docs/use/fractions.md", "yaml")
 
     assert text_of("docs/examples/nvidia-pods.yaml") == "---\n".join(first_day)

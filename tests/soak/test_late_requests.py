@@ -270,7 +270,7 @@ def test_that_for_a_pod_without_the_condition_fails_by_its_term(why: str, binder
             binder.start()
         await asyncio.sleep(10)
         assert site.bound() == {"q"}
-        assert "term" in outcome(site)["reason"]
+        assert "the next leader has revoked it" in outcome(site)["reason"]
 
     site = plugin_site("scheduler", **settings)
     del site.replicas[1]
