@@ -62,7 +62,7 @@ def test_a_request_that_arrives_after_its_scheduler_was_restarted_fails(
         scheduler.run()
         next_hold.reached()
         hold.release()
-        assert "term" in world.failed(name)["status"]["reason"]
+        assert "the next leader has revoked it" in world.failed(name)["status"]["reason"]
         next_hold.release()
         world.bound(name)
 
