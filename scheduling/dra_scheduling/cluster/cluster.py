@@ -39,7 +39,7 @@ from dra_scheduling.cluster.idle_jobs import IdleJobs
 from dra_scheduling.cluster.karpenter_initialization import ServedNodes
 from dra_scheduling.cluster.run_limits import RunLimits
 from dra_scheduling.cluster.statement import Statement, StatementParts
-from dra_scheduling.cluster.yielded_jobs import YieldedJobs
+from dra_scheduling.cluster.timed_out_jobs import TimedOutJobs
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.indexed_slice import EVERY_NODE, Reach
 from dra_scheduling.devices.ledger import Cooldown, Ledger
@@ -130,7 +130,7 @@ class Cluster:
 
     scheduler_name = OldAttribute("scheduler_names", min)
     node_kinds = OldAttribute("node_signatures")
-    shapes = OldAttribute("pod_classes")
+    shapes, yielded = OldAttribute("pod_classes"), OldAttribute("timed_out")
 
     @old_arguments(scheduler_name="scheduler_names")
     def __init__(  # noqa: PLR0913, PLR0915 - independent settings with defaults, and one statement a part
@@ -251,7 +251,7 @@ class Cluster:
         self.node_signatures = self._new_node_signatures()
         self.runs = Runs(self.node_signatures)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
-        self.yielded = YieldedJobs()
+        self.timed_out = TimedOutJobs()
         self.eviction_records: dict[ObjectKey, EvictionRecord] = {}
         self._inner_records: dict[ObjectKey, ObjectKey] = {}
         """For each stored record of a workload that has the spec of its group, the key of the group's record."""
@@ -589,7 +589,7 @@ class Cluster:
             value = replace(value, spec=replace(value.spec, lone_start=start, setback=setback))
         if known is None or value is None or known.spec.revision <= value.spec.revision:
             exchange(self.eviction_records, key, value)
-        self.yielded.set_record(key, self.eviction_records.get(key))
+        self.timed_out.set_record(key, self.eviction_records.get(key))
         change = self.failed_starts.set_record(key, self.eviction_records.get(key))
         is_lifted = value is None and known and (known.spec.pauses or known.spec.overrun or known.spec.idle)
         return change | ClusterEvent.VICTIMS if is_lifted else change

@@ -10,6 +10,7 @@ from functools import partial
 from math import inf
 from typing import NamedTuple
 
+from dra_deprecated.old_members import OldAttribute, warn
 from dra_scheduling.basics.mappings import exchange, grouped_by, plus
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.cluster_charges import ClusterCharges
@@ -71,17 +72,22 @@ class JobRank(NamedTuple):
 
     def has_quota_against(self, other: "JobRank") -> bool:
         """Whether the job is within a quota that the other has to respect."""
-        return self.is_guaranteed and not (self.yields_to(other) or (self.takes_remainder and other.takes_remainder))
+        return self.is_guaranteed and not (self.gives_way_to(other) or (self.takes_remainder and other.takes_remainder))
 
     def is_ahead_of(self, other: "JobRank") -> bool:
         """Whether the job passes the other's reservation."""
-        if self.yields_to(other):
+        if self.gives_way_to(other):
             return False
-        return self.share is ShareRank.WITHIN_QUOTA if other.yields_to(self) else self.share < other.share
+        return self.share is ShareRank.WITHIN_QUOTA if other.gives_way_to(self) else self.share < other.share
 
-    def yields_to(self, other: "JobRank") -> bool:
+    def gives_way_to(self, other: "JobRank") -> bool:
         """Whether the job has no quota against the other. That of a common ancestor is the quota of both."""
         return self.gives_way and other.has_devices and self.guarantors.issubset(other.path)
+
+    def yields_to(self, other: "JobRank") -> bool:
+        """Deprecated: use `gives_way_to`."""
+        warn("JobRank", "yields_to", "gives_way_to")
+        return self.gives_way_to(other)
 
 
 class Holder(NamedTuple):
@@ -188,6 +194,8 @@ class ReservedAccess(NamedTuple):
 
 class ReservedNodes(ClockReader, OldReservedNodes):
     """An index of the reservations in the book of holds. Until the clock is set, no pod counts as ending in time."""
+
+    yielding_to = OldAttribute("evictable_overruns")
 
     def __init__(
         self,
@@ -416,7 +424,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         """Whether priority, quota or an overrun lets the reserving job evict the pod, unless that is protected."""
         if job.is_placeholder or terms.only_placeholders:
             return job.is_placeholder and job.priority < terms.priority
-        if self.overruns and any(pod.metadata.uid in self.yielding_to(key) for key in self._holders(terms)):
+        if self.overruns and any(pod.metadata.uid in self.evictable_overruns(key) for key in self._holders(terms)):
             return True
         if job.queue != terms.queue and self.sources.tree:
             return terms.may_reclaim and self._exceeds_quota(pod, job.queue, terms)
@@ -427,7 +435,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
             self._by_number = grouped_by(self.terms, lambda key: self.terms[key].number)
         return self._by_number.get(terms.number, ())
 
-    def yielding_to(self, holder: _Key) -> set[str]:
+    def evictable_overruns(self, holder: _Key) -> set[str]:
         """Return the UIDs of the job's `overruns`, without those that have a right to the room in any case."""
         jobs, at = self.sources.jobs, self.sources.placements
         pods = [pod for uid in self.overruns.get(holder, ()) if at.takes_room(uid) and (pod := at.pod_with(uid))]
@@ -450,10 +458,10 @@ class ReservedNodes(ClockReader, OldReservedNodes):
             return is_owed or job.priority > terms.priority
         share = table.entitled if self._holder_rank(terms).share is ShareRank.ABOVE_SHARE else table.deserved
         for one in set(tree.path(tree.leaf(job.queue))).difference(tree.path(terms.queue)):
-            held = table.charges.staying(one)
+            used = table.charges.staying(one)
             for amounts in (amounts for queue, amounts in freed.items() if one in tree.path(tree.leaf(queue))):
-                held = plus(held, amounts, -1)
-            if not table.above_share(one, own, share(one), held):
+                used = plus(used, amounts, -1)
+            if not table.above_share(one, own, share(one), used):
                 return True
         return False
 
@@ -483,8 +491,8 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         if not tree or tree.refusal(queue) is not None:
             return False
         table, freed = self._shares.current(), self._charges.freed_by(ending).get(queue, NO_AMOUNTS)
-        held = {one: plus(table.charges.staying(one), freed, -1) for one in tree.path(queue)}
-        return not any(table.above_share(one, demand, table.deserved(one), held[one]) for one in held)
+        used = {one: plus(table.charges.staying(one), freed, -1) for one in tree.path(queue)}
+        return not any(table.above_share(one, demand, table.deserved(one), used[one]) for one in used)
 
     def outranks(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         """Whether the pod's job passes a reservation however long it runs: by priority, quota or share."""
@@ -553,7 +561,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         return holder.awaits_own_queue or not self.is_larger_than_quota(holder.queue, holder.demand)
 
     def is_larger_than_quota(self, queue: str, demand: Amounts) -> bool:
-        """Whether a job with this demand borrows even if its queue holds nothing else."""
+        """Whether a job with this demand borrows even if its queue uses nothing else."""
         tree = self.sources.tree
         terms = tree.terms(queue)
         return any(amount > terms.allowance(name).quota for name, amount in tree.models.judged(demand).items())
@@ -634,7 +642,7 @@ class ReservedNodes(ClockReader, OldReservedNodes):
         return bool(rank.path) and rank.share is ShareRank.WITHIN_QUOTA and not (rank.has_devices or rank.gives_way)
 
     def job_rank_of(self, job: Job, pod: Pod) -> JobRank:
-        """Return the rank of the pod's attempt. During a trial, the answer from before it holds."""
+        """Return the rank of the pod's attempt. During a trial, it is the answer from before the trial."""
         if not self.sources.tree:
             return JobRank(ShareRank.WITHIN_QUOTA)
         self.refresh()

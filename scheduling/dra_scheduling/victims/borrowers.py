@@ -7,7 +7,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.missing_nodes import is_within_part
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.victims.eviction_backoff import has_yielded, record_key
+from dra_scheduling.victims.eviction_backoff import has_timed_out, record_key
 from dra_scheduling.victims.preemptor import Preemptor
 
 
@@ -36,7 +36,7 @@ def may_preempt(cluster: Cluster, pod: Pod) -> bool:
     asking = Preemptor(
         job=job, pods=(pod,), classes=(), demands=(), domains=None, is_over_limit=False, is_undecided=False
     )
-    return not (asking.prohibition or has_yielded(cluster, pod))
+    return not (asking.prohibition or has_timed_out(cluster, pod))
 
 
 def _is_overrun(cluster: Cluster, uid: str) -> bool:

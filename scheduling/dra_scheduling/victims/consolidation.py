@@ -289,12 +289,12 @@ def _further_replicas(cluster: Cluster, units: Sequence[Unit]) -> list[Unit]:
 def next_victim(cluster: Cluster, preemptor: Preemptor) -> str:
     """Return why the job would soon be reclaimed: its queue is above its share, and another is short of its own."""
     table, demand = cluster.shares.current(), cluster.charges.demand(preemptor.pods[: preemptor.count])
-    queue, held = table.tree.leaf(preemptor.job.queue), table.charges.staying
+    queue, used = table.tree.leaf(preemptor.job.queue), table.charges.staying
     names = [name for name in demand if name not in NODE_RESOURCES] or demand
     for name in sorted(table.contended.intersection(names)):
         if table.above_share(queue, {name: demand[name]}, table.entitled(queue)):
             own = table.tree.path(queue)
-            if any(held(one).get(name, 0) < share for one, share in table.shares[name].items() if one not in own):
+            if any(used(one).get(name, 0) < share for one, share in table.shares[name].items() if one not in own):
                 return f"queue {queue} would be above its fair share of {name}, and the job the next victim"
     return ""
 

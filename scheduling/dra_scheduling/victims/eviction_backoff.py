@@ -13,9 +13,10 @@ from hashlib import sha256
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.yielded_jobs import YieldMarks
+from dra_scheduling.cluster.timed_out_jobs import TimeoutMarks
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.eviction_records import (
@@ -153,21 +154,21 @@ def idleness_of(cluster: Cluster, pod: Pod) -> IdleOverrun | None:
 
 def was_idle(cluster: Cluster, pod: Pod) -> bool:
     """Whether the pod's job was evicted for its idleness, and its queue still has a `maxIdleTime`."""
-    is_marked = bool(_marked(cluster, cluster.yielded.idle, pod))
+    is_marked = bool(_marked(cluster, cluster.timed_out.idle, pod))
     return is_marked and cluster.jobs.job_of(pod).charged_queue in cluster.queues.idle_times
 
 
-def has_yielded(cluster: Cluster, pod: Pod) -> bool:
-    """Whether the pod's job has *yielded*: it was evicted for a `maxRunTime` or `maxIdleTime` that still applies."""
+def has_timed_out(cluster: Cluster, pod: Pod) -> bool:
+    """Whether the pod's job has *timed out*: it was evicted for a `maxRunTime` or `maxIdleTime` that still applies."""
     if was_idle(cluster, pod):
         return True
-    marked = _marked(cluster, cluster.yielded.overrun, pod)
+    marked = _marked(cluster, cluster.timed_out.overrun, pod)
     return bool(marked and cluster.queues.max_run_time(cluster.jobs.job_of(pod).queue))
 
 
 def records_of(cluster: Cluster, pods: Iterable[Pod]) -> set[ObjectKey]:
-    """Return the names of the records of the pods' jobs, also those under which they have yielded in another group."""
-    found, marks = set[ObjectKey](), (cluster.yielded.overrun, cluster.yielded.idle)
+    """Return the names of the records of the pods' jobs, also those under which they timed out in another group."""
+    found, marks = set[ObjectKey](), (cluster.timed_out.overrun, cluster.timed_out.idle)
     for pod in pods:
         found.update((record_key(cluster, pod),), *(_marked(cluster, one, pod) for one in marks))
     return found
@@ -270,7 +271,7 @@ def is_forgotten(spec: EvictionRecordSpec, now: float) -> bool:
     return not times or last + WINDOW_SECONDS <= now
 
 
-def _marked(cluster: Cluster, marks: YieldMarks, pod: Pod) -> Collection[ObjectKey]:
+def _marked(cluster: Cluster, marks: TimeoutMarks, pod: Pod) -> Collection[ObjectKey]:
     return marks.of(pod.metadata.namespace, job_uid(cluster, pod)) if marks else ()
 
 
@@ -286,3 +287,6 @@ def _started(pod: Pod) -> float:
 def _record_name(kind: str, name: str) -> str:
     readable = re.sub(r"[^a-z0-9]+", "-", f"{kind.partition('.')[0]}-{name}".lower())[:54]
     return f"{readable}-{sha256(f'{kind}/{name}'.encode()).hexdigest()[:8]}".lstrip("-")
+
+
+keep_old_names(__name__)

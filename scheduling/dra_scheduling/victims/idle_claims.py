@@ -30,7 +30,7 @@ def idle_claims_in_the_way(cluster: Cluster, preemptor: Preemptor) -> tuple[str,
     # By pool, since a partition is kept from the job by other devices than itself.
     pools = {device.pool_key for one in allocations for device in held_by("", one).everything}
     devices = ((claim, held_by("", claim.status.allocation).everything) for claim in idle)
-    found = [claim for claim, held in devices if any(one.pool_key in pools for one in held)]
+    found = [claim for claim, used in devices if any(one.pool_key in pools for one in used)]
     return in_short(sorted(map(_kept, found)), SHOWN_CLAIMS), trials.steps
 
 

@@ -335,7 +335,7 @@ class Occupant:
         return self._read_claims
 
     def _promised_devices(self) -> int:
-        return sum([len(holders) > 1 for holders in map(self._cluster.ledger.holders, self.devices)])
+        return sum([len(users) > 1 for users in map(self._cluster.ledger.holders, self.devices)])
 
 
 class Occupants:
@@ -607,9 +607,9 @@ def _used(tables: dict[Hashable, Table], key: Hashable, new: Callable[[], Table]
     is_new = key not in tables
     table = tables[key] = new() if is_new else tables.pop(key)
     if is_new and len(tables) > KEPT_TABLES:
-        held = sum(map(len, tables.values())) + TABLE_WEIGHT * len(tables)
-        while held > entries and len(tables) > KEPT_TABLES:
-            held -= len(tables.pop(next(iter(tables)))) + TABLE_WEIGHT
+        kept = sum(map(len, tables.values())) + TABLE_WEIGHT * len(tables)
+        while kept > entries and len(tables) > KEPT_TABLES:
+            kept -= len(tables.pop(next(iter(tables)))) + TABLE_WEIGHT
     return table
 
 

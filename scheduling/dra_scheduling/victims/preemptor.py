@@ -6,6 +6,7 @@ from math import inf
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute, OldKeywords
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.charges.quota_position import quota_position
@@ -22,7 +23,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 from dra_scheduling.state.assignments import Outcome, OutOfBudget, Refused, Unschedulable
 from dra_scheduling.state.kubelet_rejections import SUSPECT
-from dra_scheduling.victims.eviction_backoff import beneficiaries, has_yielded, record_key, was_idle
+from dra_scheduling.victims.eviction_backoff import beneficiaries, has_timed_out, record_key, was_idle
 from dra_scheduling.victims.move_gain import limiting_run_time
 from dra_scheduling.victims.search.bounds import PodDemand
 
@@ -32,7 +33,7 @@ COUNTED_CLASSES = 4
 Size = tuple[int, int]
 
 
-class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
+class Preemptor(msgspec.Struct, frozen=True, kw_only=True, metaclass=OldKeywords):
     """A job that no node takes. The first of its `demands` is that of all pods together."""
 
     job: Job
@@ -57,8 +58,9 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether they are a replica that will be protected."""
     is_surge: bool = False
     """Whether only a rollout lets them exceed the quota."""
-    has_yielded: bool = False
+    has_timed_out: bool = False
     """Whether it was evicted for an overrun. If it evicted in turn, such jobs would restart each other for ever."""
+    has_yielded = OldAttribute("has_timed_out")
     was_idle: bool = False
     """Whether that overrun was of the `maxIdleTime`."""
     serves: bool = False
@@ -119,7 +121,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         job = self.job
         if self.is_surge:
             return "not tried, because a rollout may exceed the quota only on idle GPUs"
-        if self.has_yielded:
+        if self.has_timed_out:
             cause = "its idle GPUs" if self.was_idle else "exceeding its queue's maxRunTime"
             return f"not tried, because it was evicted for {cause}"
         if self.is_suspect:
@@ -196,7 +198,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         is_undecided=isinstance(refused[0], OutOfBudget),
         minimum=minimum,
         is_suspect=any(map(cluster.rejections.is_suspect, pods)),
-        has_yielded=has_yielded(cluster, pods[0]),
+        has_timed_out=has_timed_out(cluster, pods[0]),
         was_idle=was_idle(cluster, pods[0]),
         serves=cluster.jobs.serves(pods[0]),
         has_overruns=job.key in cluster.reservations.overruns,

@@ -237,13 +237,13 @@ class Reclaim(Rights):
 
     def _is_within_share(self, queue: str, lost: Sequence[Unit], *, has_job: bool = False) -> bool:
         """Whether the queue, which may be an ancestor, is within its fair share once these units are gone."""
-        table, held = self._table, self._table.charges.staying(queue)
+        table, used = self._table, self._table.charges.staying(queue)
         paid = occupants_of(unit for unit in lost if unit.tier != FREE)
         for loser, amounts in self._cluster.charges.freed_by([one.pod for one in paid]).items():
-            held = plus(held, amounts, -1) if queue in table.tree.path(table.tree.leaf(loser)) else held
+            used = plus(used, amounts, -1) if queue in table.tree.path(table.tree.leaf(loser)) else used
         if has_job and queue in table.tree.path(table.tree.leaf(self._job.queue)):
-            held = plus(held, self._reclaimer.demand)
-        return table.is_within_share(queue, held)
+            used = plus(used, self._reclaimer.demand)
+        return table.is_within_share(queue, used)
 
     def _rank_queues(self) -> None:
         table = self._table
@@ -279,8 +279,8 @@ class Reclaim(Rights):
         return bool(self.has_payers or self._reclaimer.released)
 
     def _may_lose_cpu_pods(self, queue: str) -> bool:
-        held = self._table.charges.staying(queue)
-        least = (VictimCharge(queue=queue, amounts={one: 1}, is_cpu_job=True) for one in NODE_RESOURCES if one in held)
+        used = self._table.charges.staying(queue)
+        least = (VictimCharge(queue=queue, amounts={one: 1}, is_cpu_job=True) for one in NODE_RESOURCES if one in used)
         return any(self._rights.gives_way(one, {}) for one in least)
 
     def _is_of_cpu_job(self, one: Occupant) -> bool:
@@ -462,8 +462,8 @@ def _rank_class(table: ShareTable, queue: str) -> object:
     """Return a value that is equal for queues among which lost work decides, however far above its share each is."""
     found = []
     for name in table.tree.path(table.tree.leaf(queue)):
-        held = table.charges.staying(name)
-        is_over = (table.dominant_share(held, bound) > 1 for bound in (table.entitled(name), table.deserved(name)))
+        used = table.charges.staying(name)
+        is_over = (table.dominant_share(used, bound) > 1 for bound in (table.entitled(name), table.deserved(name)))
         found.append((*is_over, table.tree.terms(name).priority))
     return tuple(found)
 

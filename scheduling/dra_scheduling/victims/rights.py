@@ -336,7 +336,7 @@ class EvictOverruns(Rights):
     title = "overrun"
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
-        self._backfills = occupants.cluster.reservations.yielding_to(preemptor.job.key)
+        self._backfills = occupants.cluster.reservations.evictable_overruns(preemptor.job.key)
         super().__init__(occupants, preemptor)
 
     @staticmethod

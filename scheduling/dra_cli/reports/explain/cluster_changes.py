@@ -38,7 +38,7 @@ from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, Amo
 from dra_scheduling.queues.queue_spec import SPEC_UNITS
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
-from dra_scheduling.victims.eviction_backoff import has_yielded
+from dra_scheduling.victims.eviction_backoff import has_timed_out
 from kube_cel.quantity import NANO_PER_UNIT
 
 MOST_DOMAINS, MOST_CORDONED, SHOWN = 4, 50, 3
@@ -314,7 +314,7 @@ def _unmeasured(trial: JobTrial) -> str:
 def _gives_way_at(trial: JobTrial, pods: Sequence[Pod]) -> float | None:
     """Return when these pods will have been idle for their `maxIdleTime`, if that is ahead and helps the job."""
     idle, job = trial.cluster.idle_jobs, trial.cluster.jobs.job_of(trial.lead)
-    if not job.charged_queue or has_yielded(trial.cluster, trial.lead):
+    if not job.charged_queue or has_timed_out(trial.cluster, trial.lead):
         return None
     now = trial.cluster.clock.now
     runs = (idle.read(pod, now) for pod in pods if not pod.metadata.is_deleting)

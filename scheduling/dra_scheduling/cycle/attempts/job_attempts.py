@@ -140,7 +140,7 @@ class JobAttempts:
     def _place(self, job: Attempt, search: PlaceSearch) -> AttemptResult:
         """Return the job's places, else why it has none. The room that was promised to it counts as free."""
         cluster, promises, pods = self.cluster, self.preemption.promises, job.pods
-        if promised := promises.held_by(pods):
+        if promised := promises.of(pods):
             # Its promise is still being written, or the binder is in the middle of evicting a gang for it. Another
             # place would overtake that write, or leave half a gang running.
             if waiting := promises.while_under_way(pods, job.now):
@@ -235,7 +235,7 @@ class JobAttempts:
 
     def _victims_in_background(self, job: Attempt, refused: Sequence[Refused]) -> FoundVictims | None:
         """Return the victims that step 5 would find, or None if it would not search. Nothing is promised."""
-        if self.preemption.promises.held_by(job.pods) or not self._may_evict(refused):
+        if self.preemption.promises.of(job.pods) or not self._may_evict(refused):
             return None
         if self.prefers_node(refused[0], job.now) or self._fits_after_cooldown(job, refused, TO_THE_END):
             return None
@@ -267,7 +267,7 @@ class JobAttempts:
 
     def _back_off_after_defect(self, pod: Pod, error: Exception, now: float) -> None:
         promises = self.preemption.promises
-        promises.withdraw(promises.held_by((pod,)))
+        promises.withdraw(promises.of((pod,)))
         self.cluster.forget(pod.metadata.uid)
         self.pods.queue.back_off(pod.metadata.uid, 1, now)
         self.reporter.failed(Phase.ALLOCATE, error, (pod,))

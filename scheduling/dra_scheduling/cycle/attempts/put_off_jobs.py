@@ -25,9 +25,9 @@ def urgent_sets(cluster: Cluster, line: WaitingLine) -> dict[WaitingSet, None]:
     if not (is_borrower and cluster.charges.is_preemptible(pod, job)):
         return line.sets
     table, leaf = cluster.shares.current(), cluster.queues.leaf(job.queue)
-    held, spare = table.charges.staying(leaf), own_placeholders(cluster.charges, job.queue, job.priority)
-    if line.judged_by != (basis := (held, spare, table.deserved(leaf), table.contended, table.tree.revision)):
-        line.judged_by, line.urgent, line.unjudged = (dict(held), *basis[1:]), {}, dict(line.sets)
+    used, spare = table.charges.staying(leaf), own_placeholders(cluster.charges, job.queue, job.priority)
+    if line.judged_by != (basis := (used, spare, table.deserved(leaf), table.contended, table.tree.revision)):
+        line.judged_by, line.urgent, line.unjudged = (dict(used), *basis[1:]), {}, dict(line.sets)
     for equal in line.unjudged:
         own = cluster.jobs.job_of(pod := equal.first[0].pod)
         if quota_position(cluster, own, cluster.reservations.attempt_of(own, pod)).is_within_quota:

@@ -242,13 +242,13 @@ class BackgroundAttempts:
 
     def _placed_pods(self, job: Attempt) -> Sequence[Pod]:
         """Return the pods for which places are sought: of a job with promises, those that may use them."""
-        return self.promises.in_promised_subgroups(job.pods) if self.promises.held_by(job.pods) else job.pods
+        return self.promises.in_promised_subgroups(job.pods) if self.promises.of(job.pods) else job.pods
 
     def _has_to_wait(self, key: str, job: Attempt, is_long: IsLate) -> bool:
         pod = job.pods[0]
         if self.searches.is_blocked(key, pod):
             return True
-        has_place = job.lent or self.promises.held_by(job.pods) or any(self.cluster.nodes_made_for(pod))
+        has_place = job.lent or self.promises.of(job.pods) or any(self.cluster.nodes_made_for(pod))
         if has_place or key in self.searches.by_key or self.queue.is_repair(pod):
             return False
         return would_overtake(self.cluster, self.queue, self.searches, pod, replace(job.budget, is_late=is_long))

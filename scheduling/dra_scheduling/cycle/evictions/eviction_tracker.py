@@ -8,6 +8,7 @@ from heapq import nsmallest
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
@@ -57,7 +58,7 @@ class DecidedEvictions(LoopPart):
         self._records |= {one.key: one for one in state.records}
         for one in state.records:
             cluster.failed_starts.set_record(one.key, one)
-            cluster.yielded.set_record(one.key, one)
+            cluster.timed_out.set_record(one.key, one)
         self._deadlines = dict(state.deadlines)
         """For each eviction under way, when it is finished or given up unless a promise carries it on."""
         self._next_check, self._next_sweep = state.next_look, 0.0
@@ -215,7 +216,7 @@ class DecidedEvictions(LoopPart):
         if reason == OVERRUN:
             self.note_overrun(pod, now)
         elif reason == IDLE:
-            self.note_idle(pod, now, has_yielded=True)
+            self.note_idle(pod, now, has_timed_out=True)
         elif reason == CONSOLIDATE and now - loses_work_since(cluster.jobs, pod) > eviction_backoff.SETBACK_SECONDS:
             key = eviction_backoff.record_key(cluster, pod)
             spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(cluster, pod))
@@ -244,7 +245,8 @@ class DecidedEvictions(LoopPart):
         """Take the overrun out of a record."""
         self._set(key, replace(self._records[key].spec, overrun=None), now)
 
-    def note_idle(self, pod: Pod, now: float, *, has_yielded: bool) -> None:
+    @old_arguments(has_yielded="has_timed_out")
+    def note_idle(self, pod: Pod, now: float, *, has_timed_out: bool) -> None:
         """Store that the pod's job is idle, and whether it has been evicted for that."""
         cluster, key = self._cluster, eviction_backoff.record_key(self._cluster, pod)
         spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(cluster, pod))
@@ -252,7 +254,7 @@ class DecidedEvictions(LoopPart):
         known = eviction_backoff.idleness_of(cluster, pod)
         since = (known.since or known.time) if known and known.has_yielded else time
         idle = eviction_records.IdleOverrun(uid=uid, time=time)
-        idle = replace(idle, has_yielded=True, since=since) if has_yielded else idle
+        idle = replace(idle, has_yielded=True, since=since) if has_timed_out else idle
         self._set(key, replace(spec, idle=idle), now)
 
     def forget_idle(self, key: ObjectKey, now: float) -> None:
@@ -369,12 +371,12 @@ class DecidedEvictions(LoopPart):
                 self._changed[key] = self._records[key]
             elif was_stored:
                 self._changed[key] = None
-        self._cluster.yielded.set_record(key, self._records.get(key))
+        self._cluster.timed_out.set_record(key, self._records.get(key))
 
 
 def _is_stored(spec: EvictionRecordSpec) -> bool:
     units = () if spec.under_way is None else spec.under_way.units
     # A warning alone is no eviction, and the next leader may repeat it.
-    has_yielded = any(one and one.has_yielded for one in (spec.overrun, spec.idle))
+    has_timed_out = any(one and one.has_yielded for one in (spec.overrun, spec.idle))
     lasting = spec.evictions or spec.evicted_for or spec.readiness or spec.lone_start.failures
-    return bool(lasting or has_yielded or spec.setback or spec.lone_start.leaders) or any(unit[1:] for unit in units)
+    return bool(lasting or has_timed_out or spec.setback or spec.lone_start.leaders) or any(unit[1:] for unit in units)

@@ -42,9 +42,9 @@ class GroupReleases:
         """Return the outcomes of a job without a place. It seeks no victims or nodes near devices it gives up."""
         if not self._cluster.claims.of_groups:
             return found
-        if held := self._promises.held_by(one.pod for one in found):
-            awaited = dict(each for one in held for key in one.victim_claims for each in self._of_claim(key))
-            self._request(held[0].assignment.pod, self._unused(awaited), now)
+        if promises := self._promises.of(one.pod for one in found):
+            awaited = dict(each for one in promises for key in one.victim_claims for each in self._of_claim(key))
+            self._request(promises[0].assignment.pod, self._unused(awaited), now)
             return found
         refused = {one.pod.key: one.pod for one in refused_among(self._cluster, found)}
         own = dict(each for pod in refused.values() for each in self._of_member(pod))

@@ -7,6 +7,7 @@ any of the other promises is fulfilled, and after each.
 
 from collections.abc import Callable, Sequence
 
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import HintsOf, NodeHints
@@ -20,25 +21,26 @@ from dra_scheduling.state.assignments import Assignment, Outcome, Promise
 from dra_scheduling.victims.lost_work import end_of
 
 
-def beside_promises(cluster: Cluster, held: Sequence[Promise], search: PlaceSearch, now: float) -> PlaceSearch:
+@old_arguments(held="promises")
+def beside_promises(cluster: Cluster, promises: Sequence[Promise], search: PlaceSearch, now: float) -> PlaceSearch:
     """Return the search for a job that has these promises."""
     at = cluster.placements
-    victims = [each.uid for one in held if one.assignment.promise for each in one.assignment.promise.victims]
+    victims = [each.uid for one in promises if one.assignment.promise for each in one.assignment.promise.victims]
     # With queues, their order gives away a place that the job has only waited for.
-    has_only_waited = not victims and any(one.victims for one in held)
+    has_only_waited = not victims and any(one.victims for one in promises)
     if any(map(at.takes_room, victims)) or (cluster.queues and has_only_waited):
         return search
-    own, others = {one.assignment.pod.metadata.uid for one in held}, dict[JobKey, list[Promise]]()
-    for node in sorted({one.assignment.node for one in held} & cluster.nodes.keys()):
+    own, others = {one.assignment.pod.metadata.uid for one in promises}, dict[JobKey, list[Promise]]()
+    for node in sorted({one.assignment.node for one in promises} & cluster.nodes.keys()):
         for one in filter(None, map(at.promise_of, sorted(at.charges_on(node).keys() - own))):
             others.setdefault(cluster.jobs.job_of(one.assignment.pod).key, []).append(one)
     if not any(_awaited(cluster, some) for some in others.values()):
         return search
 
-    def end(promises: Sequence[Promise]) -> float:
-        return max((end_of(pod, now) for pod in _awaited(cluster, promises)), default=0.0)
+    def end(other: Sequence[Promise]) -> float:
+        return max((end_of(pod, now) for pod in _awaited(cluster, other)), default=0.0)
 
-    return _BesidePromises(search, held, sorted(others.values(), key=end))
+    return _BesidePromises(search, promises, sorted(others.values(), key=end))
 
 
 def _awaited(cluster: Cluster, promises: Sequence[Promise]) -> list[Pod]:
@@ -49,9 +51,9 @@ def _awaited(cluster: Cluster, promises: Sequence[Promise]) -> list[Pod]:
 class _BesidePromises(PlaceSearch):
     """Tries again after a refusal. `others` are the promises of each other job, in the order of their ends."""
 
-    def __init__(self, search: PlaceSearch, held: Sequence[Promise], others: Sequence[Sequence[Promise]]) -> None:
+    def __init__(self, search: PlaceSearch, promises: Sequence[Promise], others: Sequence[Sequence[Promise]]) -> None:
         self._search, self._others = search, others
-        self._promised = {one.uid: one for one in as_places(each.assignment for each in held)}
+        self._promised = {one.uid: one for one in as_places(each.assignment for each in promises)}
 
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
         outcome, steps = self._search.decide_pod(cluster, pod, budget, hints)

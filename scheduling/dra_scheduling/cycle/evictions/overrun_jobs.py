@@ -96,7 +96,7 @@ class OverrunJobs(LoopPart):
                 f"{time_of(idle.since + idle.limit)} on, when another job waits for its room"
             )
             self._evictions.warn_owner(pod, GPUS_IDLE, message)
-            self._evictions.note_idle(pod, now, has_yielded=bool(known and known.has_yielded))
+            self._evictions.note_idle(pod, now, has_timed_out=bool(known and known.has_yielded))
 
     def _pardon(self, now: float) -> None:
         """Give their rights back to the victims that woke before any pod of their job was evicted."""
@@ -111,7 +111,7 @@ class OverrunJobs(LoopPart):
             has_lost = any(one.metadata.is_deleting for one in members) or key in self._waiting_jobs()
             # A pod that is younger than the mark has come after an earlier eviction.
             if known and known.has_yielded and not (has_lost or has_started_since(known.since or known.time, members)):
-                self._evictions.note_idle(pod, now, has_yielded=False)
+                self._evictions.note_idle(pod, now, has_timed_out=False)
 
     def _waiting_jobs(self) -> set[ObjectKey]:
         return records_of(self._cluster, self._cluster.placements.unbound.values())

@@ -199,13 +199,13 @@ class Preemption(LoopPart):
         It waits for replicas that move one by one, or for a pod with a long grace period. Without this search it would
         go on waiting after quick victims have become available.
         """
-        cluster, held = self._cluster, self.promises.held_by(pods)
-        victims = (each.uid for one in held if one.assignment.promise for each in one.assignment.promise.victims)
-        is_slow = awaits_slow_pod(cluster, held, now)
-        if not (is_slow or staying_pods(cluster, held)) or any(map(cluster.placements.takes_room, victims)):
+        cluster, promises = self._cluster, self.promises.of(pods)
+        victims = (each.uid for one in promises if one.assignment.promise for each in one.assignment.promise.victims)
+        is_slow = awaits_slow_pod(cluster, promises, now)
+        if not (is_slow or staying_pods(cluster, promises)) or any(map(cluster.placements.takes_room, victims)):
             return SearchResult()
         with cluster.statement():
-            for one in held:
+            for one in promises:
                 cluster.placements.set_plan(one.assignment.pod, None)
             preemptor = waiting_preemptor(cluster, pods)
             if preemptor is None or not preemptor.is_within_quota(cluster):

@@ -8,7 +8,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, in_short
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -62,7 +62,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
     """The changes of promises that `decide` has yet to return, and the pods that are to be tried again for them."""
 
     end_mere_waits, told = OldAttribute("end_without_victims"), OldAttribute("condition_of")
-    after_turn = OldAttribute("after_attempt")
+    after_turn, held_by = OldAttribute("after_attempt"), OldAttribute("of")
 
     def __init__(
         self,
@@ -167,7 +167,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         return pause if promise and self._placements.awaits_victims(promise) else 0.0
 
     def _retry_refused(self, pods: Sequence[Pod]) -> None:
-        for one in self.held_by(pods):
+        for one in self.of(pods):
             if not self._cluster.blocked.keeps_promise(one.assignment.pod) or has_lost_node(self._cluster, one):
                 self._pods.queue.retry_at(one.assignment.pod.metadata.uid, 0.0)
 
@@ -209,10 +209,10 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
                 continue
             pod = promise.assignment.pod
             pods = (pod, *other_members(cluster, pod))
-            held, uids = self.held_by(pods), {one.metadata.uid for one in pods}
+            promises, uids = self.of(pods), {one.metadata.uid for one in pods}
             touched -= uids
-            if len(queue) > len(pods) and self._pods.in_flight.isdisjoint(uids) and self._had_no_victims(held):
-                self.withdraw(held)
+            if len(queue) > len(pods) and self._pods.in_flight.isdisjoint(uids) and self._had_no_victims(promises):
+                self.withdraw(promises)
                 queue.retry_at(pod.metadata.uid, now)
                 ended = True
         return ended
@@ -221,26 +221,26 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         """Whether the pod has just lost a promise, whose BindRequest is still there."""
         return pod.metadata.uid in self._withdrawn
 
-    def _had_no_victims(self, held: Sequence[Promise]) -> bool:
-        terms = [one.assignment.promise for one in held if one.assignment.promise]
+    def _had_no_victims(self, promises: Sequence[Promise]) -> bool:
+        terms = [one.assignment.promise for one in promises if one.assignment.promise]
         if any(one.victims for one in terms) or not any(one.awaited for one in terms):
             return False
-        if any(one.assignment.pod.metadata.uid in self._firm for one in held):
+        if any(one.assignment.pod.metadata.uid in self._firm for one in promises):
             return False
         jobs = self._cluster.jobs
-        if jobs.runs_below_minimum(jobs.job_of(held[0].assignment.pod)):
+        if jobs.runs_below_minimum(jobs.job_of(promises[0].assignment.pod)):
             # Its running members would be stranded.
             return False
-        if any(self._placements.awaits_detach(one.assignment.pod.key) for one in held):
+        if any(self._placements.awaits_detach(one.assignment.pod.key) for one in promises):
             return False
-        return all(self._has_freed_claims(one) or not self._placements.awaits_victims(one) for one in held)
+        return all(self._has_freed_claims(one) or not self._placements.awaits_victims(one) for one in promises)
 
     def _has_freed_claims(self, promise: Promise) -> bool:
         """Whether the devices are free, which may be seen before the end of their pods."""
         claims = filter(None, map(self._cluster.claims.get, promise.victim_claims))
         return bool(promise.victim_claims) and all(one.status.allocation is None for one in claims)
 
-    def held_by(self, pods: Iterable[Pod]) -> list[Promise]:
+    def of(self, pods: Iterable[Pod]) -> list[Promise]:
         """Return the promises of these pods."""
         return [one for pod in pods if (one := self._placements.promise_of(pod.metadata.uid)) is not None]
 
@@ -249,20 +249,21 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
 
         A placement would overtake their writes, or stop the binder in the middle of evicting a gang.
         """
-        uids, held = [pod.metadata.uid for pod in pods], self.held_by(pods)
+        uids, promises = [pod.metadata.uid for pod in pods], self.of(pods)
         is_written = self._pods.in_flight.isdisjoint(uids) and self._made.keys().isdisjoint(uids)
-        if is_written and (not is_half_evicted(self._cluster, held) or is_void(self._cluster, held, now)):
+        if is_written and (not is_half_evicted(self._cluster, promises) or is_void(self._cluster, promises, now)):
             return []
         found = self._waiting(pods)
         self.retries.update(dict.fromkeys(uids, now + WRITE_SECONDS))
         return found
 
-    def valid(self, held: list[Promise], now: float) -> list[Promise]:
+    @old_arguments(held="promises")
+    def valid(self, promises: list[Promise], now: float) -> list[Promise]:
         """Return the promises of a job, or withdraw them if they are void."""
-        if held and is_void(self._cluster, held, now):
-            self.withdraw(held)
+        if promises and is_void(self._cluster, promises, now):
+            self.withdraw(promises)
             return []
-        return held
+        return promises
 
     def in_promised_subgroups(self, pods: Sequence[Pod]) -> list[Pod]:
         """Return the members of the subgroups that have promises.
@@ -272,18 +273,19 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         """
         jobs = self._cluster.jobs
         job = jobs.job_of(pods[0])
-        leaves = {jobs.leaf_of(job, pod) for pod in pods if self.held_by((pod,))}
+        leaves = {jobs.leaf_of(job, pod) for pod in pods if self.of((pod,))}
         return [pod for pod in pods if jobs.leaf_of(job, pod) in leaves]
 
+    @old_arguments(held="promises")
     def after_attempt(
-        self, held: Sequence[Promise], pods: Sequence[Pod], found: Sequence[Outcome], now: float
+        self, promises: Sequence[Promise], pods: Sequence[Pod], found: Sequence[Outcome], now: float
     ) -> Sequence[Outcome]:
         """Return the outcomes of a job that had promises. It keeps them only while it waits for victims."""
         if placed := [one for one in found if isinstance(one, Assignment)]:
-            self._wasted.placed(held, placed, now)
-        elif any(map(self._placements.awaits_victims, held)):
+            self._wasted.placed(promises, placed, now)
+        elif any(map(self._placements.awaits_victims, promises)):
             return self._waiting(pods, found)
-        self.withdraw(held)
+        self.withdraw(promises)
         return found
 
     def make(self, pods: Sequence[Pod], found: Victims, now: float, refused: Sequence[Outcome] = ()) -> list[Outcome]:
@@ -309,7 +311,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         found = replace(found, pods=[one for one in found.pods if one.hold is None])
         self._reporter.evicting(found)
         self._wasted.evicting((one.uid for one in found.pods if not (one.is_leaving or one.uid in found.later)), now)
-        displaced = self.held_by(one.pod for one in found.pods if one.attributes.state is OccupantState.NOMINATED)
+        displaced = self.of(one.pod for one in found.pods if one.attributes.state is OccupantState.NOMINATED)
         self.withdraw(displaced)
         first, last = gone_by(found, now), expiry(found, now)
         self.moves.hold(HeldMove(uid, to, last if uid in found.later else first) for uid, to in found.moves.items())
@@ -333,9 +335,9 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
 
     def condition_of(self, outcome: Outcome) -> Nominated | None:
         """Return the condition of a pod that has a promise."""
-        if not isinstance(outcome, Waiting) or not (held := self.held_by((outcome.pod,))):
+        if not isinstance(outcome, Waiting) or not (promises := self.of((outcome.pod,))):
             return None
-        pod, node = outcome.pod, held[0].assignment.node
+        pod, node = outcome.pod, promises[0].assignment.node
         return Nominated(pod=pod, message=outcome.message, reasons=outcome.reasons, wake=outcome.wake, node=node)
 
     def added_to(self, decisions: Decisions) -> Decisions:
@@ -355,9 +357,10 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             withdrawn_promises=tuple(one for uid, one in withdrawn.items() if uid not in replaced),
         )
 
-    def withdraw(self, held: Iterable[Promise]) -> None:
+    @old_arguments(held="promises")
+    def withdraw(self, promises: Iterable[Promise]) -> None:
         """End the promises, and have their BindRequests deleted unless another decision replaces them."""
-        for one in held:
+        for one in promises:
             uid = one.assignment.pod.metadata.uid
             self._cluster.holds.wake()
             self._room.withdrawn(one.assignment.pod)
@@ -367,26 +370,26 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
                 self._withdrawn[uid] = one.assignment
 
     def _waiting(self, pods: Sequence[Pod], refused: Sequence[Outcome] = ()) -> list[Outcome]:
-        held = {one.assignment.pod.metadata.uid: one.assignment for one in self.held_by(pods)}
+        places = {one.assignment.pod.metadata.uid: one.assignment for one in self.of(pods)}
         self._room.waits(pods[0])
-        terms = {uid: one.promise for uid, one in held.items() if one.promise is not None}
+        terms = {uid: one.promise for uid, one in places.items() if one.promise is not None}
         self.retries |= {uid: min(seconds_of(one.expires), self.retries.get(uid, inf)) for uid, one in terms.items()}
         names = sorted(str(victim.key) for one in terms.values() for victim in one.victims)
         awaited = "waiting for terminating pods to release their resources"
-        if awaits_only_volumes(self._cluster, self.held_by(pods)):
+        if awaits_only_volumes(self._cluster, self.of(pods)):
             awaited = "waiting for volumes to be detached"
         elif names:
             reason = next(iter(terms.values())).reason
             awaited = f"waiting for the eviction of {in_short(names, SHOWN_VICTIMS)} ({reason})"
         wakes = {one.wake if isinstance(one, Unschedulable) else MAY_FIT for one in refused} or {MAY_FIT}
         wake = MAY_FIT_DEVICES if all(may_ignore_room(self._cluster, pods, one) for one in wakes) else MAY_FIT
-        if later := sorted(str(pod.key) for pod in staying_pods(self._cluster, self.held_by(pods))):
+        if later := sorted(str(pod.key) for pod in staying_pods(self._cluster, self.of(pods))):
             awaited, wake = f"{awaited}, and for {in_short(later, SHOWN_VICTIMS)} to move in turn", wake | NEW_RIGHTS
-        elif self._cluster.queues and awaits_slow_pod(self._cluster, self.held_by(pods), self._cluster.clock.now):
+        elif self._cluster.queues and awaits_slow_pod(self._cluster, self.of(pods), self._cluster.clock.now):
             wake |= NEW_RIGHTS
         found: list[Outcome] = []
         for pod in pods:
-            own = held.get(pod.metadata.uid)
+            own = places.get(pod.metadata.uid)
             message = f"its gang is {awaited}" if own is None else f"nominated to node {own.node}, {awaited}"
             reasons = (FoldedReason(reason=WAITING_FOR_VICTIMS, message=message, nodes=0),)
             found.append(Waiting(pod=pod, message=message, reasons=reasons, wake=wake))

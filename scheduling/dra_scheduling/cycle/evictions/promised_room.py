@@ -38,16 +38,16 @@ class _GangRoom:
     def __init__(self, cluster: Cluster, job: Job) -> None:
         self._cluster, self.job, at = cluster, job, cluster.placements
         pods = list(filter(cluster.is_pending, cluster.jobs.members(job)))
-        held = [one for pod in pods if (one := at.promise_of(pod.metadata.uid))]
+        promises = [one for pod in pods if (one := at.promise_of(pod.metadata.uid))]
         self.uids = frozenset(pod.metadata.uid for pod in pods)
-        self.promised = grouped((one.assignment.node, one.assignment.pod) for one in held)
-        self._first = held[:1]
+        self.promised = grouped((one.assignment.node, one.assignment.pod) for one in promises)
+        self._first = promises[:1]
         self._needed = job.root.lacking({})
         self._owners = {job.key, *map(controller_of, pods)}
-        terms = filter(None, (one.assignment.promise for one in held))
+        terms = filter(None, (one.assignment.promise for one in promises))
         self._victims = [victim.uid for one in terms for victim in one.victims]
         self._kinds: Mapping[PodClass | None, Sequence[Pod]] = {}
-        if len(held) >= self._needed and _only_room_counts(cluster, pods, held):
+        if len(promises) >= self._needed and _only_room_counts(cluster, pods, promises):
             with cluster.statement():
                 self._lift(self.promised.keys())
                 self._kinds = grouped_by(pods, partial(bare_class, self._cluster))
@@ -124,14 +124,14 @@ class _GangRoom:
                 self._cluster.placements.set_plan(pod, None)
 
 
-def _only_room_counts(cluster: Cluster, pods: Sequence[Pod], held: Sequence[Promise]) -> bool:
+def _only_room_counts(cluster: Cluster, pods: Sequence[Pod], promises: Sequence[Promise]) -> bool:
     """Whether each member needs room of its own, and the promises depend on nothing that only an attempt looks at."""
     claims = [key for pod in pods for key in claim_keys(pod).values()]
     if len(set(claims)) < len(claims) or any(pod.has_storage for pod in pods):
         return False
-    terms = filter(None, (one.assignment.promise for one in held))
+    terms = filter(None, (one.assignment.promise for one in promises))
     reasons = {one.reason_for(victim) for one in terms for victim in one.victims}
-    return reasons.isdisjoint((CONSOLIDATE, IDLE)) and not staying_pods(cluster, held)
+    return reasons.isdisjoint((CONSOLIDATE, IDLE)) and not staying_pods(cluster, promises)
 
 
 class PromisedRoom:

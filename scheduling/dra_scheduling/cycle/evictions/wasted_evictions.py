@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.state.assignments import Assignment, Promise
@@ -34,12 +35,13 @@ class WastedEvictions:
         self._promised.clear()
         self._placed.clear()
 
-    def placed(self, held: Sequence[Promise], assignments: Sequence[Assignment], now: float) -> None:
+    @old_arguments(held="promises")
+    def placed(self, promises: Sequence[Promise], assignments: Sequence[Assignment], now: float) -> None:
         """Take note that a job with these promises has a place. One that it finds elsewhere owes victims nothing."""
         nodes, pods = {one.node for one in assignments}, {one.pod.metadata.uid for one in assignments}
         while self._placed and next(iter(self._placed.values()))[0] + SHORT_RUN_SECONDS < now:
             del self._placed[next(iter(self._placed))]
-        for one in (each.assignment for each in held):
+        for one in (each.assignment for each in promises):
             uid = one.pod.metadata.uid
             _, victims = self._promised.get(uid, ("", ()))
             if victims and (one.node in nodes or not any(map(self._placements.takes_room, victims))):

@@ -134,7 +134,7 @@ class SpareSearch:
         """Return the holds with new places, and the victims that these need. A gang with a promise gets none."""
         cluster = self._cluster
         pending = list(filter(cluster.is_pending, cluster.jobs.members(job)))
-        if self.preemption.promises.held_by(pending):
+        if self.preemption.promises.of(pending):
             return (), None
         budget = new_budget()
         with cluster.reservations.waived(), spare_trial(cluster, job, holds, now) as trial:

@@ -223,7 +223,7 @@ class _Head(NamedTuple):
         Jobs without devices are nearly always within their quota. By rank alone, a backlog of them would always reserve
         first, and a job that borrows GPUs would starve.
         """
-        return other.rank.yields_to(self.rank) and (self.rank.is_ahead_of(other.rank) or self.since <= other.since)
+        return other.rank.gives_way_to(self.rank) and (self.rank.is_ahead_of(other.rank) or self.since <= other.since)
 
 
 class ReviewOrder:
@@ -236,7 +236,7 @@ class ReviewOrder:
             self.add(one)
 
     def add(self, one: RefusedPod) -> None:
-        """Add a pod. During the iteration it must be of the queue whose pod was yielded last."""
+        """Add a pod. During the iteration it must be of the queue whose pod came last."""
         pod = self._cluster.placements.pods[one.pod]
         queue = self._cluster.jobs.job_of(pod).queue if self._cluster.queues else ""
         turn = turn_of(self._cluster.users, one.turn, None if one.keeps_turn else one.user) if one.turn else ()

@@ -138,14 +138,14 @@ class PoolRoom:
     def _removals(self) -> Iterator[_Step]:
         cluster, now = self._cluster, self._now
         shrinking = {name for name in self._templates if _removes_empty_nodes(cluster.inventory.pools[name], now)}
-        held = held_nodes(cluster) if shrinking else {}
+        kept = held_nodes(cluster) if shrinking else {}
         for _, claim in sorted(cluster.inventory.claims.items()):
             if claim.metadata.labels.get(NODE_POOL_LABEL) not in shrinking or not is_own(claim):
                 continue
             if is_to_go(claim):
                 if now <= (seconds_of(claim.metadata.deletion_timestamp) or now) + LONGEST_REMOVAL_SECONDS:
                     yield _Step(-inf, claim.status.node_name, (), claim)
-            elif claim.status.node_name not in held and (step := self._emptied(claim)):
+            elif claim.status.node_name not in kept and (step := self._emptied(claim)):
                 yield step
 
     def _emptied(self, claim: NodeClaim) -> _Step | None:

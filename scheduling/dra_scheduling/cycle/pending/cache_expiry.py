@@ -23,6 +23,6 @@ class CacheExpiry(LoopPart):
             return
         cluster, depth = self._cluster, self._queue.depth
         cluster.runs.forget()
-        if cluster.pod_classes.end_period(depth.ready + depth.waiting + depth.held):
+        if cluster.pod_classes.end_period(depth.ready + depth.waiting + depth.backing_off):
             cluster.pools.forget_answers()
             cluster.topology.forget_counts()

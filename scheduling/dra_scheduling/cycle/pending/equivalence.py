@@ -23,7 +23,7 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
 from dra_scheduling.victims.borrowers import is_protected
-from dra_scheduling.victims.eviction_backoff import has_yielded
+from dra_scheduling.victims.eviction_backoff import has_timed_out
 from dra_scheduling.volumes.pod_volumes import bound_access
 
 
@@ -57,7 +57,7 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     # With `fairSharing`, users take turns. Only the first of a set is woken, so in a mixed set a user would miss a
     # turn.
     user = cluster.users.user_of(pods[0]) or ()
-    rights = (*serves, "yielded") if has_yielded(cluster, pods[0]) else serves
+    rights = (*serves, "timed out") if has_timed_out(cluster, pods[0]) else serves
     return EquivalenceKey(
         pods=digest_of((sorted(filter(None, members)), job.root, *shared, *rolled)),
         terms=digest_of((waiting_terms(cluster, job, pods[0]), policies, job.key.kind, own, *user, *rights)),

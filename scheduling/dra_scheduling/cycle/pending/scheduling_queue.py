@@ -14,6 +14,7 @@ from math import inf
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute, OldKeywords
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import grouped_by, remove_member
@@ -61,12 +62,13 @@ def backoff(failures: int) -> float:
     return doubling_pause(failures, FIRST_BACKOFF, LONGEST_BACKOFF)
 
 
-class Depth(msgspec.Struct, frozen=True, kw_only=True):
+class Depth(msgspec.Struct, frozen=True, kw_only=True, metaclass=OldKeywords):
     """How many pods are in which state."""
 
     ready: int
     waiting: int
-    held: int
+    backing_off: int
+    held = OldAttribute("backing_off")
 
 
 class SchedulingQueue(OldSchedulingQueue):
@@ -117,7 +119,7 @@ class SchedulingQueue(OldSchedulingQueue):
         """How many pods are ready, wait for a change, or back off after a failure."""
         counts = self._counts
         ready = counts[EntryState.READY] + counts[EntryState.PACED]
-        return Depth(ready=ready, waiting=counts[EntryState.WAITING], held=counts[EntryState.BACKING_OFF])
+        return Depth(ready=ready, waiting=counts[EntryState.WAITING], backing_off=counts[EntryState.BACKING_OFF])
 
     @property
     def ready(self) -> int:

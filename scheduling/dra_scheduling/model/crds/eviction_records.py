@@ -72,10 +72,11 @@ class Overrun(Value, frozen=True, kw_only=True):
     uid: str = ""
     time: str = ""
     has_yielded: bool = False
+    """Whether the job has timed out. The stored key has an older word for that."""
 
 
 class IdleOverrun(Overrun, frozen=True, kw_only=True):
-    """The same for a `maxIdleTime`. If it has yielded, `since` is when it was first chosen as a victim."""
+    """The same for a `maxIdleTime`. If it was evicted, `since` is when it was first chosen as a victim."""
 
     since: str = ""
 

@@ -161,8 +161,8 @@ class Candidates:
         self.steps = 0
         self._answers: dict[Hashable, dict[str, Any]] = {}
         self._rooms = [DemandRooms(occupants, demand) for demand in preemptor.demands]
-        self._anywhere = [one for one in self._holders_for_any_node() if one.attributes in self._tiers]
-        self._on_shared_pools = self._holders_of_shared_pools()
+        self._anywhere = [one for one in self._users_for_any_node() if one.attributes in self._tiers]
+        self._on_shared_pools = self._users_of_shared_pools()
         remote = [*self._anywhere, *self._on_shared_pools]
         self._costs = LeastCosts(occupants, rights.tiers)
         self._first_remote = [self._costs.of_any(remote)] if remote else []
@@ -191,7 +191,7 @@ class Candidates:
         return self._is_lazy and len(nodes) > max(FEW_NODES, 2 * self._preemptor.count)
 
     def closest(self, nodes: Domain, least: Cost) -> Cost:
-        """Return the closest bound of a domain, given the one that `domains` has yielded."""
+        """Return the closest bound of a domain, given the one from `domains`."""
         found = self._counted(nodes, is_exact=True).least if self._is_only_and_large(nodes) else least
         return found if isinstance(found, Cost) else least
 
@@ -399,7 +399,7 @@ class Candidates:
         pools = {key for node in nodes for key in self._occupants.shared_pools.get(node, ())}
         yield from (one for one in self._on_shared_pools if any(device.pool_key in pools for device in one.devices))
 
-    def _holders_of_shared_pools(self) -> list[Occupant]:
+    def _users_of_shared_pools(self) -> list[Occupant]:
         """Return the candidates with devices that other nodes reach, if the job may need such devices."""
         shared = self._occupants.shared_pools
         if not shared or not any(one.has_devices for one in self._preemptor.classes):
@@ -407,7 +407,7 @@ class Candidates:
         pods = self._local(shared)
         return [one for one in pods if any(device.pool_key in shared[one.node] for device in one.devices)]
 
-    def _holders_for_any_node(self) -> Iterator[Occupant]:
+    def _users_for_any_node(self) -> Iterator[Occupant]:
         """Yield the pods that have the job's ReadWriteOncePod claims, or the quota that it lacks."""
         volumes = self._cluster.volumes
         for entry in (entry for pod in self._preemptor.pods for entry in volume_claims(pod)):

@@ -77,13 +77,13 @@ class DeviceGaps:
         """Return the most that its eviction frees of what is lacking."""
         if occupant not in self._gains:
             gain: dict[str, int] = {}
-            for name, amount in self._held_by(occupant):
+            for name, amount in self._used_by(occupant):
                 if name in self._names:
                     gain[self._names[name]] = gain.get(name, 0) + amount
             self._gains[occupant] = gain
         return self._gains[occupant]
 
-    def _held_by(self, occupant: Occupant) -> Iterator[tuple[str, int]]:
+    def _used_by(self, occupant: Occupant) -> Iterator[tuple[str, int]]:
         for device in occupant.devices:
             pool = str(device.pool_key)
             yield f"{pool} {device.device}", 1

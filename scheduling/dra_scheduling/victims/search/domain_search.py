@@ -177,9 +177,9 @@ class DomainSearch:
         """Yield the units in the way of each partition or shared device. A node's cheapest are seldom on one card."""
         if (bound := self._bounds[0]).gaps:
             self._count_only(free)
-            holds = {unit: set[str]().union(*map(bound.gap_gain, unit.occupants)) for unit in units}
+            gains = {unit: set[str]().union(*map(bound.gap_gain, unit.occupants)) for unit in units}
             for lacking in bound.open_gaps():
-                yield [unit for unit in units if not holds[unit].isdisjoint(lacking)]
+                yield [unit for unit in units if not gains[unit].isdisjoint(lacking)]
 
     def _put_back(self, found: Solution) -> Solution:
         """Put back each unit without which the job has any placement."""

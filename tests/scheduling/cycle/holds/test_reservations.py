@@ -29,7 +29,7 @@ from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import RESERVATION, HoldSetSpec
 from dra_scheduling.model.pods import Node, Pod, PodCondition
-from dra_scheduling.victims.eviction_backoff import has_yielded
+from dra_scheduling.victims.eviction_backoff import has_timed_out
 from dra_scheduling.victims.room_times import RoomTimes
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read, write
@@ -209,7 +209,7 @@ def test_a_job_that_has_only_outlived_its_estimate_may_still_evict():
     for step in case["steps"][:4]:
         world.take(step)
     assert world.victims == ["late"]
-    assert not has_yielded(world.cluster, world.find(Pod, "late"))
+    assert not has_timed_out(world.cluster, world.find(Pod, "late"))
 
 
 @pytest.mark.parametrize(("gpus", "is_tried"), [(4, False), (3, True)])

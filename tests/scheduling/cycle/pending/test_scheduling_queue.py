@@ -276,7 +276,7 @@ def test_every_known_pod_is_in_exactly_one_state_and_none_is_lost(steps: list[tu
             queue.forget(uid)
             known.discard(name)
         depth = queue.depth
-        assert depth.ready + depth.waiting + depth.held == len(queue) == len(known)
+        assert depth.ready + depth.waiting + depth.backing_off == len(queue) == len(known)
 
     queue.start_nets(len(steps))
     assert sorted(names(queue.pop(len(steps) + 1_000, 10))) == sorted(known)

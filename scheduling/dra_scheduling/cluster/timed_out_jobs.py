@@ -1,4 +1,4 @@
-"""The jobs that were evicted for a queue's `maxRunTime` or `maxIdleTime`, by their EvictionRecords.
+"""The jobs that have *timed out*: their EvictionRecords say that a `maxRunTime` or `maxIdleTime` has evicted them.
 
 A record is named after the job's group, and its next pods may have another, as when their namespace gets another queue.
 So a job is known by its UID, and by its namespace, since a pod can claim any UID for its owner.
@@ -6,12 +6,13 @@ So a job is known by its UID, and by its namespace, since a pod can claim any UI
 
 from collections.abc import Collection
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, Overrun
 from dra_scheduling.model.ids import ObjectKey
 
 
-class YieldMarks:
+class TimeoutMarks:
     """The records which say that a job was evicted for one of the two limits."""
 
     def __init__(self) -> None:
@@ -32,13 +33,16 @@ class YieldMarks:
             move_member(self._records, key, exchange(self._jobs, key, job), job)
 
 
-class YieldedJobs:
+class TimedOutJobs:
     """The marks of both limits."""
 
     def __init__(self) -> None:
-        self.overrun, self.idle = YieldMarks(), YieldMarks()
+        self.overrun, self.idle = TimeoutMarks(), TimeoutMarks()
 
     def set_record(self, key: ObjectKey, record: EvictionRecord | None) -> None:
         """Take note of an EvictionRecord's new state, or with None of its removal."""
         self.overrun.note(key, record.spec.overrun if record else None)
         self.idle.note(key, record.spec.idle if record else None)
+
+
+keep_old_names(__name__)
