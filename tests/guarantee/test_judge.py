@@ -97,10 +97,38 @@ def paying_on_l4(count):
     return [*MODELS[:2], *queues, *pods, *own, *waiting("new", "a", 1), *evicting("old0", on="m")]
 
 
-def paying_a_surplus(count):
+def paying_a_surplus(count, *edits):
     """Return how a borrower reclaims from a queue with a share of two, and a gang of so many."""
     pods = *running("old", "b", *[1] * count, minimum=1, is_semi=True), *running("own", "a", 4 - count)
-    return [A._replace(quota=1), B._replace(quota=1), *pods, *waiting("new", "a", 1), *evicting("old1")]
+    return [A._replace(quota=1), B._replace(quota=1), *pods, *edits, *waiting("new", "a", 1), *evicting("old1")]
+
+
+def beside_a_leader(quota):
+    """Return how b loses one of its two pods, while a leader with one later worker is promised a slow pod's node."""
+    slow = *running("slow", "", 4, on="m", is_rivals=True), ev.Deleted("slow0")
+    pods = *running("x", "", 2, is_rivals=True), *running("old", "b", 1, 1), *slow
+    needs = ev.Needs("lead", {"": 1, "worker": 1}, later={"worker": 1})
+    leader = ev.Submitted("lead", "b"), needs, ev.Created("lead0", "lead", "lead", 1), ev.Nominated("lead0", "m"), 10
+    end = ev.Gone("slow0"), ev.Bound("lead0", "m")
+    return [SECOND, A._replace(quota=6), B._replace(quota=quota), *pods, *leader, *ONE_GPU, *evicting("old0"), *end]
+
+
+def short_of_members(quota, pause=0):
+    """Return how a gang's last pod goes, so long after the room of its two lost members has come free again."""
+    lost = ev.Gone("old0"), ev.Gone("old1"), *running("x", "", 3, is_rivals=True), ev.Gone("x0"), pause
+    pods = *running("old", "b", 1, 1, 1, minimum=3), *lost, *WHOLE
+    return [A._replace(quota=4), B._replace(quota=quota), *pods, *evicting("old2")]
+
+
+def stopping_beside_a_victim(count):
+    """Return how a service stops, while another job takes one of so many pods whose queue has a share of 2.5."""
+    pods = *running("chat", "c", 1, serves=True), *running("old", "b", *[1] * count)
+    cluster = NODE._replace(gpus=count + 1), A._replace(quota=count - 2), ev.QueueSet("c", 0)
+    new = *waiting("new", "a", 1, 1), *waiting("later", "a", *[1] * (count - 4), may_evict=False)
+    promised = ev.Nominated("new0", "n"), ev.Nominated("new1", "n")
+    evicted = ev.Evicted("old0", "Reclaim", "new0"), ev.Evicted("chat0", "Reclaim", "new1")
+    ends = ev.Gone("old0"), ev.Gone("chat0"), ev.Bound("new0", "n"), ev.Bound("new1", "n")
+    return [*cluster, *pods, *new, *promised, *evicted, 1, *ends]
 
 
 def beside_own_pod(priority):
@@ -144,6 +172,11 @@ def behind(*sizes, **terms):
 PLANTED = {
     "a service stops though the other victim would not come back to reclaim": ("outage", stopping(is_bare=True)),
     "a semi-preemptible gang pays within its share": ("fair", paying_a_surplus(2)),
+    "it does so with a raised minimum": ("fair", paying_a_surplus(2, ev.Needs("old", {"": 2}), 10)),
+    "a queue pays that is within its quota with a promised leader's worker": ("quota", beside_a_leader(4)),
+    "a gang goes that is within its quota with its lost members": ("quota", short_of_members(3)),
+    "a gang goes whose lost members got no places in the free room": ("quota", short_of_members(2, pause=5)),
+    "a service stops though two other victims leave their queue its share": ("outage", stopping_beside_a_victim(5)),
     "a service stops where another one's spare worker would do": (
         "outage",
         [*BORROWING_SERVICE, *running("ray", "b", 0, 1, 1, minimum=1, serves=True), *ONE_GPU, *evicting("chat0")],
@@ -295,7 +328,11 @@ RIGHT = {
         *evicting("old0"),
     ],
     "a service stops whose place the other victim would reclaim": stopping(),
+    "it would do so because its queue loses another pod as well": stopping_beside_a_victim(4),
     "its surplus does not raise its share": paying_a_surplus(3),
+    "nor does a raised minimum": paying_a_surplus(3, ev.Needs("old", {"": 3}), 10),
+    "a promised leader's worker takes its queue above the quota": beside_a_leader(3),
+    "places that have just come free take a gang above the quota": short_of_members(2),
     "a service stops rather than another one's only worker": [
         *BORROWING_SERVICE,
         *running("ray", "b", 0, 2, minimum=1, serves=True),

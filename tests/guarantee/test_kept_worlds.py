@@ -29,6 +29,22 @@ WORLDS = {
         *[("restart", "")] * 2,
         Wish("new", "Job", "a", gpus=2),
     ),
+    "a gang's raised minimum does not raise its queue's fair share": Plan(
+        TWO_NODES,
+        (QueueSet("a", 4), QueueSet("b", 1), QueueSet("c", 3)),
+        (
+            Wish("serve", "RayService", "a"),
+            Wish("semi", "Gang", "c", gpus=2, size=4, surplus=3, is_semi=True),
+            Wish("first", "Job", "b"),
+            Wish("second", "Gang", "b"),
+            Wish("third", "Pod", "b"),
+        ),
+        (
+            *(Step(5, "submit", "serve"), Step(10, "submit", "semi"), Step(20, "raise", "semi")),
+            *(Step(55, "submit", "first"), Step(65, "submit", "second"), Step(75, "submit", "third")),
+        ),
+        rest_seconds=300,
+    ),
     "a head stays if its worker alone makes room for a move": world(
         TWO_NODES,
         (QueueSet("a", 5), QueueSet("b", 2)),
@@ -622,3 +638,19 @@ def test_a_gang_that_loses_a_member_does_not_idle_while_replicas_move_in_turn():
     history, _ = judge(plan._replace(wishes=wishes, steps=(*plan.steps, Step(1550, "lose", "n3"))))
 
     assert [round(time) for time, one in history if isinstance(one, Evicted) and one.pod.startswith("new")] == [1620]
+
+
+def test_a_service_stops_at_once_if_a_second_spare_replica_would_come_back_for_its_place():
+    plan = world(
+        (NodeSet("n0", 8),),
+        (QueueSet("a", 6), QueueSet("b", 2), QueueSet("c", 0)),
+        Wish("lone", "StatefulSet", "c"),
+        Wish("four", "StatefulSet", "b", size=4),
+        Wish("own", "Job", "a", size=3),
+        Wish("new", "Job", "a", size=2),
+    )
+
+    history, found = judge(plan)
+
+    assert found == []
+    assert sorted(one.pod for one in evictions(history)) == ["four-3", "lone-0"]

@@ -176,6 +176,35 @@ CASES = {
         ),
         ["web-0"],
     ),
+    "it is so while that leader still waits for its victim": (
+        plan(
+            [4, 2],
+            [
+                Wish("slow", "Pod", "c", gpus=4, linger=90),
+                Wish("short", "Pod", "a", gpus=2),
+                Wish("staged", "LWS", "b", gpus=2, size=2, is_staged=True),
+                Wish("lent", "Pod", "b", gpus=2),
+                Wish("new", "Pod", "a", gpus=2),
+            ],
+            Step(20, "submit", "staged"),
+            Step(30, "cancel", "short"),
+            Step(40, "submit", "lent"),
+            Step(50, "submit", "new"),
+            queues=[ev.QueueSet("a", 2), ev.QueueSet("b", 4), ev.QueueSet("c", 0)],
+        ),
+        ["lent", "slow"],
+    ),
+    "a gang is above its quota by the places that its lost members get in the moment of the reclaim": (
+        plan(
+            [4, 2],
+            [Wish("gang", "Gang", "b", gpus=2, size=3), Wish("new", "Pod", "a", gpus=2)],
+            Step(0, "collide", "gang", 2),
+            Step(1, "submit", "gang"),
+            Step(3, "submit", "new"),
+            queues=[ev.QueueSet("a", 2), ev.QueueSet("b", 4)],
+        ),
+        ["gang-0-0", "gang-1-1", "gang-2-2"],
+    ),
 }
 
 

@@ -185,6 +185,8 @@ class Books:
         """When each gang was last evicted for its idleness."""
         self.shrunk_at = -inf
         """When a node or a queue last lost GPUs."""
+        self.freed_at = -inf
+        """When a pod last left a node, or a node's state changed."""
         self.colliding: list[Member] = []
         """In the order of their collisions. A replacement of the same name may collide before the first has parted."""
         self.rejected: list[tuple[float, Member]] = []
@@ -201,7 +203,7 @@ class Books:
             case ev.NodeSet():
                 if event.tainted != self.nodes.get(event.name, event._replace(tainted=())).tainted:
                     self.tainted_at[event.name] = self.now
-                self.nodes[event.name] = event
+                self.nodes[event.name], self.freed_at = event, self.now
                 self.lost_at |= {} if event.gpus else {event.name: self.now}
                 if event.is_cordoned or event.tainted or not event.gpus:
                     self._shrink(event.name)
@@ -244,6 +246,7 @@ class Books:
                 pod = self.pods.pop(event.pod)
                 self._leave(pod)
                 pod.gang.members.remove(pod)
+                self.freed_at = self.now if pod.node else self.freed_at
             case ev.BacksOff():
                 # Each Job of a JobSet backs off by itself.
                 gang = self._gang(event.gang)
@@ -258,6 +261,7 @@ class Books:
                 self.colliding.append(self.pods[name])
             case ev.Acted(ev.PART, name):
                 self.colliding.remove(next(one for one in self.colliding if one.made.pod == name))
+                self.freed_at = self.now
             case ev.Acted(ev.REJECT, name):
                 self.rejected.append((self.now, self.pods[name]))
             case ev.Acted("scale", name):

@@ -163,10 +163,13 @@ def _usable(books: Books, gang: Gang, size: float, bound: Collection[Member] = (
 
 
 def _is_surplus(pod: Member) -> bool:
-    """Whether it is above the minimum of a semi-preemptible gang, whose largest members count as that."""
+    """Whether it is above the minimum of a semi-preemptible gang, whose largest members count as that.
+
+    A minimum that was raised while the gang ran protects no further pods.
+    """
     gang = pod.gang
     largest = sorted(gang.running, key=lambda one: -one.made.gpus) if gang.workload.is_semi else []
-    return pod in largest[sum(gang.needs.minimum.values()) :]
+    return pod in largest[sum(gang.floor.values()) :]
 
 
 class _Division(NamedTuple):

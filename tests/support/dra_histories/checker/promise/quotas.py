@@ -55,9 +55,10 @@ class Quotas:
         """Whether it takes GPUs of these quotas. Placeholders only keep nodes warm, and take nothing."""
         if not pod.made.gpus or is_placeholder(pod.gang.workload):
             return False
-        return not self.model or self._is_here(pod.node or pod.nomination[1])
+        return not self.model or self.is_here(pod.node or pod.nomination[1])
 
-    def _is_here(self, node: str) -> bool:
+    def is_here(self, node: str) -> bool:
+        """Whether the node's GPUs count for these quotas."""
         return not self.model or node not in self._books.nodes or self._books.nodes[node].model == self.model
 
     def _keep_whole_gpus(self, usable: float) -> None:
@@ -94,7 +95,7 @@ class Quotas:
 
     def held(self, pool: str) -> float:
         """Return the GPUs of the places that are held for the pool's jobs."""
-        places = (one for one in self._books.held.places if self._is_here(one.node))
+        places = (one for one in self._books.held.places if self.is_here(one.node))
         return sum(one.gpus for one in places if pool in self.pools(ev.Submitted("", one.queue)))
 
 

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Container, Iterator, Sequence
 from functools import cached_property
 from itertools import product
+from math import inf
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
@@ -186,7 +187,22 @@ class Wrongs:
             elif any(books.is_just_given_up(one) for one in gang.running):
                 # The place of a member's replacement is not charged while that member runs.
                 found[gang] = 0
+            elif amount := self._just_found(gang):
+                found[gang] = amount
         return found
+
+    def _just_found(self, gang: Gang) -> float:
+        """Return the GPUs of the places that a victim's lost members may have got in room that has just come free.
+
+        Such places end with the gang in the same moment, so the history never tells them.
+        """
+        books = self.books
+        if gang.lost_at == inf or books.freed_at < books.now or not self.taken_by.keys() >= {*gang.running}:
+            return 0
+        replacements = [one for one in gang.running if one.bound_at >= gang.lost_at]
+        replacements += (one for one in books.promised if one.gang is gang)
+        told = sum(one.gpus for one in books.held.places if one.queue == gang.workload.queue)
+        return max(gang.lost_gpus - gpus(replacements) - told, 0)
 
     def _indivisible(self, gang: Gang, lost: list[Member]) -> float:
         is_one_job = sum(gang.floor.values()) > 1 or any(one.made.parent for one in lost)
@@ -207,7 +223,9 @@ class Wrongs:
         charged = [one for one in books.pods.values() if one.runs or one.is_nominated or one.nomination[0] == books.now]
         charged = [one for one in charged if not one.is_leaving]
         after = {pool: quotas.used(pool, charged) + quotas.held(pool) - gpus(pods) for pool, pods in lost.items()}
-        for gang, amount in self.untold.items():
+        # The promise of a leader is charged for its later pods too. Their places are told only once it is bound.
+        leaders = {one.gang for one in charged if not one.gang.running and quotas.is_here(one.nomination[1])}
+        for gang, amount in (*self.untold.items(), *((one, sum(later_sizes(one))) for one in leaders)):
             after |= {pool: after[pool] + amount for pool in quotas.pools(gang.workload) if pool in after}
         return [
             Fall(quotas, pool, after[pool], pods) for pool, pods in lost.items() if after[pool] < quotas.least[pool]
@@ -339,7 +357,10 @@ class Decision:
         if job.is_bare or pod in self._victims or not {job.queue, *(one.queue for one in services)} <= {*books.queues}:
             return False
         above = {name: books.used(books.queues[name]) - share for name, share in self._shares.items()}
-        return above[job.queue] < 1 and any(above[one.queue] > 0 for one in services if one.queue != job.queue)
+        # Another job's victims of this moment may have been chosen first.
+        taken = books.below(books.queues[job.queue], (one for one in self._others if one not in self._wrongs.moved))
+        is_owed = above[job.queue] - gpus(taken) < 1
+        return is_owed and any(above[one.queue] > 0 for one in services if one.queue != job.queue)
 
     @cached_property
     def _shares(self) -> dict[str, float]:
