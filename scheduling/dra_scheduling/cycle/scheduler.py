@@ -197,7 +197,7 @@ class Scheduler(OldScheduler):
         return Backlog(
             ready=queue.ready,
             waiting=max(queue.waiting - loop.leaders.stand_ins, 0),
-            held=queue.held,
+            held=queue.backing_off,
             planned=loop.provisioner.depth if loop.provisioner is not None else 0,
             in_flight=len(loop.pods.in_flight),
             devices=self.cluster.ledger.taken_count,
