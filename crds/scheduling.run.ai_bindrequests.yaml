@@ -994,6 +994,10 @@ spec:
                     spareFor:
                       description: The gang member for whose replacement the victims go. podName then names no pod.
                       type: string
+                    firm:
+                      description: Whether the pod keeps the room even if it has evicted nobody, because it was moved or awaits the victims of another job.
+                        Otherwise such room goes to the first job in line once it is free.
+                      type: boolean
                     expires:
                       description: When the scheduler stops waiting for the victims.
                       type: string

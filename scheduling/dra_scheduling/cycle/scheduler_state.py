@@ -81,7 +81,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     withdrawn_promises: tuple[Assignment, ...] = ()
     """Those whose BindRequests are to be deleted with the next decisions."""
     heirs: tuple[str, ...] = ()
-    """The UIDs of the pods whose promises await the victims of another job."""
+    """The UIDs of the pods whose promises are firm. Only releases before 0.30.0 wrote this."""
     holds: tuple[Hold, ...] = ()
     writes_holds: bool = False
     replacements: ReplacementsState = ReplacementsState()

@@ -76,6 +76,8 @@ class Promise(msgspec.Struct, frozen=True, kw_only=True):
     assignment: Assignment
     victims: tuple[str, ...] = ()
     victim_claims: tuple[ObjectKey, ...] = ()
+    is_firm: bool = False
+    """Whether the pod keeps the room once that is free, even if it has evicted nobody and other jobs are ahead."""
 
 
 class PreemptionDelay(Value, frozen=True):

@@ -49,7 +49,7 @@ def detach_seconds(cluster: Cluster, found: Victims) -> float:
     return DETACH_SECONDS * any(cluster.volumes.attachments.needs_detach(node, pods) for node, pods in by_node.items())
 
 
-def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]:
+def promised(cluster: Cluster, found: Victims, until: float, *, is_firm: bool | None = None) -> list[Assignment]:
     """Return the assignments with their promises. Nominations among the victims must have been withdrawn before."""
     expires, parts = time_of(until), _victims_by_member(cluster, found)
     real = sorted(one.pod.metadata.name for one in found.assignments if not is_stand_in(one.pod))
@@ -71,6 +71,7 @@ def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]
             victim_claims=tuple(sorted({str(claim.key) for claim in claims})),
             destinations=tuple(sorted(destinations)),
             expires=expires,
+            firm=is_firm,
         )
 
     return [replace(one, gang=names, promise=promise(part)) for one, part in zip(found.assignments, parts, strict=True)]

@@ -194,7 +194,8 @@ class JobAttempts:
         """Return the job promised the place of placeholders or idle jobs, which costs less than a node, or refused."""
         if job.now < self._evicts_from(job, tried.refused)[0]:
             return tried
-        return tried.updated(*self.preemption.before_new_node(tried.refused, job.now, job.budget.is_late))
+        found = self.preemption.before_new_node(tried.refused, job.now, job.budget.is_late, is_moved=job.is_moved)
+        return tried.updated(*found)
 
     def _find_victims(self, job: Attempt, tried: Tried, search: JobSearch) -> Tried | Deferred:
         """Return the job promised the place of victims, or refused with the reason why it has none."""
@@ -206,7 +207,9 @@ class JobAttempts:
             if self._fits_after_cooldown(job, refused, search):
                 return tried.updated(preemption.needless(refused))
             nodes_come_first = both.nodes_come_first if both else None
-            found, steps = preemption.search(refused, now, job.budget.is_late, search.find_victims, nodes_come_first)
+            found, steps = preemption.search(
+                refused, now, job.budget.is_late, search.find_victims, nodes_come_first, is_moved=job.is_moved
+            )
         except TooLongError:
             return Deferred(job.pods)
         if both and not self.background.searches.is_planning and all(map(_has_no_victims, found)):

@@ -82,12 +82,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self._withdrawn = {one.pod.metadata.uid: one for one in withdrawn}
         self._touched = {one.assignment.pod.metadata.uid for one in cluster.placements.promised()}
         """The pods whose promises may have nothing left to wait for."""
-        self._firm = set(heirs)
-        """The pods whose promises `end_without_victims` leaves alone, although they evict nobody.
-
-        They await the victims of another job, or the place to which they were moved. If the room went to a third job,
-        they would evict a second time, or would have been moved to nowhere.
-        """
+        self._make_firm(heirs)
         self._are_moves_checked = False
         self._room = PromisedRoom(cluster)
         pods.queue.lacking_room, pods.queue.promise_pause = self._room.lacking_room, self._pause
@@ -99,12 +94,10 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
 
     def saved(self) -> Mapping[str, object]:
         """Return the promises, and the places of the pods that they move."""
-        awaiting = tuple(sorted(filter(self._placements.promise_of, self._firm)))
         return {
             "promises": self._placements.promised(),
             "withdrawn_promises": tuple(self._withdrawn.values()),
             "moves": self.moves.state,
-            "heirs": awaiting,
         }
 
     @hears(Pod, ResourceClaim, BindRequest, Node, VolumeAttachment)
@@ -132,9 +125,9 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
             promises = self._placements.promised()
             self._wasted.promised(one.assignment for one in promises)
             self._touched = {one.assignment.pod.metadata.uid for one in promises}
-            # No object says which promises are firm, so all that still wait count as firm.
-            waiting = filter(self._placements.awaits_victims, promises)
-            self._firm.update(one.assignment.pod.metadata.uid for one in waiting)
+            # Releases before 0.30.0 did not store which promises are firm, so those that still wait count as firm.
+            old = (one for one in promises if one.assignment.promise and one.assignment.promise.firm is None)
+            self._make_firm(one.assignment.pod.metadata.uid for one in old if self._placements.awaits_victims(one))
 
     def observe(self, value: KubernetesObject, now: float) -> None:
         """Retry at once the pods whose last victim, claim or attachment is gone, or whose node is lost."""
@@ -225,7 +218,7 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         terms = [one.assignment.promise for one in promises if one.assignment.promise]
         if any(one.victims for one in terms) or not any(one.awaited for one in terms):
             return False
-        if any(one.assignment.pod.metadata.uid in self._firm for one in promises):
+        if any(one.is_firm for one in promises):
             return False
         jobs = self._cluster.jobs
         if jobs.runs_below_minimum(jobs.job_of(promises[0].assignment.pod)):
@@ -288,11 +281,26 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self.withdraw(promises)
         return found
 
-    def make(self, pods: Sequence[Pod], found: Victims, now: float, refused: Sequence[Outcome] = ()) -> list[Outcome]:
-        """Promise the victims' place to the job that was `refused` so, and return what its pods wait for."""
-        self._note_firmness(found)
+    def make(
+        self,
+        pods: Sequence[Pod],
+        found: Victims,
+        now: float,
+        refused: Sequence[Outcome] = (),
+        *,
+        is_moved: bool = False,
+    ) -> list[Outcome]:
+        """Promise the victims' place to the job that was `refused` so, and return what its pods wait for.
+
+        The promise is firm if the job was moved, awaits the victims of another job, or displaces a firm promise. If the
+        room then went to a third job, it would have been moved to nowhere, or would evict a second time.
+        """
+        at, going = self._placements, [one.pod for one in found.pods if one.hold is None]
+        is_heir = any(at.is_victim(pod.metadata.uid) or was_evicted(pod) for pod in going)
+        is_firm = is_moved or is_heir or any(one.is_firm for one in self.of(going))
         found = self.clear_way(found, now)
-        for assignment in promised(self._cluster, found, expiry(found, now) + detach_seconds(self._cluster, found)):
+        until = expiry(found, now) + detach_seconds(self._cluster, found)
+        for assignment in promised(self._cluster, found, until, is_firm=is_firm):
             self._wasted.promised((assignment,))
             self._placements.promise(as_promise(assignment))
             self.store(assignment)
@@ -317,21 +325,15 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
         self.moves.hold(HeldMove(uid, to, last if uid in found.later else first) for uid, to in found.moves.items())
         return found
 
-    def _note_firmness(self, found: Victims) -> None:
-        """Make the promises firm if they await pods that were evicted for another job, or displace a firm one."""
-        if len(self._firm) > 2 * len(self._pods.queue):
-            self._firm = set(filter(self._placements.promise_of, self._firm))
-        uids = {one.pod.metadata.uid for one in found.assignments}
-        is_victim, pods = self._placements.is_victim, (one for one in found.pods if one.hold is None)
-        if any(is_victim(one.uid) or was_evicted(one.pod) or one.uid in self._firm for one in pods):
-            self._firm |= uids
-        else:
-            self._firm -= uids
-
     def keep_for_moved(self, lent: Mapping[str, Hold]) -> None:
-        """Let moved pods keep the promises that they have got for their held places, which are `lent` by UID."""
-        moved = (uid for uid, hold in lent.items() if hold.kind == MOVE)
-        self._firm.update(filter(self._placements.promise_of, moved))
+        """Make a promise firm if its pod had it before it was `lent` a moved pod's place, which it has now used up."""
+        self._make_firm(uid for uid, hold in lent.items() if hold.kind == MOVE)
+
+    def _make_firm(self, uids: Iterable[str]) -> None:
+        """Let the promises of these pods count as firm from now on. Their BindRequests stay as they are."""
+        for one in filter(None, map(self._placements.promise_of, uids)):
+            if not one.is_firm:
+                self._placements.promise(replace(one, is_firm=True))
 
     def condition_of(self, outcome: Outcome) -> Nominated | None:
         """Return the condition of a pod that has a promise."""

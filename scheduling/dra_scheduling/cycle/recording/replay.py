@@ -15,8 +15,8 @@ from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.metadata.format_versions import JSON_OBJECTS, NOMINATED_PODS_VERSION, VERSION_KEY
 from dra_scheduling.wire import KubernetesObject
 
-_NOT_COMPARED = frozenset({"message", "notice", VERSION_KEY, NOMINATED_PODS_VERSION})
-"""Any release may reword its messages, and the first ones wrote no format versions."""
+_NOT_COMPARED = frozenset({"message", "notice", "firm", VERSION_KEY, NOMINATED_PODS_VERSION})
+"""Any release may reword its messages, and older ones wrote no format versions, nor whether a promise is firm."""
 
 
 class Divergence(msgspec.Struct, frozen=True, kw_only=True):

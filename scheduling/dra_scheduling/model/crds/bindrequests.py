@@ -104,6 +104,8 @@ class BindPromise(Value, frozen=True, kw_only=True):
     expires: str = ""
     spare_for: str = ""
     """The name of the gang member that gets a spare. The request then names no pod that exists, and holds no place."""
+    firm: bool | None = None
+    """Whether the pod keeps the room even if it has evicted nobody. None for a spare, and before release 0.30.0."""
 
     def reason_for(self, victim: Victim) -> str:
         """Return why one of the victims has to go."""
