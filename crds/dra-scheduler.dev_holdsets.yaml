@@ -23,22 +23,23 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            The room and devices that are kept from other pods on the node of this name. The scheduler writes it, and
-            reads it when it starts.
+            The resources and devices that the scheduler keeps free for particular jobs on the node of this name. The
+            scheduler writes it, and reads it when it starts.
           type: object
           properties:
             apiVersion: {type: string}
             kind: {type: string}
             metadata: {type: object}
             spec:
-              description: The holds of the node.
+              description: What is kept free.
               type: object
               properties:
                 holds:
-                  description: The holds on this node.
+                  description: One entry for each job or pod that something is kept for.
                   type: array
                   items:
-                    description: One hold. Its other fields describe the pod's room, its devices and its charge.
+                    description: >-
+                      Fields that are not listed describe the resources and devices, and what the queue is charged.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                     required: [kind, id, node]
@@ -47,13 +48,13 @@ spec:
                         description: cooldown, fresh-node, leader, move, paused-size, queue-spec, quota, replacement or reservation.
                         type: string
                       id:
-                        description: Identifies the hold.
+                        description: Identifies the entry.
                         type: string
                       node:
-                        description: The node on which it holds room.
+                        description: The node on which the resources are kept free.
                         type: string
                       reason:
-                        description: Why the room is held, for people.
+                        description: Why they are kept free, as a sentence for people.
                         type: string
                       beneficiary:
                         description: Namespace, name and kind of the job or controller that may use it.

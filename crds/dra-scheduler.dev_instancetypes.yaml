@@ -64,8 +64,9 @@ spec:
                   fieldPath: .overhead
               properties:
                 requirements:
-                  description: What the labels of its nodes are; instance type, zone and capacity type come by
-                    themselves.
+                  description: >-
+                    What the labels of its nodes are; those for instance type, zone and capacity type are added
+                    automatically.
                   type: array
                   maxItems: 100
                   items:
@@ -159,8 +160,9 @@ spec:
                         type: boolean
                         default: true
                       capacity:
-                        description: How many machines there are, as of a reservation, those in use included. Without
-                          it there is no end of them.
+                        description: >-
+                          How many machines exist, as in a capacity reservation, including those in use. If omitted,
+                          their number is unlimited.
                         type: integer
                         format: int32
                         minimum: 0
@@ -171,7 +173,7 @@ spec:
                         maxLength: 253
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                 launchTimeout:
-                  description: How long a launch may take, such as 45m. Without it, DRA_LAUNCH_TIMEOUT_SECONDS holds.
+                  description: How long a launch may take, such as 45m. Without it, DRA_LAUNCH_TIMEOUT_SECONDS applies.
                   type: string
                   maxLength: 32
                   pattern: ^([0-9]{1,6}(s|m|h))+$
@@ -502,7 +504,8 @@ spec:
                             description: Whether a claim with the device is for its node only.
                             type: boolean
                           bindingConditions:
-                            description: What the driver has to say of an allocated device before its pod is bound.
+                            description: >-
+                              The conditions that the driver must set on an allocated device before its pod is bound.
                             type: array
                             maxItems: 4
                             x-kubernetes-list-type: set
@@ -512,7 +515,8 @@ spec:
                               maxLength: 316
                               pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                           bindingFailureConditions:
-                            description: What the driver says of an allocated device that its pod is not to be bound to.
+                            description: >-
+                              The conditions by which the driver reports that an allocated device cannot be used.
                             type: array
                             maxItems: 4
                             x-kubernetes-list-type: set
@@ -737,7 +741,7 @@ spec:
                         description: The number of its devices.
                         type: integer
                 devices:
-                  description: The same in one line.
+                  description: A summary of the drivers and their devices, for kubectl.
                   type: string
                 cheapestPrice:
                   description: Of the offerings that can be had, as a decimal.
@@ -759,7 +763,7 @@ spec:
                   type: string
                   format: date-time
                 deviceFailedOfferings:
-                  description: The offerings that retryAfter is limited to. Without any it holds for the whole type.
+                  description: The offerings that retryAfter is limited to. Without any, it applies to the whole type.
                   type: array
                   items:
                     type: object
@@ -772,7 +776,8 @@ spec:
                         description: The capacity type of the offering.
                         type: string
                 registrationFailedOfferings:
-                  description: The offerings that registrationRetryAfter is limited to. Without any it holds for the whole type.
+                  description: >-
+                    The offerings that registrationRetryAfter is limited to. Without any, it applies to the whole type.
                   type: array
                   items:
                     type: object
@@ -814,7 +819,7 @@ spec:
                   type: object
                   properties:
                     generation:
-                      description: The generation of the spec that this holds for. An edit of the spec ends it.
+                      description: The generation of the spec that this applies to. An edit of the spec ends it.
                       type: integer
                       format: int64
                     allocatable:

@@ -25,8 +25,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            The queues of one namespace and the places of its waiting jobs, for users who may read nothing else. The
-            scheduler of each shard keeps one wherever jobs wait or hold devices, and decides nothing by it.
+            The queues of one namespace and the positions of its waiting jobs, for users who may read nothing else. The
+            scheduler of each shard keeps one wherever jobs wait or use devices. No decision depends on it.
           type: object
           properties:
             apiVersion: {type: string}
@@ -64,22 +64,23 @@ spec:
                         description: Its fair share of GPUs.
                         type: string
                       allocated:
-                        description: The GPUs that it holds.
+                        description: The GPUs that it uses.
                         type: string
                       borrowing:
-                        description: What it or an ancestor holds above a quota, if others can reclaim that from it.
+                        description: What it or an ancestor uses above a quota, if others can reclaim that from it.
                         type: string
                       replicasBorrow:
                         description: Whether a service below the same top queue has replicas that no quota protects.
                         type: boolean
                       reclaimMinRuntime:
-                        description: For how many seconds after its start a job is safe from all other queues.
+                        description: For how many seconds after its start a job cannot be reclaimed by any other queue.
                         type: integer
                       preemptMinRuntime:
-                        description: For how many seconds after its start a job is safe from its own queue.
+                        description: >-
+                          For how many seconds after its start a job cannot be preempted within its own queue.
                         type: integer
                       maxIdleTime:
-                        description: After how many seconds a job with idle GPUs gives way.
+                        description: After how many seconds a job with idle GPUs can be evicted for a waiting one.
                         type: integer
                       waiting:
                         description: How many jobs wait in it.
@@ -102,18 +103,19 @@ spec:
                         description: The name of the pod or group.
                         type: string
                       position:
-                        description: Its place in its queue, from 1.
+                        description: Its position in its queue, counted from 1.
                         type: integer
                       expectedStart:
-                        description: By when it starts, if the run times tell.
+                        description: When it is expected to start. Omitted if unknown.
                         type: string
                         format: date-time
                       reservedNodes:
-                        description: The first five nodes on which it has reserved room.
+                        description: The first five nodes that it has reserved.
                         type: array
                         items: {type: string}
                       isBeyondForecast:
-                        description: Whether the forecast ended before it had a start.
+                        description: >-
+                          Whether it has no expected start because too many jobs are ahead of it to estimate one.
                         type: boolean
                       tooLarge:
                         description: Why it would not fit even on empty nodes. Only the first 100 jobs are checked.

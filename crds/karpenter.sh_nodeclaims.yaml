@@ -68,7 +68,7 @@ spec:
           priority: 1
       schema:
         openAPIV3Schema:
-          description: 'A node that is wanted, until it is there and for as long as it lives.'
+          description: A request for one node. It exists from before the launch until the node is removed.
           type: object
           required: [spec]
           properties:
@@ -76,7 +76,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
-              description: What is wanted; it never changes.
+              description: The node that is requested. It is immutable.
               type: object
               required: [nodeClassRef, requirements]
               x-kubernetes-validations:
@@ -84,9 +84,10 @@ spec:
                   rule: self == oldSelf
               properties:
                 nodeClassRef:
-                  description: Who makes the nodes, and by which of its classes. Here that is group
-                    dra-scheduler.dev, kind InstanceType. The name picks the InstanceTypes whose label
-                    dra-scheduler.dev/node-class has this value, and all that have no such label.
+                  description: >-
+                    The node class, which decides who launches the nodes. Here that is group dra-scheduler.dev, kind
+                    InstanceType. The name picks the InstanceTypes whose label dra-scheduler.dev/node-class has this
+                    value, and all that have no such label.
                   type: object
                   required: [group, kind, name]
                   properties:
@@ -177,8 +178,8 @@ spec:
                         type: string
                         format: date-time
                 startupTaints:
-                  description: Taints that the node has at first and that somebody takes away; pods need not tolerate
-                    them.
+                  description: >-
+                    Taints that the node has at first and that another program removes; pods need not tolerate them.
                   type: array
                   items:
                     type: object
@@ -207,8 +208,9 @@ spec:
                   default: 720h
                   pattern: ^(([0-9]+(s|m|h))+|Never)$
                 terminationGracePeriod:
-                  description: How long a node that is to go waits for its pods. It overrules their own grace periods,
-                    PodDisruptionBudgets and karpenter.sh/do-not-disrupt. Unset, it waits as long as it takes.
+                  description: >-
+                    How long the drain of a node may take. It overrides their own grace periods, PodDisruptionBudgets
+                    and karpenter.sh/do-not-disrupt. Unset, it waits as long as it takes.
                   type: string
                   pattern: ^([0-9]+(s|m|h))+$
                 resources:
@@ -225,7 +227,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
             status:
-              description: What has become of it.
+              description: The state of the machine and its node.
               type: object
               properties:
                 nodeName:

@@ -49,7 +49,7 @@ spec:
           priority: 1
       schema:
         openAPIV3Schema:
-          description: 'Nodes that may be made, how many, and when they may be taken away again.'
+          description: Which nodes may be launched, how many, and when they may be removed.
           type: object
           required: [spec]
           properties:
@@ -106,9 +106,10 @@ spec:
                       required: [nodeClassRef, requirements]
                       properties:
                         nodeClassRef:
-                          description: Who makes the nodes, and by which of its classes. Here that is group
-                            dra-scheduler.dev, kind InstanceType. The name picks the InstanceTypes whose label
-                            dra-scheduler.dev/node-class has this value, and all that have no such label.
+                          description: >-
+                            The node class, which decides who launches the nodes. Here that is group dra-scheduler.dev,
+                            kind InstanceType. The name picks the InstanceTypes whose label dra-scheduler.dev/node-class
+                            has this value, and all that have no such label.
                           type: object
                           required: [group, kind, name]
                           properties:
@@ -208,8 +209,9 @@ spec:
                                 type: string
                                 format: date-time
                         startupTaints:
-                          description: Taints that the node has at first and that somebody takes away; pods need not
-                            tolerate them.
+                          description: >-
+                            Taints that the node has at first and that another program removes; pods need not tolerate
+                            them.
                           type: array
                           items:
                             type: object
@@ -238,13 +240,13 @@ spec:
                           default: 720h
                           pattern: ^(([0-9]+(s|m|h))+|Never)$
                         terminationGracePeriod:
-                          description: How long a node that is to go waits for its pods. It overrules their own grace
-                            periods,
+                          description: >-
+                            How long the drain of a node may take. It overrides their own grace periods,
                             PodDisruptionBudgets and karpenter.sh/do-not-disrupt. Unset, it waits as long as it takes.
                           type: string
                           pattern: ^([0-9]+(s|m|h))+$
                 disruption:
-                  description: When nodes may be taken away.
+                  description: When nodes may be removed.
                   type: object
                   default: {consolidateAfter: 0s}
                   properties:
@@ -259,8 +261,7 @@ spec:
                       default: WhenEmptyOrUnderutilized
                       enum: [WhenEmpty, WhenEmptyOrUnderutilized, Balanced]
                     budgets:
-                      description: How many nodes may be on their way out at once; of several budgets the tightest
-                        holds.
+                      description: How many nodes may be disrupted at once. Of several budgets, the strictest applies.
                       type: array
                       default: [{nodes: 10%}]
                       maxItems: 50
@@ -280,11 +281,13 @@ spec:
                               type: string
                               enum: [Underutilized, Empty, Drifted, Unhealthy]
                           schedule:
-                            description: When the budget begins to hold, as a cron line in UTC; unset, it always holds.
+                            description: >-
+                              When the budget becomes active, as a cron schedule in UTC. If omitted, it is always
+                              active.
                             type: string
                             pattern: ^(@(annually|yearly|monthly|weekly|daily|midnight|hourly))|((.+)\s(.+)\s(.+)\s(.+)\s(.+))$
                           duration:
-                            description: How long it holds from then on, in hours and minutes.
+                            description: How long it then stays active, in hours and minutes.
                             type: string
                             pattern: ^((([0-9]+(h|m))|([0-9]+h[0-9]+m))(0s)?)$
                       x-kubernetes-validations:
@@ -300,7 +303,7 @@ spec:
                     x-kubernetes-int-or-string: true
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 weight:
-                  description: Pools of a higher weight go first; unset, it is 0.
+                  description: Pools of a higher weight are tried first. 0 if omitted.
                   type: integer
                   format: int32
                   minimum: 1

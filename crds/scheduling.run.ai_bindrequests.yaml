@@ -81,7 +81,7 @@ spec:
                   maxLength: 253
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                 receivedResourceType:
-                  description: The kind of share in KAI's terms. Regular means whole devices.
+                  description: The kind of share, as KAI names it. Regular means whole devices.
                   type: string
                   enum: ['', Regular, Fraction, MigInstance]
                 receivedGPU:
@@ -944,17 +944,18 @@ spec:
                   format: int32
                   minimum: 0
                 promise:
-                  description: Node and devices are only promised. The binder evicts the victims and binds nothing. When they
-                    are gone, the scheduler replaces the decision by one without a promise.
+                  description: >-
+                    If set, the pod is only nominated to the node and devices. The binder evicts the victims and binds
+                    nothing. When they are gone, the scheduler replaces the decision by one without this field.
                   type: object
                   required: [reason]
                   properties:
                     reason:
-                      description: Why the victims have to go.
+                      description: Why the victims are evicted.
                       type: string
                       enum: [Preempt, Reclaim, Consolidate, Overrun, Idle]
                     victims:
-                      description: The pods that have to go first.
+                      description: The pods that are evicted first.
                       type: array
                       items:
                         type: object
@@ -970,11 +971,11 @@ spec:
                             description: The UID of the pod. Another pod of that name is not evicted.
                             type: string
                           reason:
-                            description: Why this pod has to go, if not for the reason of the promise.
+                            description: Why this pod is evicted, if that differs from spec.promise.reason.
                             type: string
                             enum: [Consolidate, Overrun, Idle]
                           violatesBudget:
-                            description: The pod goes even if a PodDisruptionBudget forbids its eviction.
+                            description: The pod is deleted even if a PodDisruptionBudget forbids its eviction.
                             type: boolean
                     victimClaims:
                       description: The ResourceClaims of the victims, as namespace/name.
@@ -982,21 +983,25 @@ spec:
                       items:
                         type: string
                     awaited:
-                      description: The UIDs of pods that have to go too, but are terminating, victims of another promise, or replicas that move later.
+                      description: >-
+                        The UIDs of further pods that must end first. They are terminating, victims of another
+                        BindRequest, or replicas that are moved later.
                       type: array
                       items:
                         type: string
                     destinations:
-                      description: The nodes that have room for the replacements of consolidated pods.
+                      description: The nodes on which the replacements of moved pods fit.
                       type: array
                       items:
                         type: string
                     spareFor:
-                      description: The gang member for whose replacement the victims go. podName then names no pod.
+                      description: >-
+                        The gang member for whose replacement the victims are evicted. podName then names no pod.
                       type: string
                     firm:
-                      description: Whether the pod keeps the room even if it has evicted nobody, because it was moved or awaits the victims of another job.
-                        Otherwise such room goes to the first job in line once it is free.
+                      description: >-
+                        Whether the pod stays nominated even if it has evicted nobody, because it was moved or waits for
+                        the victims of another job. Otherwise the first waiting job gets those resources once they are free.
                       type: boolean
                     expires:
                       description: When the scheduler stops waiting for the victims.

@@ -38,8 +38,9 @@ spec:
         - {name: Message, type: string, jsonPath: '.status.conditions[?(@.type=="Valid")].message', priority: 1}
       schema:
         openAPIV3Schema:
-          description: A tenant's part of the cluster. Pods name their queue in the label kai.scheduler/queue, or
-            have that in their namespace's label dra-scheduler.dev/queue.
+          description: >-
+            A tenant's part of the cluster. Pods name their queue in the label kai.scheduler/queue, or get it from their
+            namespace's label dra-scheduler.dev/queue.
           type: object
           x-kubernetes-validations:
             - rule: '!has(self.spec) || !has(self.spec.parentQueue) || self.spec.parentQueue != self.metadata.name'
@@ -60,14 +61,18 @@ spec:
                   type: string
                   maxLength: 253
                 priority:
-                  description: Siblings of higher priority get the surplus above the quotas first. 100 if omitted.
+                  description: Siblings of higher priority get what the quotas leave first. 100 if omitted.
                   type: integer
                 preemptMinRuntime:
-                  description: How long a job is safe from jobs of its own queue, such as 10m. Inherited if omitted.
+                  description: >-
+                    For how long after its start a job cannot be preempted by jobs of its own queue, such as 10m.
+                    Inherited if omitted.
                   type: string
                   pattern: &duration '^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|ms|s|m|h))+)$'
                 reclaimMinRuntime:
-                  description: How long a job is safe from this queue's siblings, such as 10m. Inherited if omitted.
+                  description: >-
+                    For how long after its start a job cannot be reclaimed by this queue's siblings, such as 10m.
+                    Inherited if omitted.
                   type: string
                   pattern: *duration
                 consolidationMinRuntime:
@@ -89,7 +94,7 @@ spec:
                       message: 'must be {by: Namespace} or {by: Label, label: KEY}'
                   properties:
                     by:
-                      description: What tells the queue's users apart.
+                      description: Whether a user is a namespace or the value of a pod label.
                       type: string
                       enum: [Namespace, Label]
                     label:
@@ -110,8 +115,9 @@ spec:
                   maxLength: 32
                   x-kubernetes-validations: *runTime
                 maxIdleTime:
-                  description: After its GPUs have been idle for so long, such as 2h, a job here or in the queues below
-                    gives way to a job that waits.
+                  description: >-
+                    After its GPUs have been idle for so long, such as 2h, a job here or in the queues below is evicted
+                    if a waiting job can start in its place.
                   type: string
                   maxLength: 32
                   x-kubernetes-validations: *runTime
@@ -131,13 +137,15 @@ spec:
                             - rule: double(self) == -1.0 || double(self) >= 0.0
                               message: must be -1 (unlimited) or at least 0
                         limit:
-                          description: The most that the queue may hold. -1 is unlimited. If omitted, unlimited beside a
-                            quota other than 0, else 0.
+                          description: >-
+                            The most that the queue may use. -1 is unlimited. If omitted, it is unlimited, unless the
+                            quota is 0, in which case it is 0 too.
                           type: number
                           x-kubernetes-validations: *amount
                         overQuotaWeight:
-                          description: The queue's weight when the surplus is divided. If omitted it is 1, or 0 where a
-                            sibling other than default-queue writes a weight above 0.
+                          description: >-
+                            The queue's weight when what the quotas leave is divided. If omitted it is 1, or 0 where a
+                            sibling other than default-queue sets a weight above 0.
                           type: number
                           minimum: 0
                     cpu:
@@ -211,12 +219,12 @@ spec:
                         default: 0
                         x-kubernetes-validations: *amount
                       limit:
-                        description: The most that the queue may hold. -1 is unlimited.
+                        description: The most that the queue may use. -1 is unlimited.
                         type: number
                         default: -1
                         x-kubernetes-validations: *amount
                       overQuotaWeight:
-                        description: The queue's weight when the surplus is divided.
+                        description: The queue's weight when what the quotas leave is divided.
                         type: number
                         default: 1
                         minimum: 0
@@ -244,7 +252,8 @@ spec:
                   type: object
                   additionalProperties: *quantity
                 fairShare:
-                  description: Up to here the queue may reclaim from others.
+                  description: >-
+                    The quota plus the queue's part of what others leave idle. The queue may reclaim up to this amount.
                   type: object
                   additionalProperties: *quantity
                 gpus:
@@ -270,10 +279,12 @@ spec:
                       description: The allocation plus what pending pods ask for.
                       type: string
                     setting:
-                      description: The scheduler's DRA_GPU, unless that is the default. The command line counts by it.
+                      description: >-
+                        The scheduler's DRA_GPU, unless that is the default. The dra command counts GPUs by it.
                       type: string
                 users:
-                  description: With fairSharing, what the users of this queue alone lately held.
+                  description: >-
+                    With fairSharing, the recent usage of each user of this queue, without that in its children.
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:

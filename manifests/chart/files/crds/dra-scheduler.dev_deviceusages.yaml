@@ -58,7 +58,8 @@ spec:
                         description: The namespace of the pods or claims.
                         type: string
                       resource:
-                        description: The device resource, such as gpu.
+                        description: >-
+                          The resource that is counted: gpu, or a name from a Queue's deviceResources.
                         type: string
                       deviceSeconds:
                         description: Devices times seconds, between since and until.

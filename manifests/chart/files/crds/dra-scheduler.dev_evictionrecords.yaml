@@ -28,14 +28,16 @@ spec:
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
-          description: The evictions of one job. The scheduler writes it. Deleting it ends the job's pause or back-off, and erases its history.
+          description: >-
+            The evictions of one job. The scheduler writes it. Deleting it ends the job's back-offs, and erases its
+            history.
           type: object
           properties:
             apiVersion: {type: string}
             kind: {type: string}
             metadata: {type: object}
             spec:
-              description: The job, and what the scheduler's decisions need of its recent evictions.
+              description: The job, and the facts about its recent evictions that later decisions depend on.
               type: object
               properties:
                 job:
@@ -59,26 +61,30 @@ spec:
                   type: array
                   items: {type: string, format: date-time}
                 pauses:
-                  description: How many times in a row the job has been spared.
+                  description: How many times in a row the eviction back-off has protected the job.
                   type: integer
                   minimum: 0
                 sparedSince:
-                  description: Pods that have started since then are spared.
+                  description: The eviction back-off protects the pods that have started since this time.
                   type: string
                   format: date-time
                 sparedUntil:
-                  description: When the last pause ends.
+                  description: When the eviction back-off ends.
                   type: string
                   format: date-time
                 isLimited:
-                  description: No eviction was in vain, so the pause keeps off no other job but those that are in turn.
+                  description: >-
+                    If true, the back-off protects the job only from those in evictedFor that have isInTurn. That is the
+                    case if each eviction let another job start.
                   type: boolean
                 setback:
-                  description: A move has cost the job over an hour of work, so another job's wait justifies no further move.
+                  description: >-
+                    A move has cost the job over an hour of work, so it is not moved again merely because another job
+                    has waited long.
                   type: object
                   properties:
                     since:
-                      description: That holds for the pods that were created from then on.
+                      description: This applies to the pods that were created from this time on.
                       type: string
                       format: date-time
                     until:
@@ -98,15 +104,15 @@ spec:
                       items:
                         type: string
                     retryAt:
-                      description: Until then the leader starts only with room for its whole gang.
+                      description: Until this time, the leader starts only if its whole gang fits.
                       type: string
                       format: date-time
                 overrun:
-                  description: The job has outrun its queue's maxRunTime. That alone makes no record.
+                  description: The job has exceeded its queue's maxRunTime. No record is created for that alone.
                   type: object
                   properties:
                     uid:
-                      description: The UID of the job that has overrun.
+                      description: The UID of the job that has exceeded it.
                       type: string
                     time:
                       description: When an Event last reported that.
@@ -116,7 +122,9 @@ spec:
                       description: Whether it was evicted for that. Such a job evicts no other.
                       type: boolean
                 idle:
-                  description: The job's GPUs have been idle for half of its queue's maxIdleTime, or for longer. That alone makes no record.
+                  description: >-
+                    The job's GPUs have been idle for half of its queue's maxIdleTime, or for longer. No record is
+                    created for that alone.
                   type: object
                   properties:
                     uid:
@@ -172,7 +180,7 @@ spec:
                       type: array
                       items: {type: string}
                     hasBegun:
-                      description: Whether a victim has gone.
+                      description: Whether one of the evicted pods has terminated.
                       type: boolean
                 underWay:
                   description: An eviction that is decided and not complete.
@@ -183,7 +191,8 @@ spec:
                       type: string
                       format: date-time
                     units:
-                      description: The UIDs of pods that go together. Once one of them has gone, the others follow.
+                      description: >-
+                        The UIDs of pods that are evicted together. Once one of them is evicted, the others follow.
                       type: array
                       items:
                         type: array
@@ -192,7 +201,9 @@ spec:
                       description: Whether it is still to be added to evictions.
                       type: boolean
                 readiness:
-                  description: Whether a gang has been ready, or else how often it was freed. See DRA_READY_SECONDS.
+                  description: >-
+                    Whether a gang has been ready, or else how often it was evicted for not getting ready. See
+                    DRA_READY_SECONDS.
                   type: object
                   properties:
                     kind:
@@ -205,18 +216,18 @@ spec:
                       description: The UID of the gang.
                       type: string
                     wasReady:
-                      description: Such a gang is never freed.
+                      description: Whether the gang has been ready once. It is then never evicted for not being ready.
                       type: boolean
                     failures:
-                      description: How many times the gang was freed.
+                      description: How many times the gang was evicted for not getting ready.
                       type: integer
                       minimum: 0
                     freedAt:
-                      description: When it was last freed.
+                      description: When it was last evicted for that.
                       type: string
                       format: date-time
                     message:
-                      description: Why it was last freed.
+                      description: The message of that eviction.
                       type: string
                     retryAt:
                       description: When its back-off ends. Absent afterwards.
@@ -246,11 +257,11 @@ spec:
                     type: object
                     properties:
                       time:
-                        description: When the first pod went.
+                        description: When the first pod was evicted.
                         type: string
                         format: date-time
                       until:
-                        description: When the last pod went.
+                        description: When the last pod was evicted.
                         type: string
                         format: date-time
                       reason:
@@ -260,7 +271,7 @@ spec:
                         description: The cause in a sentence.
                         type: string
                       madeRoomFor:
-                        description: The kind, namespace and name of the workload that needed the room.
+                        description: The kind, namespace and name of the workload for which the job was evicted.
                         type: string
                       preemptor:
                         description: The namespace and name of a pod of that workload.

@@ -79,7 +79,7 @@ spec:
                       description: All pods run in one domain of this level.
                       type: string
                     preferredTopologyLevel:
-                      description: All pods run in one domain of this level if one has room.
+                      description: All pods run in one domain of this level if they fit into one.
                       type: string
                 subGroups:
                   description: A tree of parts. A pod names its leaf in the label kai.scheduler/subgroup-name.
@@ -210,7 +210,7 @@ spec:
                       type: array
                       items: {type: string}
                 line:
-                  description: Its place while it waits. Small changes are not written.
+                  description: Its position among the waiting jobs. Small changes are not written.
                   type: object
                   properties:
                     position:
@@ -221,7 +221,7 @@ spec:
                       type: string
                       format: date-time
                     reservedNodes:
-                      description: The nodes on which it has reserved room.
+                      description: The nodes that it has reserved.
                       type: array
                       items: {type: string}
                 resourcesStatus:
