@@ -158,4 +158,4 @@ def test_every_label_and_annotation_of_our_own_is_listed() -> None:
 
 
 def test_the_readme_links_to_every_page() -> None:
-    assert set(MANUAL) - {to for to, _ in LINK.findall(prose("README.md"))} == {"docs/index.md"}
+    assert set(MANUAL) - {to for to, _ in LINK.findall(prose("README.md"))} == set()
