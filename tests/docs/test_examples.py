@@ -4,13 +4,14 @@ import json
 import re
 import shlex
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 import yaml
 
 from dra_cases.command import dra
 from dra_cli.arguments import parser
-from dra_docs import MANUAL, PAGES, ROOT, blocks, text_of
+from dra_docs import MANUAL, PAGES, ROOT, blocks, saved_files, text_of
 
 pytestmark = pytest.mark.slow
 
@@ -32,11 +33,10 @@ def needs_only_the_checkout(words: list[str]) -> bool:
 
 COMMANDS = sorted({tuple(words) for page in PAGES for words in commands(page)})
 SESSIONS = [
-    (shlex.split(command), shown)
+    (page, shlex.split(command), shown)
     for page in PAGES
     for block in blocks(page, "console")
-    for command, shown in re.findall(r"^\$ dra ([^|\n]*)\n(.*?)(?=^\$ |\Z)", block, re.DOTALL | re.MULTILINE)
-    if needs_only_the_checkout(shlex.split(command))
+    for command, shown in re.findall(r"^\$ dra (.*)\n((?:(?!\$ ).*\n)*)", block, re.MULTILINE)
 ]
 
 
@@ -60,11 +60,21 @@ def test_a_command_that_needs_no_cluster_succeeds(words: tuple[str, ...]) -> Non
     assert ended.out
 
 
-@pytest.mark.parametrize(("words", "shown"), SESSIONS, ids=[" ".join(words) for words, _ in SESSIONS])
-def test_a_command_prints_the_lines_that_its_page_shows(words: list[str], shown: str) -> None:
-    printed = dra(*words, *(() if "-o" in words or words[0] == "import" else ("-o", "table"))).out.splitlines()
+@pytest.mark.parametrize(("page", "words", "shown"), SESSIONS, ids=[" ".join(words) for _, words, _ in SESSIONS])
+def test_a_command_prints_the_lines_that_its_page_shows(
+    page: str, words: list[str], shown: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for name, text in saved_files(page).items():
+        (tmp_path / name).write_text(text)
+    for name in ("docs", "manifests"):
+        (tmp_path / name).symlink_to(ROOT / name)
+    monkeypatch.chdir(tmp_path)
 
-    assert [line for line in shown.splitlines() if line not in (*printed, "", "...", "…")] == []
+    ended = dra(*words, *(() if "-o" in words or words[0] == "import" else ("-o", "table")))
+
+    assert ended.code == 0, ended.err
+    assert [line for line in shown.splitlines() if line not in (*ended.out.splitlines(), "", "...", "…")] == []
+    assert not (ended.err and saved_files(page).keys() & set(words))
 
 
 @pytest.mark.parametrize("page", [page for page in MANUAL if blocks(page, "yaml")])

@@ -1,10 +1,7 @@
-"""The guides on running jobs: their commands print what they show, and their sentences about the examples hold."""
+"""The guides on running jobs: their sentences about the examples hold. test_examples.py runs their commands."""
 
 import json
-import re
-import shlex
 import signal
-from pathlib import Path
 
 import pytest
 import yaml
@@ -13,17 +10,10 @@ from dra_builders.shorthand import Json, merged
 from dra_cases.command import dra, findings
 from dra_cases.played_services import cluster as full_cluster
 from dra_cases.played_services import deployment
-from dra_docs import ROOT, blocks, saved_files, text_of
+from dra_docs import blocks, saved_files, text_of
 
 NAMES = ("first-job", "devices", "fractions", "workloads", "gangs", "serving", "waiting", "preemption")
-FIRST_JOB, DEVICES, _, WORKLOADS, GANGS, SERVING, WAITING, EVICTION = GUIDES = [f"docs/use/{one}.md" for one in NAMES]
-SESSIONS = [
-    (page, shlex.split(command), shown)
-    for page in GUIDES
-    for block in blocks(page, "console")
-    for command, shown in re.findall(r"^\$ dra (.*)\n((?:(?!\$ ).*\n)*)", block, re.MULTILINE)
-    if saved_files(page).keys() & command.split()
-]
+FIRST_JOB, DEVICES, _, WORKLOADS, GANGS, SERVING, WAITING, EVICTION = (f"docs/use/{one}.md" for one in NAMES)
 NOON = ("--now", "2026-05-04T12:00:00Z")
 
 
@@ -59,21 +49,6 @@ def evicted(objects: list[Json]) -> list[tuple[str, str]]:
 
 def changed(objects: list[Json], **patches: Json) -> list[Json]:
     return [merged(one, patches.get(one["metadata"]["name"].replace("-", "_"), {})) for one in objects]
-
-
-@pytest.mark.parametrize(("page", "words", "shown"), SESSIONS, ids=[" ".join(words) for _, words, _ in SESSIONS])
-def test_a_command_with_files_of_its_page_prints_what_the_page_shows(
-    page: str, words: list[str], shown: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    for name, text in saved_files(page).items():
-        (tmp_path / name).write_text(text)
-    (tmp_path / "docs").symlink_to(ROOT / "docs")
-    monkeypatch.chdir(tmp_path)
-
-    ended = dra(*words, "-o", "table")
-
-    assert (ended.code, ended.err) == (0, "")
-    assert [line for line in shown.splitlines() if line not in (*ended.out.splitlines(), "", "…")] == []
 
 
 def test_the_first_job_and_the_sweep_pass_the_check() -> None:
@@ -126,6 +101,14 @@ def test_the_selector_for_memory_takes_only_the_large_gpu() -> None:
     assert nodes([*example("nvidia-cluster"), template, pod, merged(pod, {"metadata": {"name": "next"}})]) == {
         "h100": "n2"
     }
+
+
+def test_the_shell_takes_the_model_that_the_node_selector_names() -> None:
+    nodes_only = [one for one in example("models/cluster") if one["kind"] == "Node"]
+    (shell,) = saved(FIRST_JOB, "shell.yaml")
+    choosy = [merged(shell, {"spec": snippet(DEVICES, "nodeSelector")})]
+
+    assert [nodes([*nodes_only, *choosy]), nodes([nodes_only[1], *choosy])] == [{"shell": "big"}, {}]
 
 
 @pytest.mark.parametrize(("count", "used"), [(3, 0), (5, 4)])

@@ -1,28 +1,18 @@
-"""The guides on sharing a cluster: their commands print what they show, and their sentences about the examples hold."""
+"""The guides on sharing a cluster: their sentences about the examples hold. test_examples.py runs their commands."""
 
 import json
 import re
-import shlex
 from collections import Counter
-from pathlib import Path
 
 import pytest
 import yaml
 
 from dra_cases.command import dra, findings
-from dra_docs import ROOT, blocks, saved_files, text_of
-from dra_manifests.chart import render
+from dra_docs import blocks, saved_files, text_of
 
 QUEUES, RECIPES = "docs/use/queues.md", "docs/operate/recipes.md"
 MODELS, IDLE, FAILURES = (f"docs/use/{name}.md" for name in ("models", "idle-gpus", "failures"))
 GUIDES = (QUEUES, RECIPES, MODELS, IDLE, FAILURES, "docs/reference/queue-rules.md")
-SESSIONS = [
-    (page, shlex.split(command), shown)
-    for page in GUIDES
-    for block in blocks(page, "console")
-    for command, shown in re.findall(r"^\$ dra (.*)\n((?:(?!\$ ).*\n)*)", block, re.MULTILINE)
-    if saved_files(page).keys() & command.split()
-]
 BORROWED, HUNGRY, FLOODED = (text_of(f"docs/examples/{name}-cluster.yaml") for name in ("reclaim", "queues", "flood"))
 TEAMS, JOB, WEIGHTS = (saved_files(QUEUES)[name] for name in ("queues.yaml", "job.yaml", "weights.yaml"))
 
@@ -56,24 +46,9 @@ def shell_blocks(page: str, word: str) -> list[str]:
     return [block for block in blocks(page, "sh") if word in block]
 
 
-@pytest.mark.parametrize(("page", "words", "shown"), SESSIONS, ids=[" ".join(words) for _, words, _ in SESSIONS])
-def test_a_command_with_files_of_its_page_prints_what_the_page_shows(
-    page: str, words: list[str], shown: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    for name, text in saved_files(page).items():
-        (tmp_path / name).write_text(text)
-    (tmp_path / "docs").symlink_to(ROOT / "docs")
-    monkeypatch.chdir(tmp_path)
-
-    ended = dra(*words, "-o", "table")
-
-    assert (ended.code, ended.err) == (0, "")
-    assert [line for line in shown.splitlines() if line not in (*ended.out.splitlines(), "", "…")] == []
-
-
 @pytest.mark.parametrize("page", GUIDES)
 def test_every_file_that_a_page_has_saved_is_used_by_a_command(page: str) -> None:
-    assert saved_files(page).keys() <= {word for of, words, _ in SESSIONS if of == page for word in words}
+    assert saved_files(page).keys() <= set("".join(blocks(page, "console")).split())
 
 
 @pytest.mark.parametrize("name", ["queues.yaml", "weights.yaml", "department.yaml"])
@@ -93,6 +68,25 @@ def test_a_queue_without_a_weight_is_warned_about_and_gets_only_its_quota() -> N
 )
 def test_a_lone_team_borrows_up_to_its_limit(gpu: str, pods: int) -> None:
     speech = TEAMS.partition("---")[0].replace("{quota: 4}", gpu)
+
+    assert started(HUNGRY, speech)["speech"] == pods
+
+
+@pytest.mark.parametrize(
+    ("requests", "pods"), [("cpu: 64, memory: 512G", 1), ("cpu: 65", 0), ("memory: 513G", 0)], ids=str
+)
+def test_the_limits_of_cpus_and_memory_are_those_that_the_guide_says(requests: str, pods: int) -> None:
+    (limits,) = (yaml.safe_load(one) for one in blocks(QUEUES, "yaml") if "cpu:" in one)
+    queue = merged(next(yaml.safe_load_all(TEAMS)), {"spec": limits})
+    node = merged(next(yaml.safe_load_all(BORROWED)), {"status": {"allocatable": {"cpu": "99", "memory": "1T"}}})
+    job = JOB.replace("{limits:", f"{{requests: {{{requests}}}, limits:")
+
+    assert started(yaml.safe_dump_all([node, queue]), job)["asr"] == pods
+
+
+@pytest.mark.parametrize(("spec", "pods"), [("{}", 8), ("{resources: {cpu: {quota: 8000}}}", 0)])
+def test_a_queue_that_leaves_out_gpus_borrows_only_if_it_lists_no_resources(spec: str, pods: int) -> None:
+    speech = f"{TEAMS.partition('spec:')[0]}spec: {spec}\n"
 
     assert started(HUNGRY, speech)["speech"] == pods
 
@@ -169,12 +163,3 @@ def test_a_gang_with_the_grace_period_of_the_page_is_never_evicted_as_stale() ->
         return len(json.loads(dra("simulate", "-", "--evict", "--for", "10m", text=text).out).get("evictions", ()))
 
     assert [evicted(lone), evicted(lone.replace("spec: {minMember: 2}\n", spec.replace("8", "2")))] == [1, 0]
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("page", [FAILURES, "docs/use/web-view.md", "docs/operate/tenants.md"])
-def test_the_chart_takes_the_values_of_a_page(page: str) -> None:
-    values = [yaml.safe_load(one) for one in blocks(page, "yaml") if one.startswith(("settings:", "view:", "tenants:"))]
-
-    assert values
-    assert all(render(one) for one in values)

@@ -14,7 +14,8 @@ from dra_cli.arguments import parser
 from dra_cli.commands.install.run import operator_objects, with_shards
 from dra_controlplane.client import Json
 from dra_controlplane.installation import CRDS, ROOT, documents
-from dra_docs import MANUAL, blocks
+from dra_docs import blocks
+from dra_docs.examples import USER_PAGES, is_chart_values
 from dra_manifests.chart import CHART, MANIFESTS, WITHOUT_CRDS, RefusedValuesError, render
 from dra_manifests.chart_files import COPIED_CRDS, chart_files
 from dra_manifests.rendered_files import HEAD, rendered_files
@@ -338,12 +339,9 @@ def test_the_page_names_every_value() -> None:
 
 
 def test_the_chart_takes_the_values_that_the_guides_show() -> None:
-    keys = yaml.safe_load((CHART / "values.yaml").read_text()).keys()
-    pages = (page for page in MANUAL if page.startswith(("docs/operate/", "docs/nodes/")))
-    shown = (one for page in pages for block in blocks(page, "yaml") for one in yaml.safe_load_all(block))
-    values = [one for one in shown if isinstance(one, dict) and one.keys() <= keys]
+    values = [yaml.safe_load(one) for page in USER_PAGES for one in blocks(page, "yaml") if is_chart_values(one)]
 
-    assert len(values) > 5
+    assert len(values) > 10
     assert all(objects(one) for one in values)
 
 
