@@ -53,13 +53,16 @@ def is_explicit_name(name: str) -> bool:
     return len(domain) <= MAX_DOMAIN and bool(DNS_SUBDOMAIN.fullmatch(domain)) and bool(NAME_PART.fullmatch(rest))
 
 
-def is_cpu_pod(pod: Pod) -> bool:
-    """Whether the pod has neither claims nor extended resources, be they charged to a queue or not."""
+def is_cpu_pod(pod: Pod, ignored: tuple[str, ...] = ()) -> bool:
+    """Whether the pod has neither claims nor extended resources, be they charged to a queue or not.
+
+    Names that begin with one of the `ignored` prefixes do not count.
+    """
     if pod.spec.resource_claims:
         return False
     for one in (*pod.spec.containers, *pod.spec.init_containers):
         for name, amount in (one.resources.limits | one.resources.requests).items():
-            if amount.nano and is_extended_name(name):
+            if "/" in name and amount.nano and is_extended_name(name) and not (ignored and name.startswith(ignored)):
                 return False
     return True
 
@@ -70,11 +73,7 @@ def may_have_accelerators(pod: Pod) -> bool:
     Such a member has to be measured idle before its gang is. `with_devices` would be too bold for that: a member that
     computes on an unknown accelerator would go with its idle neighbours.
     """
-    resources = (one.resources for one in (*pod.spec.containers, *pod.spec.init_containers))
-    asked = (name for one in resources for name, amount in (one.limits | one.requests).items() if amount.nano)
-    return bool(pod.spec.resource_claims) or any(
-        is_extended_name(name) and not name.startswith(NETWORK_PREFIXES) for name in asked
-    )
+    return not is_cpu_pod(pod, NETWORK_PREFIXES)
 
 
 @lru_cache(maxsize=4096)
@@ -92,7 +91,10 @@ class DeviceRank(IntEnum):
 
 
 def device_rank(pod: Pod, known: tuple[str, ...]) -> DeviceRank:
-    """Return the rank of one pod. A claim counts as a known device."""
+    """Return the rank of one pod. A claim counts as a known device.
+
+    Like the admission policy, and unlike `is_cpu_pod`, this counts a limit even beside a request of 0.
+    """
     if pod.spec.resource_claims:
         return DeviceRank.KNOWN_DEVICE
     rank = DeviceRank.NONE
