@@ -330,11 +330,17 @@ class QueueTree:
         """
         if not self.has_min_runtimes:
             return 0.0
-        if preemptor == victim:
-            found = [self.terms(name).preempt_min_runtime for name in self.path(victim)]
-        else:
-            path = self.path(self.diverging_ancestors(preemptor, victim)[1])
-            found = [self.terms(name).reclaim_min_runtime for name in path]
+        if preemptor != victim:
+            return self._reclaim_min_runtime(self.diverging_ancestors(preemptor, victim)[1])
+        found = (self.terms(name).preempt_min_runtime for name in self.path(victim))
+        return next((seconds for seconds in found if seconds is not None), 0.0)
+
+    def shortest_reclaim_min_runtime(self, victim: str) -> float:
+        """Return the `min_runtime` that holds against all other queues, wherever their paths diverge."""
+        return min(map(self._reclaim_min_runtime, self.path(victim)), default=0.0)
+
+    def _reclaim_min_runtime(self, ancestor: str) -> float:
+        found = (self.terms(name).reclaim_min_runtime for name in self.path(ancestor))
         return next((seconds for seconds in found if seconds is not None), 0.0)
 
     def consolidation_min_runtime(self, queue: str) -> float | None:

@@ -98,7 +98,7 @@ def _allowing_all(budget: PodDisruptionBudget, pods: int) -> PodDisruptionBudget
 def own_excess(trial: JobTrial) -> str:
     """Return in words a quota or limit that is too low for the gang even in an empty queue, else nothing."""
     cluster, job = trial.cluster, trial.cluster.jobs.job_of(trial.lead)
-    return excess_text(cluster, job, trial.pods[: _needed(trial)]) if job.is_gang else ""
+    return excess_text(cluster, job, trial.pods) if job.is_gang else ""
 
 
 def higher_limits(trial: JobTrial) -> Iterator[Proposal]:

@@ -48,7 +48,6 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
         is_sized = number < MOST_SIZED and not place.expected_start
         # A new node may be larger.
         size = too_large(cluster, pods[0], known) if is_sized and not cluster.inventory.pools else None
-        needed = max(job.root.lacking(cluster.jobs.counts(job)), 1) if is_sized and job.is_gang else 1
         return ViewedJob(
             kind=key.kind,
             name=key.name,
@@ -57,7 +56,7 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
             reserved_nodes=place.reserved_nodes[:SHOWN_NODES],
             is_beyond_forecast=found.forecast.is_cut and not place.expected_start,
             too_large=size.text("it") if size else "",
-            excess=excess_text(cluster, job, pods[:needed]) if is_sized else "",
+            excess=excess_text(cluster, job, pods) if is_sized else "",
         )
 
     for namespace, keys in grouped_by(in_order, lambda key: key.namespace).items():
@@ -68,7 +67,11 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
 
 
 def excess_text(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> str:
-    """Return in words a quota or limit that is too low for these pending pods even in an empty queue, else nothing."""
+    """Return in words a quota or limit that is too low even in an empty queue, else nothing.
+
+    Of the job's pending `pods`, only as many count as have to start together.
+    """
+    pods = pods[: max(job.root.lacking(cluster.jobs.counts(job)), 1) if job.is_gang else 1]
     if (one := cluster.limits.too_low_for(pods)) is None:
         return ""
     demand = cluster.charges.least_demand(pods)
@@ -112,9 +115,6 @@ def viewed_queue(cluster: Cluster, name: str) -> ViewedQueue:
         return ViewedQueue(name=name)
     table = cluster.shares.current()
     cluster.charges.settle_protection()
-    # Which of these counts depends on the queue that reclaims. The shortest holds against all.
-    upwards = [tree.terms(one).reclaim_min_runtime for one in tree.path(name)]
-    reclaim = min(upwards[-1] or 0, *(one for one in upwards if one is not None)) if any(upwards) else 0
     return ViewedQueue(
         name=name,
         quota=figure(GPU, table.deserved(name).get(GPU, 0)),
@@ -123,7 +123,7 @@ def viewed_queue(cluster: Cluster, name: str) -> ViewedQueue:
         allocated=figure(GPU, table.charges.charged(name).get(GPU, 0)),
         borrowing=next(_borrowing(table, name), ""),
         replicas_borrow=cluster.charges.protection.has_borrowing_replicas(name),
-        reclaim_min_runtime=int(reclaim),
+        reclaim_min_runtime=int(tree.shortest_reclaim_min_runtime(name)),
         preempt_min_runtime=int(tree.min_runtime(name, name)),
         max_idle_time=int(tree.idle_times.get(name, (0,))[0]),
     )
