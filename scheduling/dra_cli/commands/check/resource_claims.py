@@ -34,9 +34,12 @@ def claim_remarks(spec: ResourceClaimSpec, path: str, given: ClaimContext) -> Re
 def _request_remarks(request: RequestOrAlternative, path: str, given: ClaimContext) -> Remarks:
     device_class = given.classes.get(request.device_class_name)
     if device_class is None:
+        if request.device_class_name and not (given.classes or given.offer.everything.count):
+            # An application's files alone say nothing about the classes of its cluster.
+            return
         wanted = f"expected a DeviceClass of the input, got {request.device_class_name or 'none'}"
         wanted += did_you_mean(request.device_class_name, given.classes)
-        # Applications rarely bring the classes along; where there are some, a missing one is most likely a typo.
+        # Where the input has some classes, a missing one is most likely a typo.
         yield (error if given.classes else warning)(f"{path}.deviceClassName", wanted)
         return
     of_class = selected(device_class.spec.selectors, given.offer, given.offer.everything)

@@ -17,7 +17,7 @@ from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims
 from dra_scheduling.allocation.claims.requests import parse_claim
-from dra_scheduling.allocation.claims.validation import INVALID_CLAIM
+from dra_scheduling.allocation.claims.validation import CLASS_MISSING, INVALID_CLAIM
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.refusals import Refusal, as_reason, fold, one_line, with_asides_once
 from dra_scheduling.basics.requirements import Requirements
@@ -95,7 +95,8 @@ class Fitting:
         parsed = parse_claim(name, spec, self._devices.classes.classes, self._features)
         if isinstance(parsed, Refusal):
             grade = error if parsed.reason == INVALID_CLAIM else warning
-            yield grade(path, f"is never served as it stands: {parsed.message}")
+            if parsed.reason != CLASS_MISSING or self._devices.classes.classes or self._knows_devices:
+                yield grade(path, f"is never served as it stands: {parsed.message}")
             return
         content = str(write_value(spec))
         if content in self._served:

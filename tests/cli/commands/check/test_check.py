@@ -105,6 +105,11 @@ def test_a_selector_that_costs_too_much_does_not_compile() -> None:
     assert "cost" in found
 
 
+def test_no_class_is_missed_in_an_input_without_classes_and_devices() -> None:
+    alternatives = claim("requests: [{name: r, firstAvailable: [{name: a, deviceClassName: gpu}]}]")
+    assert (findings(request("")), findings(alternatives)) == ([], [])
+
+
 def test_the_selector_that_leaves_nothing_is_named() -> None:
     selectors = [
         'has(device.attributes["gpu.example.com"].model)',
@@ -189,7 +194,7 @@ def test_paths_in_a_template_lead_through_both_specs() -> None:
 
 
 def test_a_missing_class_may_be_meant_where_the_input_has_no_classes_at_all() -> None:
-    (found,) = findings(request(""))
+    (found,) = findings(SLICE, request(""))
     assert found.startswith("warning ")
 
 
