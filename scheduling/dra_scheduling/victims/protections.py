@@ -42,6 +42,8 @@ class Protections:
         self._occupants, self._cluster = occupants, occupants.cluster
         self._preemptor, self._rights, self._now = preemptor, rights, now
         self._reasons: dict[Occupant, str] = {}
+        self._own_reasons: dict[Occupant, str] = {}
+        """The same, without the reasons that keep a job only from losing all its pods."""
         self._started: dict[JobKey, float] = {}
         self._min_runtimes: dict[str, float] = {}
         self.retry_at = now + BIND_SECONDS if BEING_BOUND in rights.verdicts.values() else inf
@@ -55,17 +57,22 @@ class Protections:
 
     def without(self, units: Sequence[Unit], protected: Mapping[Unit, str]) -> list[Unit]:
         """Note why the `protected` units stay, and return the others."""
-        stay = ((one, why) for unit, why in protected.items() for one in unit.occupants)
-        # The surplus of a semi-preemptible gang may still go by itself.
-        self._reasons |= {
-            one: why for one, why in stay if why != NOT_PREEMPTIBLE or one.attributes.protection.stops_preemption
-        }
-        return [unit for unit in units if unit not in protected]
+        left = [unit for unit in units if unit not in protected]
+        shrinking = {unit.job.key for unit in left if unit.is_surplus} if protected else ()
+        for unit, why in protected.items():
+            is_own = unit.is_surplus or why == NOT_PREEMPTIBLE or not (shrinking and unit.job.key in shrinking)
+            for one in unit.occupants:
+                # The surplus of a semi-preemptible gang may still go by itself.
+                if why != NOT_PREEMPTIBLE or one.attributes.protection.stops_preemption:
+                    self._reasons[one] = why
+                    if is_own:
+                        self._own_reasons[one] = why
+        return left
 
     def spared(self, victims: Sequence[Occupant], highest: Tier) -> Counter[str]:
         """Return how many other pods stay for which reason. `highest` is the tier of the dearest victim."""
-        protected = self._reasons.keys() - victims
-        found = Counter(self._reasons[one] for one in protected)
+        protected = self._own_reasons.keys() - victims
+        found = Counter(self._own_reasons[one] for one in protected)
         others = self._occupants.attribute_counts - Counter(one.attributes for one in (*victims, *protected))
         for attributes, count in others.items():
             verdict = self._rights.verdicts[attributes]

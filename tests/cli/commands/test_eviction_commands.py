@@ -77,6 +77,15 @@ def test_every_other_pod_has_a_reason_to_stay() -> None:
     }
 
 
+def test_members_that_could_go_singly_are_not_needed_although_their_whole_job_is_protected() -> None:
+    pods = {f"low-{number}": RUNS | {"group": "low", "queue": "q"} for number in range(4)}
+    world = {"nodes": {"n1": {"gpus": 4}}, "quotas": {"p": 2, "q": 2}, "groups": {"low": {"min": 1, "queue": "q"}}}
+
+    (search,) = simulated(world=world | {"pods": pods | {"high": {"gpus": 1, "queue": "p"}}})["victimSearches"]
+
+    assert search["spared"] == {"not needed: no victims were found that lose less work": 3}
+
+
 @pytest.mark.parametrize(
     ("patch", "flag", "victims"),
     [
