@@ -253,7 +253,7 @@ class Cluster:
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
         self.timed_out = TimedOutJobs()
         self.eviction_records: dict[ObjectKey, EvictionRecord] = {}
-        self._inner_records: dict[ObjectKey, ObjectKey] = {}
+        self._inner_records: dict[ObjectKey, EvictionRecord] = {}
         """For each stored record of a workload that has the spec of its group, the key of the group's record."""
         self.refused_evictions, self.idle_waits = RefusedEvictions(), IdleWaits()
         self.reached_minimums: dict[JobKey, ReachedMinimums] = {}
@@ -573,10 +573,13 @@ class Cluster:
 
     def _set_eviction_record(self, key: ObjectKey, value: EvictionRecord | None) -> ClusterEvent:
         value = None if value is None else value.of_job
-        inner = value.key if value is not None and value.key != key else None
-        before = exchange(self._inner_records, key, inner)
-        ended = self._set_job_record(before, None) if before and before != inner else ClusterEvent.NOTHING
-        return ended | self._set_job_record(inner or key, value)
+        own = key if value is None else value.key
+        before, ended = exchange(self._inner_records, key, None if own == key else value), ClusterEvent.NOTHING
+        if before and before.key != own:
+            # A group's record that was moved out of its workload's is another object now, and stays.
+            is_moved = self.eviction_records.get(before.key, before).metadata.uid != before.metadata.uid
+            ended = ended if is_moved else self._set_job_record(before.key, None)
+        return ended | self._set_job_record(own, value)
 
     def _set_job_record(self, key: ObjectKey, value: EvictionRecord | None) -> ClusterEvent:
         # The loop changes a record before it is written, so the API may show an older one.

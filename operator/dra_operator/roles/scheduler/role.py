@@ -336,6 +336,8 @@ class SchedulerRole:
             self._recording.close()
 
     def _record_changed(self, record: EvictionRecord) -> None:
+        if ended := self._evictions.displaced_by(record):
+            self._observe(ended)
         if event := self._evictions.for_loop(record):
             self._observe(event)
         self._history.changed(record)

@@ -71,11 +71,23 @@ class EvictionRecordWriter(Writer):
             for key, record in changed.items():
                 self._wanted.submit(key, record)
 
+    def displaced_by(self, record: EvictionRecord) -> ObjectChanged | ObjectRemoved | None:
+        """Return the end of another job's record that this one has held until now. Ask before `for_loop`.
+
+        After a new list of the records, a workload's can go from one group to the next without being free in between.
+        If the workload itself takes the spec, the group's record is moved out, and may be listed later.
+        """
+        before = self._passed_on.get(record.key)
+        is_displaced = before is not None and record.of_job.key not in {before.key, record.key}
+        return self.for_loop(record, is_gone=True) if is_displaced else None
+
     def for_loop(self, record: EvictionRecord, *, is_gone: bool = False) -> ObjectChanged | ObjectRemoved | None:
         """Return what the loop is to see of a change. It never sees a history, so their number costs it nothing."""
         before = self._passed_on.pop(record.key, None)
         if before is not None and before.key != record.key:
             self._places.pop(before.key, None)
+            # One that was moved out lives on under its own name.
+            before = None if before.key in self._passed_on else before
         if is_gone or not record.affects_decisions:
             return None if before is None else ObjectRemoved(before)
         self._passed_on[record.key] = seen = replace(record.of_job, status=EvictionRecordStatus())

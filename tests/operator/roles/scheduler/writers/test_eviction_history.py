@@ -69,7 +69,8 @@ class Replica:
                 self.lose(gone)
                 self.loop_saw += filter(None, [self.specs.for_loop(gone, is_gone=True)])
             self.see(*stored)
-            self.loop_saw += filter(None, map(self.specs.for_loop, stored))
+            for each in stored:
+                self.loop_saw += filter(None, [self.specs.displaced_by(each), self.specs.for_loop(each)])
         return stored
 
     async def history(self, seconds=0.0):
@@ -384,3 +385,32 @@ async def test_a_group_keeps_its_back_off_when_its_workload_needs_the_record_for
         stored = [each.of_job for each in await one.records(10)]
         assert {each.key: each.spec for each in stored} == {record.key: record.spec, lone.key: lone.spec}
         assert not any(isinstance(event, ObjectRemoved) for event in one.loop_saw)
+
+
+@on_virtual_clock
+async def test_a_standby_that_misses_the_time_between_two_groups_forgets_the_first():
+    async with replica() as leader, replica(leader.api, is_leading=False) as standby:
+        (old, ended), (new, record) = map(group_with_record, ("old", "new"))
+        leader.see(old, new, deleted(pod("a")))
+        await leader.records()
+        leader.specs.submit(Decisions(eviction_records=(ended,)))
+        await leader.records()
+        await standby.records()
+        for decisions in (Decisions(expired_records=(ended.key,)), Decisions(eviction_records=(record,))):
+            leader.specs.submit(decisions)
+            await leader.records()
+
+        await standby.records()
+
+        seen = [(type(event), event.value.key) for event in standby.loop_saw]
+        assert seen == [(ObjectChanged, ended.key), (ObjectRemoved, ended.key), (ObjectChanged, record.key)]
+
+
+def test_a_view_of_the_cluster_keeps_a_record_that_was_moved_out_of_its_workloads():
+    record, cluster = group_with_record("pg")[1], Cluster()
+    workload = EvictionRecord(ObjectMeta(name="train", namespace="default", uid="outer"), EvictionRecordSpec(pauses=1))
+
+    for stored in (workload.with_spec_of(record), record, workload):
+        cluster.apply(stored)
+
+    assert cluster.eviction_records.keys() == {record.key, workload.key}
