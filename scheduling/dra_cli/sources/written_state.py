@@ -13,12 +13,14 @@ from dra_scheduling.cycle.status.queue_positions import stored_position
 from dra_scheduling.cycle.status.queue_views import MOST_JOBS
 from dra_scheduling.cycle.status.wait_messages import without_pointer
 from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.crds.podgroups import QueuePosition
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QueuePosition
 from dra_scheduling.model.crds.queue_views import QueueView, ViewedJob, ViewedQueue
 from dra_scheduling.model.crds.queues import Queue, QueueStatus
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodCondition
-from dra_scheduling.model.shards import DEFAULT_SHARD, SHARD_LABEL, Shard
+from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, Amounts
 from dra_scheduling.queues.queue_spec import guaranteed
 from dra_scheduling.queues.queue_status import QueueFigures
@@ -66,30 +68,26 @@ def written_figures(tree: QueueTree, computed: QueueFigures, status: QueueStatus
 
 
 class PublishedViews(NamedTuple):
-    """What the QueueViews say. `queues` are by namespace and name, since each view knows its own unlisted jobs."""
+    """What the QueueViews say. `queues` are by namespace and name, since each view knows its own unlisted jobs.
+
+    Each shard writes its own view, with its own `default-queue`. Of those, `queues` has that of `--shard`, or else of
+    the default shard.
+    """
 
     jobs: Mapping[JobKey, ViewedJob]
     queues: Mapping[tuple[str, str], ViewedQueue]
     gpu_resources: frozenset[str]
-    views: Mapping[tuple[str, str], QueueView]
-    """By namespace and name. Each shard writes its own, with its own `default-queue`."""
-    listed_in: Mapping[JobKey, str]
+    listed_in: Mapping[JobKey, str] = {}
+    """The name of the view that lists each job."""
 
     @property
     def lacks_queues(self) -> bool:
         """Whether the cluster is known to have no Queues."""
         return bool(self.queues) and all(name == NO_QUEUE for _, name in self.queues)
 
-    def queue_of(self, job: Job, pod: Pod | None = None) -> ViewedQueue | None:
-        """Return the job's queue, which has no name in a cluster without Queues; None if it is not published.
-
-        A waiting job is in the shard that lists it, and a running one in that of its pod's label.
-        """
-        shard = Shard(pod.metadata.labels.get(SHARD_LABEL, DEFAULT_SHARD) if pod else DEFAULT_SHARD)
-        view = self.views.get((job.key.namespace, self.listed_in.get(job.key, shard.record_name)))
-        own = (one for one in (view.status.queues if view else ()) if one.name in {job.queue, NO_QUEUE})
-        of_any = (self.queues.get((job.key.namespace, name)) for name in (job.queue, NO_QUEUE))
-        return next(own, None) or next(filter(None, of_any), None)
+    def queue_of(self, job: Job) -> ViewedQueue | None:
+        """Return the job's entry in `queues`. `published_queue` also tells the shards apart."""
+        return self.queues.get((job.key.namespace, job.queue)) or self.queues.get((job.key.namespace, NO_QUEUE))
 
 
 def published(snapshot: Snapshot) -> PublishedViews:
@@ -100,14 +98,42 @@ def published(snapshot: Snapshot) -> PublishedViews:
 def _published(snapshot: Snapshot) -> PublishedViews:
     # Where shards have queues of one name, that of the default shard comes last and stays.
     views = sorted(snapshot.of(QueueView), key=lambda one: one.key.name == Shard(DEFAULT_SHARD).record_name)
+    if snapshot.shard is not None:
+        views = [one for one in views if one.key.name == snapshot.shard.scope.shard.record_name]
     jobs = [(JobKey(view.key.namespace, one.name, one.kind), one, view) for view in views for one in view.status.jobs]
     return PublishedViews(
         {key: one for key, one, _ in jobs},
         {(view.key.namespace, one.name): one for view in views for one in view.status.queues},
         frozenset(name for view in views for name in view.status.gpu_resources),
-        {view.key: view for view in views},
         {key: view.key.name for key, _, view in jobs},
     )
+
+
+def published_queue(snapshot: Snapshot, job: Job, pod: Pod | None = None) -> ViewedQueue | None:
+    """Return the job's queue, which has no name in a cluster without Queues; None if it is not published.
+
+    The job is in the shard that lists it, or else in that of the `pod`, by default its first member.
+    """
+    views, pod = published(snapshot), pod or next(iter(snapshot.cluster.jobs.members(job)), None)
+    if (of_any_shard := views.queue_of(job)) is None or pod is None:
+        return of_any_shard
+    name = views.listed_in.get(job.key) or Shard(snapshot.kept(_shard_scope, object).owner_of(pod)).record_name
+    view = snapshot.by_key(QueueView).get(ObjectKey(job.key.namespace, name))
+    return next((one for one in (view.status.queues if view else ()) if one.name == of_any_shard.name), of_any_shard)
+
+
+def _shard_scope(snapshot: Snapshot) -> ShardScope:
+    if snapshot.shard is not None:
+        return snapshot.shard.scope
+    return ShardScope(Shard(DEFAULT_SHARD, snapshot.shard_label), snapshot.scheduler_names, snapshot.objects)
+
+
+def several_default_queues(snapshot: Snapshot) -> list[str]:
+    """Return a note if several shards publish a `default-queue`, of which a list of queues shows only one."""
+    views = snapshot.of(QueueView) if snapshot.shard is None else ()
+    names = {view.key.name for view in views for one in view.status.queues if one.name == DEFAULT_QUEUE}
+    note = f"Each shard has its own {DEFAULT_QUEUE}, and these figures are of one of them. To choose, add --shard NAME."
+    return [note] if len(names) > 1 else []
 
 
 def written_position(snapshot: Snapshot, key: JobKey) -> QueuePosition | None:
@@ -126,6 +152,6 @@ def why_no_position(snapshot: Snapshot, job: Job) -> str:
     """Return why a waiting job has no `written_position`."""
     if QueueView in snapshot.unseen:
         return "its place in line needs the role dra-viewer in this namespace"
-    if (queue := published(snapshot).queue_of(job)) and queue.unlisted_from:
+    if (queue := published_queue(snapshot, job)) and queue.unlisted_from:
         return f"position {queue.unlisted_from} or later; only a namespace's first {MOST_JOBS:,} jobs are listed"
     return "no place in line yet; a running scheduler publishes it within a few minutes"

@@ -1,5 +1,7 @@
 """Whether a running job may be evicted, and what a user of one namespace reads from a QueueView."""
 
+import json
+
 import pytest
 
 from dra_builders.gpu_worlds import NOW
@@ -7,7 +9,8 @@ from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.web_sites import site_of_objects
 from dra_cli.reports.job_list.eviction_risks import eviction_risk
-from dra_cli.sources.written_state import published
+from dra_cli.reports.queue_states import viewed_queues
+from dra_cli.sources.written_state import published_queue, several_default_queues
 from dra_operator.roles.scheduler.writers.queue_views import QueueViewSampler
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.status.queue_positions import find_positions
@@ -18,6 +21,8 @@ from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.metadata.grant import GRANT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL
+from dra_scheduling.model.workloads import BatchJob
+from dra_scheduling.settings.published import SHARD_LABEL_VARIABLE
 
 RUNS = {"gpus": 2, "queue": "a", "runs": "n"}
 
@@ -87,25 +92,55 @@ def test_the_line_has_rounded_starts_and_gpus_that_only_a_hidden_class_names():
         assert ">in 3h<" in site.get("/pods/default/next").html
 
 
-@pytest.mark.parametrize("order", [1, -1])
-def test_each_job_gets_the_default_queue_of_its_own_shard(order):
-    runs = {"gpus": 1, "runs": "n"}
-    pods = {"here": runs, "there": runs | {"labels": {SHARD_LABEL: "x"}}, "waits": {"gpus": 8}}
+def sharded(pods, *words, more=(), order=1, label=SHARD_LABEL):
+    """A snapshot in which `default-queue` has a quota of 1 in the default shard, and of 2 in shard x."""
+    settings = json.dumps({SHARD_LABEL_VARIABLE: label})
     views = [
         QueueView(
             ObjectMeta(name=name, namespace="default"),
-            QueueViewStatus(queues=(ViewedQueue(name="default-queue", quota=quota),), jobs=jobs),
+            QueueViewStatus(queues=(ViewedQueue(name="default-queue", quota=quota),), jobs=jobs, settings=settings),
         )
         for name, quota, jobs in (
             ("default", "1", ()),
             ("shard-x", "2", (ViewedJob(kind="Pod", name="waits", position=1),)),
         )
     ]
-    snapshot = site_of_objects([*objects_of({"nodes": {"n": {"gpus": 4}}, "pods": pods}), *views[::order]]).snapshot
+    objects = objects_of({"nodes": {"n": {"gpus": 4}}, "pods": pods})
+    snapshot = site_of_objects((), *words).snapshot
+    snapshot.is_partial = True
+    snapshot.unseen = frozenset(kind for kind, api in KIND_OF.items() if not api.is_namespaced)
+    snapshot.follow_settings(views)
+    snapshot.add([*(one for one in objects if KIND_OF[type(one)].is_namespaced), *more, *views[::order]])
+    return snapshot
 
-    found = {
-        pod.key.name: published(snapshot).queue_of(snapshot.cluster.jobs.job_of(pod), pod).quota
-        for pod in snapshot.of(Pod)
-    }
 
-    assert found == {"here": "1", "there": "2", "waits": "2"}
+def quotas_by_pod(snapshot):
+    job_of = snapshot.cluster.jobs.job_of
+    return {pod.key.name: published_queue(snapshot, job_of(pod)).quota for pod in snapshot.of(Pod)}
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_each_job_gets_the_default_queue_of_its_own_shard(order):
+    runs = {"gpus": 1, "runs": "n"}
+    pods = {"here": runs, "there": runs | {"labels": {SHARD_LABEL: "x"}}, "waits": {"gpus": 8}}
+
+    assert quotas_by_pod(sharded(pods, order=order)) == {"here": "1", "there": "2", "waits": "2"}
+
+
+@pytest.mark.parametrize("label", [SHARD_LABEL, "example.com/pool"])
+@pytest.mark.parametrize("state", [{"runs": "n"}, {}])
+def test_a_job_that_no_view_lists_gets_the_shard_of_its_owner(label, state):
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "train", "uid": "train", "controller": True}
+    job = BatchJob(ObjectMeta(name="train", namespace="default", uid="train", labels={label: "x"}))
+    pods = {"member": {"gpus": 1, "metadata": {"ownerReferences": [owner]}, **state}}
+
+    assert quotas_by_pod(sharded(pods, more=[job], label=label)) == {"member": "2"}
+
+
+@pytest.mark.parametrize(
+    ("words", "quota", "notes"), [("", "1", 1), ("--shard x", "2", 0), ("--shard default", "1", 0)]
+)
+def test_a_list_of_queues_has_the_default_queue_of_the_chosen_shard_or_says_that_there_are_more(words, quota, notes):
+    snapshot = sharded({}, *words.split())
+
+    assert (viewed_queues(snapshot)["default-queue"].quota, len(several_default_queues(snapshot))) == (quota, notes)

@@ -14,13 +14,13 @@ from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
 from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states, viewed_queues
 from dra_cli.sources.snapshots import ReadScope, Snapshot
-from dra_cli.sources.written_state import has_queues
+from dra_cli.sources.written_state import has_queues, several_default_queues
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.output import Block, Table
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob
 from dra_scheduling.jobs.job import GUEST_QUEUE
-from dra_scheduling.model.crds.podgroups import QueuePosition
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Pod
@@ -124,7 +124,8 @@ def _without_queues(snapshot: Snapshot) -> Listing:
         ]
 
     nothing = f"You have no jobs in {f'queue {wanted}' if wanted else 'any queue'}."
-    return Listing(items, blocks_of, [UNSEEN_QUEUES], [nothing, UNSEEN_QUEUES])
+    notes = several_default_queues(snapshot) if DEFAULT_QUEUE in names else []
+    return Listing(items, blocks_of, [*notes, UNSEEN_QUEUES], [nothing, UNSEEN_QUEUES])
 
 
 def _waits_table(waits: Mapping[str, QuotaWait]) -> Table:

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.queue_positions import positions_in, start_text
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import published, written_position
+from dra_cli.sources.written_state import published, published_queue, written_position
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.basics.times import time_of
@@ -89,7 +89,7 @@ def written_position_row(cluster: Cluster, pod: Pod, now: str) -> PositionRow | 
 def published_position_row(snapshot: Snapshot, pod: Pod) -> PositionRow | None:
     """Return the position that the scheduler has published for the pod's job, if any."""
     job = snapshot.cluster.jobs.job_of(pod)
-    listed, queue = published(snapshot).jobs.get(job.key), published(snapshot).queue_of(job)
+    listed, queue = published(snapshot).jobs.get(job.key), published_queue(snapshot, job)
     if listed is None or queue is None or (place := written_position(snapshot, job.key)) is None:
         return written_position_row(snapshot.cluster, pod, snapshot.now)
     never = listed.excess or listed.too_large

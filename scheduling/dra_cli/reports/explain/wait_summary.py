@@ -46,7 +46,7 @@ from dra_cli.reports.job_list.overruns import OVERRUN_TEXT, has_overrun, idle_te
 from dra_cli.reports.queue_states import use_text
 from dra_cli.reports.wait_causes import asked_devices, cause_of
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import has_queues, published, why_no_position, written_reason
+from dra_cli.sources.written_state import has_queues, published, published_queue, why_no_position, written_reason
 from dra_scheduling.allocation.claims.validation import CLASS_MISSING
 from dra_scheduling.basics.refusals import Refusal, did_you_mean, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -209,7 +209,7 @@ def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
         step = obstacle.remedy
     elif written and written.reason in {*MISTAKES, NO_QUEUE}:
         start = UNTIL_MENDED
-    name, queue = job.charged_queue if has_queues(snapshot) else "", published(snapshot).queue_of(job)
+    name, queue = job.charged_queue if has_queues(snapshot) else "", published_queue(snapshot, job)
     state = f"{name}, which {use_text(queue)}" if name and queue and queue.quota else name
     details = "" if cause == message else cluster.jobs.named(message, job.key.namespace)
     return WaitSummary(subject="", cause=cause, start=start, first_step=step, queue=state, details=details)

@@ -5,13 +5,13 @@ from math import inf
 from typing import NamedTuple
 
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import has_queues, published
+from dra_cli.sources.written_state import has_queues, published_queue
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import seconds_of, time_of, written_duration
 from dra_scheduling.charges.protection import Protection, is_infrastructure
 from dra_scheduling.cycle.status.queue_views import viewed_queue
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
+from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE
@@ -80,7 +80,7 @@ def eviction_risk(snapshot: Snapshot, pods: Sequence[Pod]) -> EvictionRisk | Non
 
 def _queue(snapshot: Snapshot, job: Job, pod: Pod) -> ViewedQueue | None:
     if snapshot.is_partial:
-        return published(snapshot).queue_of(job, pod)
+        return published_queue(snapshot, job, pod)
     known = snapshot.kept(_by_name, object)
     if job.queue not in known:
         known[job.queue] = viewed_queue(snapshot.cluster, job.queue)
@@ -103,8 +103,7 @@ def _class_of(snapshot: Snapshot, pod: Pod, job: Job, queue: ViewedQueue | None)
     if not grant.serves or (grant.preemptibility == NON_PREEMPTIBLE and not grant.above):
         return _Class(Protection.CLASS)
     # Without devices, a service whose queue has no quota of CPU or memory keeps only its first replica.
-    has_devices = pod.has_claims or any("/" in name for name, _ in pod_requests(pod).items())
-    return _Class(Protection.QUOTA, up_to_quota=queue is None or queue.replicas_borrow or not has_devices)
+    return _Class(Protection.QUOTA, up_to_quota=queue is None or queue.replicas_borrow or is_cpu_pod(pod))
 
 
 def _grounds(kind: _Class, job: Job, queue: ViewedQueue | None, *, is_queued: bool) -> str:
