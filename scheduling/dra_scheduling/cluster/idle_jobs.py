@@ -64,13 +64,13 @@ class IdleJobs:
         jobs.replacement_watchers.append(self._touch)
         jobs.group_watchers.append(self._touch_group)
 
-    def of(self, pod: Pod, job: Job) -> Idleness | None:
-        """Return the idleness of the run of a placed pod or a held place, as of the last `update`."""
-        return self._idle.get(run_key(pod, job)) if self._idle else None
+    def of(self, pod: Pod, job: Job | None = None) -> Idleness | None:
+        """Return the idleness of the run of a placed pod, as of the last `update`. Only a held place needs a `job`."""
+        return self._idle.get(run_key(pod, job or self._jobs.job_of(pod))) if self._idle else None
 
-    def is_over(self, pod: Pod, job: Job) -> bool:
+    def is_over(self, pod: Pod, job: Job | None = None) -> bool:
         """Whether that run is idle for longer than it may be."""
-        return bool(self.over) and run_key(pod, job) in self.over
+        return bool(self.over) and run_key(pod, job or self._jobs.job_of(pod)) in self.over
 
     def read(self, pod: Pod, now: float) -> Idleness | None:
         """Return the idleness of a pod's run from the objects as they are. It is idle only if all its GPUs are."""

@@ -51,10 +51,11 @@ class RunLimits:
         jobs.replacement_watchers.append(self._touch)
         jobs.group_watchers.append(self._touch_group)
 
-    def is_over(self, pod: Pod, job: Job) -> bool:
-        """Whether the run of a placed pod, or of a held place, is over its limit."""
+    def is_over(self, pod: Pod, job: Job | None = None) -> bool:
+        """Whether the run of a placed pod is over its limit. Only a held place needs a `job`."""
         if not self._late:
             return False
+        job = job or self._jobs.job_of(pod)
         return self._late_gangs.get(job.key, False) if job.is_one_run else pod.key in self._late
 
     def limit_of(self, pod: Pod) -> RunLimit | None:

@@ -125,7 +125,7 @@ class ServiceOutages:
 
     def _is_in_use(self, pod: Pod) -> bool:
         idle = self._cluster.idle_jobs
-        return not (idle.pods and idle.of(pod, self._cluster.jobs.job_of(pod)))
+        return not (idle.pods and idle.of(pod))
 
     def _objections(
         self, lost: Mapping[ObjectKey, Replica], gone: Mapping[ObjectKey, Replica], share: float

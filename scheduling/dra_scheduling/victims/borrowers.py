@@ -41,5 +41,4 @@ def may_preempt(cluster: Cluster, pod: Pod) -> bool:
 
 def _is_overrun(cluster: Cluster, uid: str) -> bool:
     pod = cluster.placements.pod_with(uid)
-    limits = cluster.run_limits, cluster.idle_jobs
-    return pod is not None and any(one.is_over(pod, cluster.jobs.job_of(pod)) for one in limits)
+    return pod is not None and (cluster.run_limits.is_over(pod) or cluster.idle_jobs.is_over(pod))

@@ -123,18 +123,15 @@ class Occupant:
         """A held place counts as the running member that it stands for. Its `pod` is in no cluster."""
         self._cluster = cluster
         self.pod, self.node, self.hold = pod, node, hold
-        # Run times and idleness are kept for the job as it is written, which may be a gang where the granted is none.
-        written = cluster.jobs.job_of(pod) if hold is None else _job_of(cluster, hold)
+        held_for = None if hold is None else _job_of(cluster, hold)
         # The places of members that are not created yet are no surplus.
-        self.job = job = _as_running(cluster, written) if hold is None else written
+        self.job = job = held_for or _as_running(cluster, cluster.jobs.job_of(pod))
         state = _state_of(cluster, pod) if hold is None else OccupantState.RUNNING
         is_running = state is OccupantState.RUNNING and hold is None
         key, protected = pod.key, cluster.charges.protection
-        is_overrun, protection = cluster.run_limits.is_over(pod, written), protected.reason(pod, job)
-        late, is_idle = (
-            cluster.reservations.overruns,
-            state is OccupantState.RUNNING and cluster.idle_jobs.is_over(pod, written),
-        )
+        is_overrun, protection = cluster.run_limits.is_over(pod, held_for), protected.reason(pod, job)
+        is_idle = state is OccupantState.RUNNING and cluster.idle_jobs.is_over(pod, held_for)
+        late = cluster.reservations.overruns
         self.attributes = VictimAttributes(
             state,
             job.queue,
@@ -635,7 +632,7 @@ def _lacks_devices(cluster: Cluster, pod: Pod) -> bool:
 
 
 def _harm(cluster: Cluster, pod: Pod, job: Job) -> Harm:
-    is_idle = cluster.idle_jobs.pods and cluster.idle_jobs.of(pod, cluster.jobs.job_of(pod))
+    is_idle = cluster.idle_jobs.pods and cluster.idle_jobs.of(pod)
     harm = Harm.IDLE if is_idle else harm_of(cluster.jobs, pod, job)
     return (
         Harm.SAFE_REPLICA

@@ -19,7 +19,7 @@ def has_overrun(cluster: Cluster, pods: Iterable[Pod]) -> bool:
     if not limits.pods or cluster.clock.now == inf:
         return False
     limits.update(cluster.clock.now)
-    return any(pod.key in limits.pods and limits.is_over(pod, cluster.jobs.job_of(pod)) for pod in pods)
+    return any(pod.key in limits.pods and limits.is_over(pod) for pod in pods)
 
 
 def idleness(cluster: Cluster, pods: Iterable[Pod]) -> Idleness | None:
@@ -28,7 +28,7 @@ def idleness(cluster: Cluster, pods: Iterable[Pod]) -> Idleness | None:
     if not idle.pods or cluster.clock.now == inf:
         return None
     idle.update(cluster.clock.now)
-    runs = (idle.of(pod, cluster.jobs.job_of(pod)) for pod in pods if pod.key in idle.pods)
+    runs = (idle.of(pod) for pod in pods if pod.key in idle.pods)
     return min(filter(None, runs), default=None)
 
 
