@@ -95,6 +95,18 @@ _NARROWER_REMEDIES = {
     NOT_WORTH_A_MOVE: "wait for those pods to end, or set quotas by model or in whole nodes",
 }
 """By a phrase of the detail, which is all that a Queue stores besides the cause. The first that is found counts."""
+_PASSING = {
+    QuotaWaitCause.MIN_RUNTIME,
+    QuotaWaitCause.GRACE_PERIOD,
+    QuotaWaitCause.EVICTION_BACKOFF,
+    QuotaWaitCause.EARLIER_JOB,
+    QuotaWaitCause.HELD_ROOM,
+    QuotaWaitCause.NEW_NODE,
+    IN_MAINTENANCE,
+    NOT_WORTH_A_MOVE + SO_FAR,
+    NOT_WORTH_A_MOVE,
+}
+"""The causes and phrases whose first remedy is to wait."""
 _BY_REASON = {one.value: one for one in QuotaWaitCause}
 
 
@@ -108,7 +120,16 @@ class QuotaWait(Value, frozen=True, kw_only=True, omit_defaults=False):
     @property
     def remedy(self) -> str:
         """What removes the cause, as far as the detail allows it."""
-        return next((one for phrase, one in _NARROWER_REMEDIES.items() if phrase in self.detail), self.cause.remedy)
+        return _NARROWER_REMEDIES.get(self._phrase, self.cause.remedy)
+
+    @property
+    def passes_with_time(self) -> bool:
+        """Whether the first remedy is to wait."""
+        return (self._phrase or self.cause) in _PASSING
+
+    @property
+    def _phrase(self) -> str:
+        return next((one for one in _NARROWER_REMEDIES if one in self.detail), "")
 
     @property
     def pods(self) -> list[ObjectKey]:

@@ -9,6 +9,10 @@ from msgspec.structs import replace
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.queues import QueueStatus
 from dra_scheduling.queues.quota_waits import (
+    CAN_USE_ONLY,
+    IN_MAINTENANCE,
+    NOT_WORTH_A_MOVE,
+    SO_FAR,
     QuotaWait,
     QuotaWaitCause,
     stored_cause,
@@ -64,3 +68,11 @@ def test_a_message_gives_way_from_its_end_but_keeps_its_cause_and_start(message,
 
     assert found == kept + END
     assert (stored_cause(found), stored_cause(message)) == (QuotaWaitCause.MIN_RUNTIME, None)
+
+
+@pytest.mark.parametrize("cause", QuotaWaitCause)
+@pytest.mark.parametrize("detail", ["", IN_MAINTENANCE, CAN_USE_ONLY, NOT_WORTH_A_MOVE, NOT_WORTH_A_MOVE + SO_FAR])
+def test_a_wait_passes_with_time_if_its_first_remedy_is_to_wait(cause, detail):
+    wait = QuotaWait(job="j", cause=cause, detail=detail)
+
+    assert wait.passes_with_time is wait.remedy.startswith("wait")

@@ -228,7 +228,7 @@ def _until_unprotected(summary: WaitSummary, line: PositionRow | None) -> WaitSu
 def _with_quota_remedy(summary: WaitSummary) -> WaitSummary:
     """Return the summary with the remedy for its wait within quota, if the trials have found none but to wait."""
     wait, kinds = summary.within_quota, {one.kind for one in summary.remedies}
-    if wait is None or wait.remedy.startswith("wait") or summary.first_step or kinds != {RemedyKind.JOBS_END}:
+    if wait is None or wait.passes_with_time or summary.first_step or kinds != {RemedyKind.JOBS_END}:
         return summary
     return replace(summary, first_step=wait.remedy)
 
