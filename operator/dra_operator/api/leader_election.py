@@ -132,7 +132,7 @@ class Election:
     def __init__(self, api: Api, leadership: Leadership, settings: Settings, clock: Clock) -> None:
         self._api = api
         self._leadership = leadership
-        self._namespace = self._next_namespace = leadership.namespace = settings.namespace
+        self._next_namespace = leadership.namespace = settings.namespace
         self._name = lease_name(leadership.role)
         self._identity = settings.identity
         self._seconds = settings.lease_seconds
@@ -148,6 +148,10 @@ class Election:
         self._log = _log.bind(lease=self._name, identity=self._identity)
 
     @property
+    def _namespace(self) -> str:
+        return self._leadership.namespace
+
+    @property
     def _collection(self) -> str:
         return leases_path(self._namespace)
 
@@ -159,7 +163,7 @@ class Election:
 
     def _move(self) -> None:
         self._log.info("the Lease is in another namespace now", namespace=self._next_namespace)
-        self._namespace = self._leadership.namespace = self._next_namespace
+        self._leadership.namespace = self._next_namespace
         self._seen, self._written, self._has_moved = {}, None, True
         self._may_create_namespace = self._namespace == DEFAULT_NAMESPACE
 

@@ -104,9 +104,7 @@ class Takeover:
 
     async def _announce(self) -> None:
         """Announce the term, and see the requests that came before that: the binder may have let them pass."""
-        namespace = (
-            (self.leadership.namespace or self.settings.namespace) if self.settings.leader_elect else SYSTEM_NAMESPACE
-        )
+        namespace = self.leadership.namespace or SYSTEM_NAMESPACE
         attempt = partial(announce, self.api, self.term(), namespace, lambda: self.leadership.is_leading)
         try:
             await retry(attempt, ANNOUNCEMENTS, asyncio.sleep, failed=_request_failed)

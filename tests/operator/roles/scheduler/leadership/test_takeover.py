@@ -34,6 +34,7 @@ class Replica:
             cache.put(read(self.api.put(PODS.object_path(one.key), raw(one))))
         self.progress = NEWEST
         self.leadership = Leadership(Role.SCHEDULER, lambda _: None, time.monotonic)
+        self.leadership.namespace = Settings().namespace
         self.leadership.take()
         self.takeover = Takeover(Settings(leader_elect=True), self.api, cache, self.leadership, lambda _: self.progress)
 
