@@ -25,10 +25,10 @@ from dra_scheduling.victims.lost_work import end_of
 def beside_promises(cluster: Cluster, promises: Sequence[Promise], search: PlaceSearch, now: float) -> PlaceSearch:
     """Return the search for a job that has these promises."""
     at = cluster.placements
-    victims = [each.uid for one in promises if one.assignment.promise for each in one.assignment.promise.victims]
-    # With queues, their order gives away a place that the job has only waited for.
-    has_only_waited = not victims and any(one.victims for one in promises)
-    if any(map(at.takes_room, victims)) or (cluster.queues and has_only_waited):
+    evicted = [each.uid for one in promises if one.assignment.promise for each in one.assignment.promise.victims]
+    # With queues, their order gives away a place that the job has only waited for. `Promise.victims` has such pods too.
+    has_only_waited = not evicted and any(one.victims for one in promises)
+    if any(map(at.takes_room, evicted)) or (cluster.queues and has_only_waited):
         return search
     own, others = {one.assignment.pod.metadata.uid for one in promises}, dict[JobKey, list[Promise]]()
     for node in sorted({one.assignment.node for one in promises} & cluster.nodes.keys()):

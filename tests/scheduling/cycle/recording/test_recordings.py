@@ -1,6 +1,7 @@
 """A recording replays to the byte, wherever it begins, and holds nothing that decisions do not read."""
 
 import json
+import re
 
 import pytest
 
@@ -192,6 +193,23 @@ def test_decisions_that_are_meant_can_be_taken_over() -> None:
     assert replay(altered).divergence is not None
 
     assert with_decisions_of_now(altered) == lines
+
+
+def test_a_promise_that_was_recorded_without_its_firmness_is_the_same_decision() -> None:
+    world = RecordedWorld()
+    pods = {"low": {"runs": "a", "gpus": 1}, "high": {"priority": 9, "gpus": 1}}
+    world.put(*objects_of({"nodes": {"a": {"gpus": 1}}, "pods": pods}))
+    world.decide()
+    world.now += 60
+    world.decide()
+    world.decide()
+    (lines,) = world.sink.files
+
+    older = [re.sub(rb',\\?"firm\\?":false', b"", line) for line in lines]
+
+    assert older != lines
+    assert not any(b"firm" in line for line in older)
+    assert replay(older).divergence is None
 
 
 def test_what_cannot_be_recorded_ends_the_recording_and_not_the_scheduling() -> None:
