@@ -356,9 +356,13 @@ class ReservedNodes(ClockReader, OldReservedNodes):
     def quotas_closed_to(self, pod: Pod) -> list[Hold]:
         """Return the holds of room in queues that the pod may not use."""
         terms = {key: one.quota.terms for key, one in self.quotas.items() if one.quota}
-        closed = [self.quotas[key] for key in sorted(self.closed_among(pod, terms))] if terms else []
+        return [self.quotas[key] for key in sorted(self.wholly_closed_among(pod, terms))]
+
+    def wholly_closed_among(self, pod: Pod, reservations: Mapping[_Key, ReservationTerms]) -> list[_Key]:
+        """Return those that are `closed_among` these, and await no overrun which the pod may evict."""
+        closed = self.closed_among(pod, reservations) if reservations else []
         opened = {one.beneficiary for one in self._opened_to(pod)} if closed else ()
-        return [one for one in closed if one.beneficiary not in opened]
+        return [key for key in closed if key not in opened]
 
     def keeps_quota(self, job: _Key) -> bool:
         """Whether the job keeps room in its queue's quota from all pods."""

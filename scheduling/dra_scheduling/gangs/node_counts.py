@@ -12,6 +12,7 @@ from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.free_devices import NO_PROFILE
+from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.state.node_state import NodeState
@@ -140,10 +141,11 @@ def needs_of(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[i
     return least.devices or sum(one for name, one in least.resources.items() if is_extended_name(name)), least.resources
 
 
-def idle_devices(cluster: Cluster, state: NodeState) -> int | None:
+def idle_devices(cluster: Cluster, state: NodeState, ledger: Ledger | None = None) -> int | None:
     """Return a node's free devices, from DRA or a device plugin; None where they are shared, split or attached."""
     pools = cluster.pools.on_node(state.place)
     if any(one.shareable or one.profile is not NO_PROFILE or cluster.pools.is_shared(one.key) for one in pools):
         return None
     of_plugins = sum(max(amount, 0) for name, amount in state.free.items() if is_extended_name(name))
-    return of_plugins + sum(pool.free_devices(cluster.ledger).free.bit_count() for pool in pools)
+    ledger = cluster.ledger if ledger is None else ledger
+    return of_plugins + sum(pool.free_devices(ledger).free.bit_count() for pool in pools)

@@ -1,6 +1,6 @@
 """Counts for how many pods of a job the nodes with idle devices have room. In a full cluster these are few.
 
-The count can only prove that a job does not fit. It reads no rule, so it is cheap for any number of different jobs.
+The count can only prove that a job does not fit. It asks no node's rules, so it is cheap for any number of jobs.
 """
 
 from collections.abc import Iterable
@@ -9,7 +9,10 @@ from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState
+from dra_scheduling.fit.reserved_devices import left_over
 from dra_scheduling.gangs.node_counts import idle_devices, needs_of
+from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.change_log import Everything
 from dra_scheduling.victims.consolidation import freed_devices
 from dra_scheduling.victims.occupants import Occupant
@@ -48,6 +51,8 @@ class IdleRoom:
         self._cluster, self._state = cluster, state
         self._cursor = -1
         self._answers: dict[tuple[PodSizes, bool], bool] = {}
+        self._left_over: dict[str, tuple[Hold, IdleNode]] = {}
+        """By reserved node, its hold, and what that leaves to the pods which it keeps out."""
 
     def look(self) -> None:
         """Read the nodes that have changed. Not during a trial."""
@@ -55,6 +60,7 @@ class IdleRoom:
         changed, self._cursor = cluster.changes.since(self._cursor), cluster.changes.end
         moved = [name for name, one in known.items() if one.reservation != self._reservation_on(name)]
         for name in {*cluster.nodes, *known} if changed is Everything.EVERYTHING else changed.union(moved):
+            self._left_over.pop(name, None)
             before, now = known.get(name), self._read(name)
             if now == before:
                 continue
@@ -76,6 +82,7 @@ class IdleRoom:
     def forget(self) -> None:
         """Forget all nodes, so that the next `look` marks each as fresh."""
         self._cursor = -1
+        self._left_over.clear()
         self._state.nodes.clear()
         self._state.fresh.clear()
         self._answers.clear()
@@ -88,6 +95,28 @@ class IdleRoom:
             if not answer:
                 return False
         return True
+
+    def is_kept_out(self, pod: Pod, sizes: PodSizes) -> bool:
+        """Whether such pods lack room, since reservations keep them from the idle devices.
+
+        Only the reservations of nodes with room are judged. To ask all of them takes several times as long.
+        """
+        reserved, one_pod = self._cluster.reservations, sizes._replace(pods=1)
+        nodes = {name: one for name, one in self._state.nodes.items() if has_room(one_pod, (one,))}
+        holds = [hold for name, one in nodes.items() if not one.is_open and (hold := reserved.on(name))]
+        if self._cursor < 0 or not holds:
+            return False
+        closed = reserved.wholly_closed_among(pod, {one.beneficiary: reserved.terms[one.beneficiary] for one in holds})
+        nodes |= {one.node: self._beside(one) for one in holds if one.beneficiary in closed}
+        return not has_room(sizes, nodes.values())
+
+    def _beside(self, hold: Hold) -> IdleNode:
+        cluster, known = self._cluster, self._left_over.get(hold.node)
+        if known is None or known[0] is not hold:
+            ledger = left_over(cluster.reservations, hold.reservation, cluster.ledger) if hold.reservation else None
+            devices = idle_devices(cluster, cluster.nodes[hold.node], ledger)
+            known = self._left_over[hold.node] = hold, self._state.nodes[hold.node]._replace(devices=devices)
+        return known[1]
 
     def few_nodes(self, sizes: PodSizes) -> list[str] | None:
         """Return the nodes that may take one such pod; None if there are many, or before the first look."""

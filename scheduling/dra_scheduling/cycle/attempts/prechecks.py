@@ -122,6 +122,11 @@ class Prechecks:
         ask = self._ask(equal)
         if ask is None:
             return PrecheckResult.UNSURE
+        # A job whose message names no reservation yet needs the full count, since it is owed an attempt for that.
+        if may_fit and is_put_off and equal.terms.reserving and ask.sizes and not ask.kinds[1:]:
+            may_fit = not self._idle.is_kept_out(ask.kinds[0][0], ask.sizes[0])
+            if not (may_fit or may_search):
+                return PrecheckResult.NONE
         is_within = self._is_within_limits(ask)
         if may_fit and is_within and (result := self._for_room(equal, ask, shape, is_put_off=is_put_off)):
             return result

@@ -5,6 +5,7 @@ import pytest
 from dra_cases.backlogs import Backlog, RandomBacklog
 from dra_cases.gpu_clusters import objects
 from dra_scheduling.cycle import search_policy
+from dra_scheduling.cycle.attempts.prechecks import Prechecks
 from dra_scheduling.cycle.background import attempt_search
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.search_policy import FEW_PROMISES, FEW_SETS, LONGEST_TURN
@@ -82,6 +83,23 @@ def test_reserved_room_that_comes_free_is_filled_at_once_although_each_call_has_
     world.run()
 
     assert list(world.placed) == ["s1", "s2"]
+
+
+@pytest.mark.parametrize(("needed", "placed"), [(8, []), (6, ["w0"])])
+def test_borrowers_get_what_a_reservation_leaves_over_and_cost_no_count_otherwise(needed, placed, monkeypatch) -> None:
+    world = Backlog({"nodes": {"n": {"gpus": 8, "cpu": 64}}, "quotas": {"a": 8, "b": 0}})
+    for name, gpus, seconds in (("long", 6, 86_400), ("ending", 2, 2 * 86_400), ("large", needed, 86_400)):
+        world.submit(name, gpus=gpus, cpu=1, queue="b", spec={"activeDeadlineSeconds": seconds})
+    world.settle(1_000)
+    put_off(world, 2)
+    counted, count = [], Prechecks._counted
+    monkeypatch.setattr(Prechecks, "_counted", lambda *given: counted.append(given) or count(*given))
+
+    world.end("ending")
+    world.run()
+
+    assert list(world.placed) == placed
+    assert len(counted) < UNLIKE / 4
 
 
 def test_a_small_borrower_does_not_wait_for_an_older_one_whose_only_victim_a_budget_guards() -> None:
