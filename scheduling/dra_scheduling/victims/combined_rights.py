@@ -86,7 +86,7 @@ class CombinedRights(Reclaim):
         overruns = [unit for unit in units if self.reason_for(unit) in OVERRUNS]
         refused = self._kept_from_borrower([unit for unit in units if unit not in overruns])
         refused = refused or self._beside_overruns(units, overruns, reclaimed)
-        return refused or self._refused(self._with_own(units, reclaimed), reclaimed)
+        return self._refused(self._with_own(units, reclaimed), reclaimed) if reclaimed and not refused else refused
 
     def exceeds_share(self, units: Sequence[Unit]) -> bool:
         """Whether the job takes its queue further above its fair share than these victims take it back."""

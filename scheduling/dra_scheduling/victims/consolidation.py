@@ -126,6 +126,7 @@ class Consolidate(Rights):
         self.refusal = next_victim(occupants.cluster, preemptor)
         self._gains: list[MoveGain] = []
         """The gain, once it is needed. Copies of the rights share it."""
+        self._ties: dict[Unit, str] = {}
         self.out_of_turn: set[Unit] = set()
         """The units that were proposed with, or consist of, several replicas of a service."""
 
@@ -148,6 +149,11 @@ class Consolidate(Rights):
 
     def why_tied(self, unit: Unit) -> str:
         """Return why the unit would not come back elsewhere even if there were room; empty if it would."""
+        if unit not in self._ties:
+            self._ties[unit] = self._tie(unit)
+        return self._ties[unit]
+
+    def _tie(self, unit: Unit) -> str:
         if any(one.hold for one in unit.occupants):
             return "held for a pod that is yet to be created"
         pods = [one.pod for one in unit.occupants]

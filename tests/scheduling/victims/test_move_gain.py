@@ -20,6 +20,7 @@ from dra_scheduling.victims.actions import find_victims
 from dra_scheduling.victims.move_gain import FEW_MOVES
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import waiting_preemptor
+from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
 
 HOUR, DAY = 3_600, 86_400
@@ -281,3 +282,15 @@ def test_a_pod_that_was_spared_for_its_near_end_moves_once_it_has_outlived_its_e
     owner = {"apiVersion": "v1", "kind": "ReplicationController", "name": "l", "uid": "owner-l", "controller": True}
     meta = {"annotations": {RUN_TIME_ANNOTATION: "220m"}, "ownerReferences": [owner]}
     assert_moves_after(fragmented(small={"started": 3 * HOUR, "metadata": meta}), 41)
+
+
+def test_moves_that_are_too_dear_together_are_not_judged_again_with_more_pods(monkeypatch) -> None:
+    one = {"gpus": 1, "runs": "a", "started": 3 * HOUR // 2}
+    pods = {f"kept{n}": one | {"queue": "q", "moves": True} for n in range(7)} | {"lent": one | {"queue": "r"}}
+    nodes = {"a": {"gpus": 8}} | {f"spare{n}": {"gpus": 1} for n in range(7)}
+    said = {"nodes": nodes, "quotas": {"p": 8, "q": 7, "r": 0}, "pods": pods | {"h": created(NOW, gpus=4)}}
+    world, judged, judge = RestartedWorld(said, DEFAULT_SETTINGS, "never"), [], ReclaimAndMove.unjustified
+    monkeypatch.setattr(ReclaimAndMove, "unjustified", lambda self, units: judged.append(units) or judge(self, units))
+
+    assert search(world, 0).victims is None
+    assert {len(units) for units in judged} == {4}

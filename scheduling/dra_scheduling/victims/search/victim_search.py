@@ -544,15 +544,23 @@ class VictimSearch:
         return None
 
     def _permitted(self, sets: Iterable[list[Unit]]) -> Iterator[list[Unit]]:
-        """Yield the sets without offenders. More evictions in a queue that has paid all it may do not mend a set."""
+        """Yield the sets without offenders. Ten units have a thousand sets, so those are skipped that add in vain.
+
+        More evictions in a queue that has paid all it may do not mend a set. Nor do those of other queues than the
+        job's make a move possible, or worth its lost work.
+        """
         refused: list[tuple[set[Unit], set[str]]] = []
+        others = self._occupants.other_queues(self._preemptor.job)
         for some in sets:
             units = set(some)
             if any(less < units and all(one.job.queue in queues for one in units - less) for less, queues in refused):
                 continue
+            self._trials.check()
             if not (offenders := self._offenders(some)):
                 yield some
-            elif not self._rights.has_moves:
+            elif self._rights.has_moves:
+                refused.append((units, others))
+            else:
                 payers = {one.job.queue for one in some if one not in offenders and one.tier != FREE}
                 if exhausted := payers.intersection(one.job.queue for one in offenders):
                     refused.append((units, exhausted))
