@@ -122,7 +122,7 @@ class QuotaTimes:
     def _ends(self) -> list[PodEnd]:
         """The pods below the ceilings that will leave, the first one first."""
         limited, path = {one.queue for one in self._ceilings}, self._cluster.queues.path
-        queues = {one.queue for one in self._occupants.attribute_counts if not limited.isdisjoint(path(one.queue))}
-        pods = [one for one in self._occupants.by_uid.values() if one.job.queue in queues and one.hold is None]
+        kinds = (one for one in self._occupants.attribute_counts if not limited.isdisjoint(path(one.queue)))
+        pods = [one for one in self._occupants.having(kinds) if one.hold is None]
         self._times.steps += len(pods)
         return self._times.ends_of(pods)

@@ -133,6 +133,8 @@ class RoomTimes:
         """The nodes with old pods, whose ends depend on how long the job has waited."""
         self._kept: dict[str, _KeptSlots] = occupants.table((RoomSlot, demand, staying))
         self._kept_for_job: dict[str, _KeptSlots] = occupants.table((JobKey, demand, staying))
+        self._kept_ends: dict[str, tuple[list[PodEnd], float]] = occupants.table((PodEnd, staying))
+        """The results of `_ends_until` that are the same for all jobs."""
         self._slots: dict[str, list[RoomSlot]] = {}
         self.steps = len(cluster.nodes)
 
@@ -282,7 +284,7 @@ class RoomTimes:
 
     def _first_slots(self, nodes: Iterable[str]) -> FreeRoom | None:
         count, own, slots = self._preemptor.count, self._own, self._slots
-        every = ((time, weight, node not in own, node) for node in nodes for time, weight, _ in slots[node])
+        every = [(one.time, one.weight, node not in own, node) for node in nodes for one in slots[node]]
         pods = Counter(one[-1] for one in heapq.nsmallest(count, every))
         if pods.total() < count:
             return None
@@ -293,8 +295,7 @@ class RoomTimes:
         table, job = (self._kept_for_job, self._job) if node in self._special else (self._kept, None)
         if (kept := table.get(node)) and self.now <= kept.until and kept.job in {job, self._job}:
             return kept.slots
-        every = list(map(self._end_if_lent if node in self._own else self._end, self._occupants.on[node]))
-        ends, free, count = _leaving(every), dict(counts.free), self._preemptor.count
+        (ends, until), free, count = self._ends_until(node), dict(counts.free), self._preemptor.count
         slots = [RoomSlot(-inf, 0, ())] * min(pods_within(counts.need, free), count)
         for number, end in enumerate(ends, start=1):
             gain = end.occupant.gain
@@ -303,9 +304,19 @@ class RoomTimes:
             if (more := min(pods_within(counts.need, free), count) - len(slots)) > 0:
                 awaited = self._without_spare_drivers(ends[:number], counts, free, len(slots) + more)
                 slots += [RoomSlot(end.time, _weight(awaited), awaited)] * more
-        until = min((one.expected_until for one in every), default=inf)
         table[node] = _KeptSlots(slots, until, self._job if node in self._aged else job)
         return slots
+
+    def _ends_until(self, node: str) -> tuple[list[PodEnd], float]:
+        """Return the occupants that will leave the node, the first one first, and until when that answer is valid."""
+        is_ordinary = node not in self._special
+        if is_ordinary and (kept := self._kept_ends.get(node)) and self.now <= kept[1]:
+            return kept
+        every = list(map(self._end_if_lent if node in self._own else self._end, self._occupants.on[node]))
+        found = _leaving(every), min((one.expected_until for one in every), default=inf)
+        if is_ordinary and node not in self._aged:
+            self._kept_ends[node] = found
+        return found
 
     def _without_spare_drivers(
         self, ends: list[PodEnd], counts: NodeCounts, free: Mapping[str, int], pods: int

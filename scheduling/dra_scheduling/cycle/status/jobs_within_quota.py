@@ -58,7 +58,7 @@ def jobs_within_quota(cluster: Cluster) -> dict[str, list[JobWithinQuota]]:
         return {}
     jobs = ((cluster.jobs.job_of(pod), pod) for pod in unbound if cluster.is_pending(pod) and not is_stand_in(pod))
     lines = grouped((job.queue, (job, pod)) for job, pod in jobs if job.charged_queue in asking)
-    with without_kept_answers(cluster):
+    with without_kept_answers(cluster), cluster.reservations.waived():
         found = {name: list(islice(_of_queue(cluster, line), MOST_FOUND)) for name, line in lines.items()}
     return {name: some for name, some in found.items() if some}
 
@@ -73,21 +73,34 @@ def within_quota(cluster: Cluster, pod: Pod) -> JobWithinQuota | None:
     if cluster.pauses.refusal(pod := pods[0]):
         count = job.root.lacking(cluster.jobs.tally(job).counts) if pods[1:] else 1
         needed, demand = pods[:count], charges.paused_demand(pods[:count])
+    elif not pods[1:] and not _is_covered(cluster, job, pods, charges.preferred_demand(pods)):
+        # Most jobs of a backlog end here, which spares the making of their pod classes.
+        return None
     elif preemptor := waiting_preemptor(cluster, pods):
         pods, needed = preemptor.pods, preemptor.needed_pods
         demand = charges.preferred_demand(needed)
     else:
         return None
-    # A promised place is charged already.
-    promised = charges.held_by(one for one in needed if cluster.placements.promise_of(one.metadata.uid))
+    if not _is_covered(cluster, job, needed, demand):
+        return None
+    return JobWithinQuota(job, workload_name(cluster, pod), pods, plus(demand, _promised(cluster, needed)))
+
+
+def _is_covered(cluster: Cluster, job: Job, needed: Sequence[Pod], demand: Amounts) -> bool:
+    """Whether a written quota has room for the pods that the job needs to start."""
+    charges, promised = cluster.charges, _promised(cluster, needed)
     table, leaf, demand = cluster.shares.current(), cluster.queues.leaf(job.queue), plus(demand, promised)
     without = plus(own_placeholders(charges, job.queue, job.priority), promised)
-    is_promise = not _numbered(cluster, leaf).isdisjoint(cluster.queues.models.judged(demand))
+    if _numbered(cluster, leaf).isdisjoint(cluster.queues.models.judged(demand)):
+        return False
     # A job that cannot borrow needs its quota of cpu and memory even where the cluster has enough.
-    alone = () if charges.is_preemptible(pod, job) else ({name: demand.get(name, 0)} for name in NODE_RESOURCES)
-    if not is_promise or any(position_of_demand(table, job.queue, one, without).resource for one in (demand, *alone)):
-        return None
-    return JobWithinQuota(job, workload_name(cluster, pod), pods, demand)
+    alone = () if charges.is_preemptible(needed[0], job) else ({name: demand.get(name, 0)} for name in NODE_RESOURCES)
+    return not any(position_of_demand(table, job.queue, one, without).resource for one in (demand, *alone))
+
+
+def _promised(cluster: Cluster, pods: Sequence[Pod]) -> Amounts:
+    """Return what the queue is charged already for the promised places of these pods."""
+    return cluster.charges.held_by(one for one in pods if cluster.placements.promise_of(one.metadata.uid))
 
 
 def workload_name(cluster: Cluster, pod: Pod) -> str:
