@@ -92,7 +92,7 @@ def test_borrowers_get_what_a_reservation_leaves_over_and_cost_no_count_otherwis
         world.submit(name, gpus=gpus, cpu=1, queue="b", spec={"activeDeadlineSeconds": seconds})
     world.settle(1_000)
     put_off(world, 2)
-    counted, count = [], Prechecks._counted
+    counted, count = [], vars(Prechecks)["_counted"]
     monkeypatch.setattr(Prechecks, "_counted", lambda *given: counted.append(given) or count(*given))
 
     world.end("ending")
