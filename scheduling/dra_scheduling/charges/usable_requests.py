@@ -94,7 +94,7 @@ class UsableRequests:
         return entry is not None and self.index.asks_for_partitions(self._reader.of(key, entry).card_filter)
 
     def bottlenecks(self) -> list[Bottleneck]:
-        """Return the sets of cards that pending pods are confined to, and that cannot hold them."""
+        """Return the sets of cards that pending pods or their rivals are confined to, and that cannot hold them."""
         waiting = self.waiting()
         if self._bottlenecks is None:
             self._bottlenecks, limits = [], self._model_limits()
@@ -102,10 +102,23 @@ class UsableRequests:
             if confined:
                 self._read_placed()
                 asked = ((sum(some.values()), sorted(some.items()), place) for place, some in confined.items())
-                self._bottlenecks += filter(
-                    None, (self._bottleneck(*one[-1], limits) for one in nlargest(MOST_BOTTLENECKS, asked))
-                )
+                places = [one[-1] for one in nlargest(MOST_BOTTLENECKS, asked)]
+                places += sorted(self._widened(places) - {*places})[: MOST_BOTTLENECKS - len(places)]
+                self._bottlenecks += filter(None, (self._bottleneck(*one, limits) for one in places))
         return self._bottlenecks
+
+    def _widened(self, places: Iterable[Place]) -> set[Place]:
+        """Return each set of cards together with those that a pod on it could use, unless that makes all cards.
+
+        A running pod may be confined too. If only waiting pods counted, its queue would have a share of cards that it
+        cannot use, and that share would keep the pod from being reclaimed.
+        """
+        found = set[Place]()
+        for resource, cards in places:
+            everything = self.index.of(resource) & self.index.uncordoned()
+            wider = (cards | some for _, some, may_go in self._held_on((resource, cards)) if may_go)
+            found.update((resource, one) for one in wider if everything & ~one)
+        return found
 
     def _model_limits(self) -> _Limits:
         tree, found = self._tree, dict[str, dict[Cards, int]]()

@@ -123,6 +123,13 @@ nor those on nodes that are too small:
   <<: *halves
   gpus: {big: 4, small: 1, tiny: 1}
   pods: {a: {runs: {big: 2}, gpus: 2}, b: {gpus: 2}}
+nor if only running pods are too large for them:
+  gpus: {big: 4, small: 4, tiny: 1, wee: 1}
+  quotas: {a: {}, b: {quota: 2}}
+  groups: {g: {min: 3, queue: b}}
+  pods: {a: {runs: {big: 2, small: 2}, gpus: 2}, b: {count: 3, group: g, only: big}}
+  ends: {a@small: 2, b@big: 3}
+  evicted: 2
 nor those that another scheduler's pods have:
   <<: *halves
   gpus: {big: 8, small: 4}
