@@ -4,7 +4,6 @@ import math
 from functools import lru_cache
 from typing import NamedTuple
 
-from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.jobs.families import family
 from dra_scheduling.jobs.families.family import GroupedBy, OwnerKind, Replacement, whole_number
 from dra_scheduling.model.base import ObjectMeta
@@ -24,6 +23,7 @@ JOB = OwnerKind("batch", "Job", replacement=Replacement.AT_A_COST, has_relatives
 COMPLETION_INDEX = "batch.kubernetes.io/job-completion-index"
 INDEX_FAILURES = "batch.kubernetes.io/job-index-failure-count"
 INDEX_IGNORED_FAILURES = "batch.kubernetes.io/job-index-ignored-failure-count"
+JOB_TRACKING = "batch.kubernetes.io/job-tracking"
 DEFAULT_BACKOFF_LIMIT = 6
 FIRST_BACKOFF_SECONDS, LONGEST_BACKOFF_SECONDS = 10.0, 600.0
 _MOST_DOUBLINGS = 6
@@ -130,6 +130,13 @@ def keeps_its_place(job: BatchJob) -> bool:
     return is_plain and not is_sweep(job) and _creates_pods(job)
 
 
+def is_uncounted_loss(pod: Pod) -> bool:
+    """Whether the pod is lost, and the status of its Job may not show that yet. The Job's finalizer goes after that."""
+    if pod.is_finished:
+        return pod.status.phase == "Failed" and JOB_TRACKING in pod.metadata.finalizers
+    return pod.metadata.is_deleting
+
+
 def ignores_evictions(job: BatchJob) -> bool:
     """Whether the Job's `podFailurePolicy` does not take an evicted pod for a failure."""
     return _action_on_eviction(job.spec.pod_failure_policy) == _IGNORE
@@ -226,6 +233,3 @@ def _action(policy: PodFailurePolicy, exit_code: int) -> str:
         if any(one.type == DISRUPTION_TARGET and one.status == "True" for one in rule.on_pod_conditions):
             return rule.action
     return _COUNT
-
-
-keep_old_names(__name__)
