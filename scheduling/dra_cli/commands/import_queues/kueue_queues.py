@@ -135,7 +135,7 @@ def _note_sums(
             names = " and ".join(f"{name} of {flavor}" for _, flavor, name in summed)
             losses.add(subject, f"the quotas for {names} become one of {model or f'{resource}, for any node'}")
     if sum(bool(model) for _, model in sums) > 1:
-        losses.add(subject, "flavors have no order: each pod takes one with room, and within quota before it borrows")
+        losses.add(subject, "the order of flavors is lost: here a pod takes one with room, within quota if it can")
 
 
 def _draft(
@@ -158,7 +158,7 @@ def _draft(
                 by_flavor[flavor.name, resource].append(quota)
                 draft.kinds += (_flavor_quota(flavor.name, quota.name, [quota]),) * (resource == GPU)
             if quota.lending_limit is not None:
-                losses.add(subject, "lendingLimit: the others together may borrow more, until it is reclaimed")
+                losses.add(subject, "lendingLimit is not exact: here others together may borrow more until reclaimed")
     draft.flavors = tuple(_flavor_quota(*key, quotas) for key, quotas in by_flavor.items())
     draft.annotations = KueueTerms(
         quotas=draft.flavors,
@@ -200,26 +200,33 @@ def _losses(source: KueueObject) -> Iterator[str]:
     spec, preemption = source.spec, source.spec.preemption
     is_queue = source.kind == "ClusterQueue"
     found = {
-        "any namespace may name any Queue, by the label kai.scheduler/queue with the name of the ClusterQueue": (
+        "the tie to namespaces is lost: here any namespace may name any Queue, "
+        "by the label kai.scheduler/queue with the name of the ClusterQueue": (
             spec.cluster_queue or spec.namespace_selector
         ),
-        "pods do not get its labels and tolerations, and may also run on nodes of no flavor": (
+        "here pods do not get its labels and tolerations, and may also run on nodes of no flavor": (
             spec.node_labels or spec.node_taints or spec.tolerations
         ),
-        "topologyName: jobs name a Topology themselves": spec.topology_name,
-        "StrictFIFO: a job that does not fit blocks no other": spec.queueing_strategy == _STRICT,
-        "stopPolicy: only a whole Queue can be paused": spec.cluster_queue and spec.stop_policy != NO_STOP,
-        "HoldAndDrain: pods are evicted, and their Jobs not suspended": is_queue and spec.stop_policy == HOLD_AND_DRAIN,
-        "admission checks are not made": spec.admission_checks or spec.admission_checks_strategy,
-        "admissionScope: namespaces take turns, and not LocalQueues": spec.admission_scope == _BY_USAGE,
-        "fairSharing.weight: only Queues have weights": spec.cluster_queue and spec.fair_sharing != _FairSharing(),
-        f"withinClusterQueue {preemption.within_cluster_queue}: jobs preempt exactly those of a lower priority": (
+        "topologyName is lost: here jobs name a Topology themselves": spec.topology_name,
+        "StrictFIFO is lost: here a job that does not fit blocks no other": spec.queueing_strategy == _STRICT,
+        "stopPolicy is lost: here only a whole Queue can be paused": spec.cluster_queue and spec.stop_policy != NO_STOP,
+        "HoldAndDrain changes: here pods are evicted, and their Jobs not suspended": (
+            is_queue and spec.stop_policy == HOLD_AND_DRAIN
+        ),
+        "admission checks are lost: here none is made": spec.admission_checks or spec.admission_checks_strategy,
+        "admissionScope changes: here namespaces take turns, and not LocalQueues": spec.admission_scope == _BY_USAGE,
+        "fairSharing.weight is lost: here only Queues have weights": (
+            spec.cluster_queue and spec.fair_sharing != _FairSharing()
+        ),
+        f"withinClusterQueue {preemption.within_cluster_queue} is lost: "
+        "here jobs preempt exactly those of a lower priority": (
             is_queue and preemption.within_cluster_queue != "LowerPriority"
         ),
-        f"reclaimWithinCohort {preemption.reclaim_within_cohort}: quota is reclaimed from jobs of any priority": (
+        f"reclaimWithinCohort {preemption.reclaim_within_cohort} is lost: "
+        "here quota is reclaimed from preemptible jobs of any priority": (
             is_queue and source.parent and preemption.reclaim_within_cohort != "Any"
         ),
-        "borrowWithinCohort: between Queues only quota and fair share count, not priorities": (
+        "borrowWithinCohort is lost: here only quota and fair share count between Queues, not priorities": (
             preemption.borrow_within_cohort.policy != _NEVER
         ),
     }

@@ -56,9 +56,9 @@ def run_import(arguments: argparse.Namespace) -> int:
         losses.add(one.subject, f"a Queue of that name exists: {advice}")
     if DEFAULT_QUEUE not in {*existing, *(one.name for one in drafts)}:
         drafts.append(QueueDraft(name=DEFAULT_QUEUE, subject=DEFAULT_QUEUE))
-        losses.add("jobs without a queue", f"they are in {DEFAULT_QUEUE}, which has no quota of GPUs and no limit")
+        losses.add("jobs without a queue", f"here they are in {DEFAULT_QUEUE}, which has no quota of GPUs and no limit")
     label = f"{PREEMPTIBILITY_LABEL}: {PREEMPTIBLE}"
-    losses.add("jobs of priority 100 and above", f"they cannot borrow unless they have the label {label}")
+    losses.add("jobs of priority 100 and above", f"here they cannot borrow unless they have the label {label}")
     queues = [one.queue() for one in drafts]
     faults = ((one, fault) for one, queue in zip(drafts, queues, strict=True) for fault in terms_of(queue).errors)
     raise_if_any([InputProblem(source, one.subject, "", f"as a Queue, {fault}") for one, fault in faults])

@@ -51,7 +51,7 @@ def volcano_drafts(queues: Sequence[VolcanoQueue], losses: ImportLosses) -> list
             losses.add(draft.subject, f"its parent {draft.parent} is not in the input, so it is a top queue")
             draft.parent = ""
     if any(one.name == _ROOT and one.spec.capability for one in queues):
-        losses.add(f"Queue {_ROOT}", "capability: the top queues share the whole cluster")
+        losses.add(f"Queue {_ROOT}", "capability is lost: here the top queues share the whole cluster")
     tree = with_ancestors(drafts)
     specs = {one.name: one.spec for one in queues if one.name in drafts}
     amounts = {name: (one.guarantee.resource | one.deserved, one.capability) for name, one in specs.items()}
@@ -109,12 +109,12 @@ def _draft(queue: VolcanoQueue, losses: ImportLosses) -> QueueDraft:
 def _losses(queue: VolcanoQueue) -> Iterator[str]:
     spec = queue.spec
     found = {
-        "guarantee: idle quota is always lent, and reclaimed when it is needed": spec.guarantee.resource,
-        "reclaimable false: what a Queue borrows can always be reclaimed": not spec.reclaimable,
-        "dequeueStrategy fifo: a job that does not fit blocks no other": spec.dequeue_strategy == "fifo",
-        "affinity: a Queue does not choose nodes": spec.affinity,
-        "extendClusters: a Queue is of one cluster": spec.extend_clusters,
-        "it is closed: new jobs are not refused, but wait by the stopPolicy Hold": queue.status.state in _CLOSED,
-        "the annotation volcano.sh/hierarchy is not read": "volcano.sh/hierarchy" in queue.metadata.annotations,
+        "guarantee changes: here idle quota is always lent, and reclaimed when it is needed": spec.guarantee.resource,
+        "reclaimable false is lost: here what a Queue borrows can always be reclaimed": not spec.reclaimable,
+        "dequeueStrategy fifo is lost: here a job that does not fit blocks no other": spec.dequeue_strategy == "fifo",
+        "affinity is lost: here a Queue does not choose nodes": spec.affinity,
+        "extendClusters is lost: here a Queue is of one cluster": spec.extend_clusters,
+        "it is closed: here new jobs are not refused, but wait by the stopPolicy Hold": queue.status.state in _CLOSED,
+        "the annotation volcano.sh/hierarchy is not read here": "volcano.sh/hierarchy" in queue.metadata.annotations,
     }
     return (loss for loss, applies in found.items() if applies)
