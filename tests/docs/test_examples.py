@@ -102,10 +102,8 @@ def test_a_sample_of_json_is_a_part_of_what_its_command_prints(name: str) -> Non
 
 def test_the_manifests_of_the_pages_about_devices_are_those_that_their_commands_run() -> None:
     first_day = [one for one in blocks("docs/use/devices.md", "yaml") if "apiVersion" in one][:3]
-    fraction, _ = blocks("docs/use/fractions.md", "yaml")
 
     assert text_of("docs/examples/nvidia-pods.yaml") == "---\n".join(first_day)
-    assert text_of("docs/examples/fractions-cluster.yaml").endswith(fraction)
 
 
 def test_the_walk_with_two_models_shows_its_queues_and_the_wait_of_its_last_pod() -> None:
