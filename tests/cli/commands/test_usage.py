@@ -138,6 +138,15 @@ def test_what_cannot_be_answered_says_why(words, problem):
     assert problem in ended.err
 
 
+@pytest.mark.parametrize("words", ["", "--since 2026-03-01", "--since 7d", "--since 2026-03-01 --until 2026-03-02"])
+@pytest.mark.parametrize("objects", [(), OBJECTS[-2:]], ids=["empty", "only queues"])
+def test_a_backup_without_records_says_so_whatever_the_period(words, objects):
+    ended = usage(words, objects)
+
+    assert (ended.code, ended.out) == (2, "")
+    assert "unless DRA_USAGE_DAYS is 0" in ended.err
+
+
 def test_dra_install_takes_another_number_of_days():
     ended = dra("install", "--no-crds", "--image", "example.com/dra", "--set", "DRA_USAGE_DAYS=800")
 

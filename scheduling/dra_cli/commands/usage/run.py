@@ -160,10 +160,12 @@ def _doubts(held: Sequence[JobHolding]) -> Iterator[str]:
 def _of_days(arguments: argparse.Namespace) -> _Bill:
     snapshot = next(snapshots(arguments, (DailyUsage, Queue) if arguments.name else (DailyUsage,)))
     raise_if_any(snapshot.problems)
-    first, last = _days(arguments, today_of(snapshot))
-    period = UsagePeriod(snapshot, first, last)
-    if not period.records:
+    # Before the days are checked: a backup without records may have no time at all.
+    today = today_of(snapshot)
+    if not UsagePeriod(snapshot, today, today).records:
         raise UnusableInputError(InputProblem(snapshot.source, "", "", NOT_COUNTED))
+    first, last = _days(arguments, today)
+    period = UsagePeriod(snapshot, first, last)
     is_wanted = subtree_filter(snapshot, (one.queue for day in snapshot.of(DailyUsage) for one in day.status.entries))
     hours = period.hours(
         arguments.by, lambda one: arguments.namespace in {None, one.namespace} and is_wanted(one.queue)
