@@ -266,6 +266,25 @@ def test_a_claim_cannot_change_its_queue_by_its_owners(tenant: ApiClient) -> Non
     assert not edit_refusal(tenant, claim({}, owned), freed)
 
 
+@pytest.mark.parametrize("spec", [{}, {"devices": {}}, {"devices": {"requests": []}}])
+def test_a_claim_must_request_a_device(admin: Administrator, tenant: ApiClient, spec: Json) -> None:
+    emptied = {"spec": {"devices": {"requests": None}}}
+
+    assert "must request a device" in refusal(tenant, new("ResourceClaim", {}) | {"spec": spec})
+    assert "422" in edit_refusal(tenant, tenant.create(new("ResourceClaim", {})), emptied)
+    assert not refusal(admin.api, new("ResourceClaim", {}) | {"spec": spec})
+
+
+@pytest.mark.usefixtures("tenant")
+def test_nor_may_the_controller_of_claims_make_an_empty_one_from_a_template(admin: Administrator) -> None:
+    # The controllers of this control plane are administrators. Those of a real cluster each have an account.
+    admin.run("kubectl create serviceaccount resource-claim-controller -n kube-system")
+    controller = admin.plane.client_for_service_account("kube-system", "resource-claim-controller")
+
+    assert "must request a device" in refusal(controller, new("ResourceClaim", {}) | {"spec": {}})
+    assert not refusal(controller, new("ResourceClaim", {}))
+
+
 NIC = [manifests.container("main", limits={"rdma/hca": "1"})]
 UNCHECKED = {
     "Container.resources": {"containers": NIC, "schedulerName": "default-scheduler"},
@@ -291,7 +310,7 @@ def test_a_tenant_can_write_a_budget(tenant: ApiClient) -> None:
 
 def test_all_fields_of_the_table_are_tried_here() -> None:
     others = {"DeleteOptions.gracePeriodSeconds", "Eviction.deleteOptions", "ResourceClaim.metadata.ownerReferences"}
-    others |= {"PodDisruptionBudget.spec", *UNCHECKED}
+    others |= {"PodDisruptionBudget.spec", "ResourceClaim.spec.devices.requests", *UNCHECKED}
 
     assert keys_at(Where.FIELD).keys() == {f"Pod.spec.{one}" for one in POD_FIELDS} | others
 

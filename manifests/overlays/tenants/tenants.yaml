@@ -222,6 +222,12 @@ spec:
         request.resource.resource != 'resourceclaims' || oldObject == null ||
         !object.metadata.?labels['kai.scheduler/queue'].hasValue() ||
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences || variables.isAdministrator
+    # The scheduler takes a pod with a claim for one with devices, whose start, run time and grant protect its gang.
+    - message: a claim in this namespace must request a device
+      expression: >-
+        request.resource.resource != 'resourceclaims' || oldObject != null ||
+        [dyn(object.?spec.?devices.?requests.orValue([]))].all(requests, requests != null && size(requests) > 0) ||
+        variables.isAdministrator
     # A label on the owner is not enough: without it, a pending pod falls to its namespace's queue, or to default-queue.
     - message: pods in this namespace need the label kai.scheduler/queue
       expression: >-

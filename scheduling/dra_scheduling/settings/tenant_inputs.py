@@ -78,6 +78,8 @@ TENANT_INPUTS = (
                 "Pod.spec.terminationGracePeriodSeconds DeleteOptions.gracePeriodSeconds Eviction.deleteOptions",
                 "devices long after an eviction"),
     TenantInput(Where.FIELD, Guard.LIMITED, "ResourceClaim.metadata.ownerReferences", "a charge to another queue"),
+    TenantInput(Where.FIELD, Guard.LIMITED, "ResourceClaim.spec.devices.requests",
+                "a gang that is shielded by a member whose claim requests nothing"),
     TenantInput(Where.FIELD, Guard.SCHEDULER, "Container.resources",
                 "a gang that is shielded by a member with an extended resource which the policy takes for no device"),
     TenantInput(Where.OWNER, Guard.LIMITED, "DaemonSet Node",
