@@ -125,6 +125,13 @@ async def test_an_extended_resource_of_which_the_node_offers_none_is_refused(wor
     assert "wants example.com/gpu, which node n1 does not have" in await refuse(world, asking(world))
 
 
+async def test_a_limit_beside_a_request_of_nothing_is_no_reason_to_refuse(world: World) -> None:
+    name = "deviceclass.resource.kubernetes.io/gpu.example.com"
+    owner = world.server.put(pod(POD, container(requests={name: "0"}, limits={name: "1"})))
+
+    assert await world.run(world.server.put(bind_request(owner))) == Bound(NODE)
+
+
 async def test_an_extended_resource_of_the_node_is_no_reason_to_refuse(world: World) -> None:
     world.server.put(node(NODE, allocatable={"example.com/gpu": "1"}))
 

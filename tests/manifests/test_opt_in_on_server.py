@@ -77,6 +77,8 @@ def asking(name, amount="1", where="containers"):
 
 
 GPU = asking("nvidia.com/gpu")
+IMPLICIT = "deviceclass.resource.kubernetes.io/nic.example.com"
+ONLY_A_LIMIT = {"limits": {IMPLICIT: "1"}, "requests": {IMPLICIT: "0"}}
 TOLERATION = {"key": "example.com/pool", "value": "gpus", "effect": "NoSchedule"}
 OWN_NODES = {
     "nodeSelector": {"example.com/pool": "gpus"},
@@ -85,7 +87,8 @@ OWN_NODES = {
 WITH_DEVICES = (
     GPU,
     *map(asking, ("nvidia.com/mig-1g.5gb", "gpu.intel.com/i915", "example.com/gpu", "aws.amazon.com/neuroncore")),
-    asking("deviceclass.resource.kubernetes.io/nic.example.com"),
+    asking(IMPLICIT),
+    {"spec": {"containers": [{"name": "main", "image": "x", "resources": ONLY_A_LIMIT}]}},
     asking("amd.com/gpu", where="initContainers"),
     {"spec": {"resourceClaims": [{"name": "nic", "resourceClaimTemplateName": "nic"}]}},
     merged(GPU, {"spec": {"nodeSelector": {"example.com/pool": "other"}, "tolerations": [TOLERATION]}}),
@@ -112,7 +115,7 @@ def policy_with(api, namespace, options):
     ("options", "guests"),
     [
         ({"allDevices": True, **OWN_NODES}, WITH_DEVICES),
-        ({"allDevices": True, "resources": ["amd.com/*"]}, WITH_DEVICES[5:8]),
+        ({"allDevices": True, "resources": ["amd.com/*"]}, WITH_DEVICES[5:9]),
         (OWN_NODES, ()),
     ],
 )

@@ -93,13 +93,14 @@ class DeviceRank(IntEnum):
 def device_rank(pod: Pod, known: tuple[str, ...]) -> DeviceRank:
     """Return the rank of one pod. A claim counts as a known device.
 
-    Like the admission policy, and unlike `is_cpu_pod`, this counts a limit even beside a request of 0.
+    A limit counts only where no request is written, because a pod gets what it requests. The API server takes the
+    implicit name of a class for a native resource, so it accepts a request of 0 beside any limit.
     """
     if pod.spec.resource_claims:
         return DeviceRank.KNOWN_DEVICE
     rank = DeviceRank.NONE
     for one in (*pod.spec.containers, *pod.spec.init_containers):
-        for name, amount in (*one.resources.limits.items(), *one.resources.requests.items()):
+        for name, amount in (one.resources.limits | one.resources.requests).items():
             if amount.nano and is_device_name(name, known):
                 return DeviceRank.KNOWN_DEVICE
             if amount.nano and is_extended_name(name):

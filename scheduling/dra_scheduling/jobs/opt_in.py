@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Mapping
 
 from msgspec.structs import replace
 
-from dra_scheduling.extended_resources.resource_names import DeviceRank, device_rank
+from dra_scheduling.extended_resources.resource_names import DeviceRank, device_rank, is_device_name
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES, SYSTEM_NAMESPACE
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
@@ -90,7 +90,7 @@ class OptIn:
         if spec.priority_class_name in BUILT_IN_PRIORITIES:
             return ""
         # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
-        if not (asks_for_devices(pod, self.terms) or spec.scheduling_group.pod_group_name):
+        if not (_names_devices(pod, self.terms) or spec.scheduling_group.pod_group_name):
             return ""
         return OPTED_IN_ANNOTATION if is_tenant or pod.metadata.labels.get(QUEUE_LABEL) else GUEST_ANNOTATION
 
@@ -126,6 +126,14 @@ def asks_for_devices(pod: Pod, terms: OptInTerms) -> bool:
     return device_rank(pod, terms.resources) is DeviceRank.KNOWN_DEVICE
 
 
+def _names_devices(pod: Pod, terms: OptInTerms) -> bool:
+    """Whether the policy takes it for a pod with devices. It also counts a limit beside a request of 0."""
+    limits = (one.resources.limits for one in (*pod.spec.init_containers, *pod.spec.containers))
+    return asks_for_devices(pod, terms) or any(
+        amount.nano and is_device_name(name, terms.resources) for some in limits for name, amount in some.items()
+    )
+
+
 def _needs_hami(pod: Pod) -> bool:
     resources = (one.resources for one in (*pod.spec.init_containers, *pod.spec.containers))
     asked = (some for one in resources for some in (one.limits, one.requests))
@@ -141,6 +149,6 @@ def _is_eligible(pod: Pod, terms: OptInTerms) -> bool:
     return (
         not pod.spec.node_name
         and meta.namespace != SYSTEM_NAMESPACE
-        and (meta.labels.get(PART_OF) != PROJECT or asks_for_devices(pod, terms))
+        and (meta.labels.get(PART_OF) != PROJECT or _names_devices(pod, terms))
         and (owner is None or owner.kind != DAEMON_SET)
     )

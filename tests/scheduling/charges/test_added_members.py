@@ -37,6 +37,11 @@ NEW = {"new": {"gpus": 7, "queue": "b", "priority": 0}}
 RECLAIMS = {"pods": NEW, "reason": "Reclaim", "binds": "new@n1", "seconds": 90}
 AGENT = owned_by("DaemonSet", "apps/v1")
 NIC = {"asks": {"rdma/hca": 1}}
+IMPLICIT = "deviceclass.resource.kubernetes.io/gpu.nvidia.com"
+# The API server takes this name for a native one, whose request may be below its limit. Only the request is served.
+ONLY_A_LIMIT = {
+    "spec": {"containers": [{"name": "main", "resources": {"limits": {IMPLICIT: "1"}, "requests": {IMPLICIT: "0"}}}]}
+}
 BINDERS = {"another scheduler": {"scheduler": "other"}, "its owner": {}, "us": notes({QUEUE: "a"})}
 STAYING = {
     "a DaemonSet": AGENT,
@@ -75,6 +80,13 @@ def test_nor_does_one_whose_extended_resource_the_policy_lets_pass(mark, of_work
     pods = {"w0": of_workers, "w1": of_workers, "extra": merged(EXTRA | NIC, mark)}
 
     play({"groups": {"g": {"min": 3}}, "pods": pods}, evicts="w0, w1", **RECLAIMS | {"seconds": 40})
+
+
+@pytest.mark.parametrize("mark", [{"scheduler": "other"}, *STAYING.values()], ids=["foreign", *STAYING])
+def test_nor_does_one_with_a_limit_for_devices_that_it_does_not_request(mark):
+    pods = {"extra": merged(EXTRA | ONLY_A_LIMIT, mark)}
+
+    play({"groups": {"g": {"min": 3}}, "pods": pods}, evicts="w0, w1", **RECLAIMS)
 
 
 def test_a_gang_that_has_only_unknown_devices_stays_with_another_schedulers_worker():
@@ -119,7 +131,7 @@ def test_a_service_within_quota_that_joins_the_gang_does_not_lend_it_its_terms()
 
 @pytest.mark.parametrize("binder", ["its owner", "us"])
 @pytest.mark.parametrize("limit", [{}, {LIMIT: "900h"}])
-@pytest.mark.parametrize("asks", [{}, NIC])
+@pytest.mark.parametrize("asks", [{}, NIC, ONLY_A_LIMIT])
 def test_a_member_without_devices_does_not_prolong_a_run(binder, limit, asks):
     late = merged(bound("non-preemptible"), notes({LIMIT: "10m"}))
     extra = merged(merged(EXTRA | asks, BINDERS[binder]), notes(limit))
@@ -129,7 +141,7 @@ def test_a_member_without_devices_does_not_prolong_a_run(binder, limit, asks):
     play(world, evicts="w0, w1, extra", **RECLAIMS | {"reason": "Overrun"})
 
 
-@pytest.mark.parametrize("asks", [{}, NIC])
+@pytest.mark.parametrize("asks", [{}, NIC, ONLY_A_LIMIT])
 def test_nor_does_it_renew_a_minimum_runtime(asks):
     group = {"min": 3, "metadata": {"annotations": {"kai.scheduler/last-start-timestamp": time_of(NOW)}}}
     quotas = {"a": {"quota": 1, "spec": {"reclaimMinRuntime": "10m"}}}
@@ -139,7 +151,7 @@ def test_nor_does_it_renew_a_minimum_runtime(asks):
     play(world, evicts="w0, w1, extra", **RECLAIMS)
 
 
-@pytest.mark.parametrize("asks", [{}, NIC])
+@pytest.mark.parametrize("asks", [{}, NIC, ONLY_A_LIMIT])
 def test_nor_does_it_lend_its_gang_the_grant_of_a_replica(asks):
     replica = merged(EXTRA | asks, bound("semi-preemptible serves"))
     world = {"groups": {"g": {"min": 3}}, "quotas": {"a": 8, "b": 0}, "pods": {"extra": replica}}

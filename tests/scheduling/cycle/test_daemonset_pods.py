@@ -77,3 +77,14 @@ def test_a_daemon_with_devices_waits_until_its_node_is_initialized() -> None:
     world.put(node("n1", labels=POOL_LABEL, allocatable=GPU), daemon("n1", **GPU))
 
     assert "still being set up" in said(world.rest())
+
+
+@pytest.mark.parametrize(("requested", "limit", "waits"), [("1", "", True), ("1", "1", True), ("0", "1", False)])
+def test_the_request_says_whether_a_daemon_has_devices(requested: str, limit: str, *, waits: bool) -> None:
+    name, made, world = "deviceclass.resource.kubernetes.io/gpu", daemon("n1"), World()
+    asking = container(requests={name: requested}, limits={name: limit} if limit else {})
+    world.put(node("n1", labels=POOL_LABEL), replace(made, spec=replace(made.spec, containers=(asking,))))
+
+    outcomes = world.rest()
+
+    assert "still being set up" in said(outcomes) if waits else names(outcomes, Assignment) == ["agent"]

@@ -189,6 +189,17 @@ def test_a_gang_is_idle_only_if_all_its_gpus_are(names, victims, asks):
     assert sorted(world.victims) == list(victims)
 
 
+def test_a_member_with_a_limit_for_devices_that_it_does_not_request_keeps_no_gang_from_being_idle():
+    name = "deviceclass.resource.kubernetes.io/gpu.nvidia.com"
+    spec = {"containers": [{"name": "main", "resources": {"limits": {name: "1"}, "requests": {name: "0"}}}]}
+    member = {"gpus": 4, "group": "g", "runs": "a", "started": 9 * HOUR}
+    pods = {"x": member, "c": member | {"gpus": 0, "spec": spec}, "job": WAITS | {"gpus": 2}}
+    world = world_of(pods, groups={"g": {"min": 2, "queue": "own"}})
+    idle(world, "x")
+    world.run()
+    assert sorted(world.victims) == ["c", "x"]
+
+
 @pytest.mark.parametrize("device", ["xilinx.com/fpga", "example.com/a100"])
 def test_a_gang_is_not_idle_while_a_member_may_work_on_an_unknown_device(device):
     member = {"gpus": 2, "group": "g", "runs": "a", "started": 9 * HOUR}

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dra_binder.claim_queries import classes_of
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
+from dra_scheduling.basics.pod_requests import container_requests
 from dra_scheduling.extended_resources.resource_names import implicit_name, is_extended_name
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey
@@ -67,4 +68,4 @@ class Rivals:
 
 def _extended_names(pod: Pod) -> Iterator[str]:
     for container in (*pod.spec.init_containers, *pod.spec.containers):
-        yield from filter(is_extended_name, container.resources.limits)
+        yield from filter(is_extended_name, container_requests(container))

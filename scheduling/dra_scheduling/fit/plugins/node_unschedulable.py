@@ -6,7 +6,7 @@ from math import inf
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.maintenance import PlannedMaintenance
-from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.plugins.reservation import BORROWING_WEIGHT, last_resort
 from dra_scheduling.fit.plugins.taint_toleration import is_tolerated
@@ -26,10 +26,7 @@ _Closed = tuple[Mapping[str, MaintenanceWindow], Mapping[MaintenanceWindow, Refu
 def starts_with_node(pod: Pod) -> bool:
     """Whether it is a DaemonSet pod without devices. A new node waits for these: its network plugin and its drivers."""
     owner = pod.metadata.controller
-    if owner is None or owner.kind != DAEMON_SET or pod.spec.resource_claims:
-        return False
-    containers = (*pod.spec.init_containers, *pod.spec.containers)
-    return not any(is_extended_name(name) for one in containers for name in one.resources.limits)
+    return owner is not None and owner.kind == DAEMON_SET and is_cpu_pod(pod)
 
 
 class NodeInitialized(Rule[str]):

@@ -210,6 +210,12 @@ def test_other_pools_are_not_contended(world: World) -> None:
     assert not world.view.is_contended([device("nic-0", pool=NIC_DRIVER).pool_key], ())
 
 
+def test_the_implicit_name_of_a_class_needs_no_limit_to_make_it_contended(world: World) -> None:
+    world.add(foreign("theirs", container(requests={implicit_name(GPU_CLASS): "1"})))
+
+    assert contended(world, GPU_CLASS)
+
+
 def test_a_class_is_contended_while_a_pod_of_another_scheduler_waits_for_it(world: World) -> None:
     value = foreign("theirs", claims={"gpu": "a"})
     world.add(value, claim("a", request()), claim("ours", request("nic", "nic")))
