@@ -284,13 +284,27 @@ def test_a_pod_that_was_spared_for_its_near_end_moves_once_it_has_outlived_its_e
     assert_moves_after(fragmented(small={"started": 3 * HOUR, "metadata": meta}), 41)
 
 
-def test_moves_that_are_too_dear_together_are_not_judged_again_with_more_pods(monkeypatch) -> None:
+def test_a_borrower_does_not_judge_moves_that_are_too_dear_together_again_with_more_pods(monkeypatch) -> None:
     one = {"gpus": 1, "runs": "a", "started": 3 * HOUR // 2}
     pods = {f"kept{n}": one | {"queue": "q", "moves": True} for n in range(7)} | {"lent": one | {"queue": "r"}}
     nodes = {"a": {"gpus": 8}} | {f"spare{n}": {"gpus": 1} for n in range(7)}
-    said = {"nodes": nodes, "quotas": {"p": 8, "q": 7, "r": 0}, "pods": pods | {"h": created(NOW, gpus=4)}}
+    said = {"nodes": nodes, "quotas": {"p": 3, "q": 7, "r": 0}, "pods": pods | {"h": created(NOW, gpus=4)}}
     world, judged, judge = RestartedWorld(said, DEFAULT_SETTINGS, "never"), [], ReclaimAndMove.unjustified
     monkeypatch.setattr(ReclaimAndMove, "unjustified", lambda self, units: judged.append(units) or judge(self, units))
 
     assert search(world, 0).victims is None
     assert {len(units) for units in judged} == {4}
+
+
+def test_a_job_within_its_quota_moves_a_pod_that_ends_soon_along_with_one_that_runs_on() -> None:
+    term = {"labelSelector": {"matchLabels": {"app": "x"}}, "topologyKey": "kubernetes.io/hostname"}
+    shy = {"affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}}
+    young = {"runs": "a", "queue": "q", "moves": True, "started": 600}
+    pods = {
+        "ending": young | {"gpus": 4, "spec": {"activeDeadlineSeconds": 900}},
+        "shunned": young | {"gpus": 1, "labels": {"app": "x"}},
+        "h": created(NOW, gpus=6, spec=shy),
+    }
+    said = {"nodes": {"a": {"gpus": 8}, "b": {"gpus": 5}}, "quotas": {"p": 8, "q": 5}, "pods": pods}
+
+    assert sorted(waits(RestartedWorld(said, DEFAULT_SETTINGS, "never"), 5).victims) == ["ending", "shunned"]

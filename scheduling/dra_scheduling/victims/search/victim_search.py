@@ -546,11 +546,12 @@ class VictimSearch:
     def _permitted(self, sets: Iterable[list[Unit]]) -> Iterator[list[Unit]]:
         """Yield the sets without offenders. Ten units have a thousand sets, so those are skipped that add in vain.
 
-        More evictions in a queue that has paid all it may do not mend a set. Nor do those of other queues than the
-        job's make a move possible, or worth its lost work.
+        More evictions in a queue that has paid all it may do not mend a set. Those of other queues than the job's
+        hardly ever mend one with moves: only if a pod that runs on joins pods that are about to end. A borrower skips
+        these too, since in a backlog it searches every minute.
         """
         refused: list[tuple[set[Unit], set[str]]] = []
-        others = self._occupants.other_queues(self._preemptor.job)
+        skips_moves = self._rights.has_moves and not self._preemptor.is_within_quota(self._occupants.cluster)
         for some in sets:
             units = set(some)
             if any(less < units and all(one.job.queue in queues for one in units - less) for less, queues in refused):
@@ -558,9 +559,9 @@ class VictimSearch:
             self._trials.check()
             if not (offenders := self._offenders(some)):
                 yield some
-            elif self._rights.has_moves:
-                refused.append((units, others))
-            else:
+            elif skips_moves:
+                refused.append((units, self._occupants.other_queues(self._preemptor.job)))
+            elif not self._rights.has_moves:
                 payers = {one.job.queue for one in some if one not in offenders and one.tier != FREE}
                 if exhausted := payers.intersection(one.job.queue for one in offenders):
                     refused.append((units, exhausted))
