@@ -121,11 +121,11 @@ class RoomTimes:
         self.opens_at = max(cluster.clock.starts, default=-inf)
         self._counts = DemandRooms(occupants, demand).helpful(cluster.nodes)
         self._own = {one.node for one in cluster.holds.held_for(job.key) if one.quota is None}
-        members = cluster.jobs.tally(job).nodes.values() if job.is_gang else ()
+        members = (one.node for one in occupants.of(cluster.jobs.members(job) if job.is_gang else ()))
         driver = cluster.jobs.drivers.driver_of(preemptor.pods[0])
         self._driver = driver.metadata.uid if driver else ""
         """It ends only after the job's pods have run."""
-        self._special = self._own.union(*members, (cluster.placements.node_of(driver.key),) if driver else ())
+        self._special = self._own.union(members, (cluster.placements.node_of(driver.key),) if driver else ())
         self._job = job.key, since
         self._victims: frozenset[str] = frozenset()
         self._reclaims = True
