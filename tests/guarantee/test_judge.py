@@ -113,9 +113,9 @@ def beside_a_leader(quota):
     return [SECOND, A._replace(quota=6), B._replace(quota=quota), *pods, *leader, *ONE_GPU, *evicting("old0"), *end]
 
 
-def short_of_members(quota, pause=0):
+def short_of_members(quota, pause=0, freed=3):
     """Return how a gang's last pod goes, so long after the room of its two lost members has come free again."""
-    lost = ev.Gone("old0"), ev.Gone("old1"), *running("x", "", 3, is_rivals=True), ev.Gone("x0"), pause
+    lost = ev.Gone("old0"), ev.Gone("old1"), *running("x", "", freed, is_rivals=True), ev.Gone("x0"), pause
     pods = *running("old", "b", 1, 1, 1, minimum=3), *lost, *WHOLE
     return [A._replace(quota=4), B._replace(quota=quota), *pods, *evicting("old2")]
 
@@ -176,6 +176,7 @@ PLANTED = {
     "a queue pays that is within its quota with a promised leader's worker": ("quota", beside_a_leader(4)),
     "a gang goes that is within its quota with its lost members": ("quota", short_of_members(3)),
     "a gang goes whose lost members got no places in the free room": ("quota", short_of_members(2, pause=5)),
+    "a gang goes whose lost members got one place": ("quota", short_of_members(2, freed=1)),
     "a service stops though two other victims leave their queue its share": ("outage", stopping_beside_a_victim(5)),
     "a service stops where another one's spare worker would do": (
         "outage",

@@ -185,8 +185,8 @@ class Books:
         """When each gang was last evicted for its idleness."""
         self.shrunk_at = -inf
         """When a node or a queue last lost GPUs."""
-        self.freed_at = -inf
-        """When a pod last left a node, or a node's state changed."""
+        self.freed: dict[float, float] = {}
+        """For the last moment that had any, the GPUs of the pods that left a node and of the nodes that changed."""
         self.colliding: list[Member] = []
         """In the order of their collisions. A replacement of the same name may collide before the first has parted."""
         self.rejected: list[tuple[float, Member]] = []
@@ -203,7 +203,8 @@ class Books:
             case ev.NodeSet():
                 if event.tainted != self.nodes.get(event.name, event._replace(tainted=())).tainted:
                     self.tainted_at[event.name] = self.now
-                self.nodes[event.name], self.freed_at = event, self.now
+                self.nodes[event.name] = event
+                self._free(event.gpus)
                 self.lost_at |= {} if event.gpus else {event.name: self.now}
                 if event.is_cordoned or event.tainted or not event.gpus:
                     self._shrink(event.name)
@@ -246,7 +247,7 @@ class Books:
                 pod = self.pods.pop(event.pod)
                 self._leave(pod)
                 pod.gang.members.remove(pod)
-                self.freed_at = self.now if pod.node else self.freed_at
+                self._free(pod.made.gpus if pod.node else 0)
             case ev.BacksOff():
                 # Each Job of a JobSet backs off by itself.
                 gang = self._gang(event.gang)
@@ -260,8 +261,8 @@ class Books:
             case ev.Acted(ev.COLLIDE, name):
                 self.colliding.append(self.pods[name])
             case ev.Acted(ev.PART, name):
-                self.colliding.remove(next(one for one in self.colliding if one.made.pod == name))
-                self.freed_at = self.now
+                self.colliding.remove(parted := next(one for one in self.colliding if one.made.pod == name))
+                self._free(parted.made.gpus)
             case ev.Acted(ev.REJECT, name):
                 self.rejected.append((self.now, self.pods[name]))
             case ev.Acted("scale", name):
@@ -347,6 +348,9 @@ class Books:
 
     def _edit(self, gang: Gang, needs: ev.Needs) -> None:
         gang.edit, gang.needs = Edit(self.now, gang.needs, list(gang.members), gang.reached), needs
+
+    def _free(self, gpus: float) -> None:
+        self.freed = {self.now: self.freed.get(self.now, 0) + gpus}
 
     def _shrink(self, node: str) -> None:
         self.shrunk_at = self.now

@@ -197,12 +197,12 @@ class Wrongs:
         Such places end with the gang in the same moment, so the history never tells them.
         """
         books = self.books
-        if gang.lost_at == inf or books.freed_at < books.now or not self.taken_by.keys() >= {*gang.running}:
+        if gang.lost_at == inf or not self.taken_by.keys() >= {*gang.running}:
             return 0
         replacements = [one for one in gang.running if one.bound_at >= gang.lost_at]
         replacements += (one for one in books.promised if one.gang is gang)
         told = sum(one.gpus for one in books.held.places if one.queue == gang.workload.queue)
-        return max(gang.lost_gpus - gpus(replacements) - told, 0)
+        return min(max(gang.lost_gpus - gpus(replacements) - told, 0), books.freed.get(books.now, 0))
 
     def _indivisible(self, gang: Gang, lost: list[Member]) -> float:
         is_one_job = sum(gang.floor.values()) > 1 or any(one.made.parent for one in lost)
