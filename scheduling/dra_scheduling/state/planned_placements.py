@@ -33,9 +33,9 @@ class PlannedPlacement(msgspec.Struct, frozen=True):
         return self.seen.metadata.generation < request.metadata.generation
 
     def is_written_as(self, request: BindRequest | None) -> bool:
-        """Whether this is the promise that the BindRequest carries."""
-        terms = self.assignment.promise
-        return terms is not None and request is not None and request.spec.promise == terms
+        """Whether this is the promise that the BindRequest carries. One in an older recording does not say `firm`."""
+        terms, written = self.assignment.promise, request.spec.promise if request else None
+        return terms is not None and written in (terms, msgspec.structs.replace(terms, firm=None))
 
 
 class Plans:

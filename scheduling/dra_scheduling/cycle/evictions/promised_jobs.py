@@ -327,7 +327,13 @@ class PromisedJobs(LoopPart, OldPromisedJobs):
 
     def keep_for_moved(self, lent: Mapping[str, Hold]) -> None:
         """Make a promise firm if its pod had it before it was `lent` a moved pod's place, which it has now used up."""
-        self._make_firm(uid for uid, hold in lent.items() if hold.kind == MOVE)
+        moved = [uid for uid, hold in lent.items() if hold.kind == MOVE]
+        self._make_firm(moved)
+        for old in (one.assignment for one in filter(None, map(self._placements.promise_of, moved))):
+            # A new leader has to know it too. A promise with victims lasts anyway, and the binder is working on it.
+            if old.promise and not (old.promise.firm or old.promise.victims):
+                self._placements.promise(as_promise(firm := replace(old, promise=replace(old.promise, firm=True))))
+                self.store(firm)
 
     def _make_firm(self, uids: Iterable[str]) -> None:
         """Let the promises of these pods count as firm from now on. Their BindRequests stay as they are."""

@@ -15,8 +15,8 @@ from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.metadata.format_versions import JSON_OBJECTS, NOMINATED_PODS_VERSION, VERSION_KEY
 from dra_scheduling.wire import KubernetesObject
 
-_NOT_COMPARED = frozenset({"message", "notice", "firm", VERSION_KEY, NOMINATED_PODS_VERSION})
-"""Any release may reword its messages, and older ones wrote no format versions, nor whether a promise is firm."""
+_NOT_COMPARED = frozenset({"message", "notice", VERSION_KEY, NOMINATED_PODS_VERSION})
+"""Any release may reword its messages, and the first ones wrote no format versions."""
 
 
 class Divergence(msgspec.Struct, frozen=True, kw_only=True):
@@ -76,18 +76,20 @@ def replay(lines: Iterable[bytes]) -> Replayed:
             continue
         calls += 1
         late += len(moment.content.late)
-        recorded, replayed = _compared(moment.content.decisions), _compared(made)
+        # Older releases did not write whether a promise is firm.
+        left_out = _NOT_COMPARED if b'"firm":' in moment.content.decisions else _NOT_COMPARED | {"firm"}
+        recorded, replayed = _compared(moment.content.decisions, left_out), _compared(made, left_out)
         if recorded != replayed:
             divergence = Divergence(line=number, at=moment.at, recorded=recorded, replayed=replayed)
             break
     return Replayed(objects=found.objects, events=events, decisions=calls, late=late, divergence=divergence)
 
 
-def _compared(decisions: bytes) -> bytes:
-    return msgspec.json.encode(_without_wording(msgspec.json.decode(decisions)), order="deterministic")
+def _compared(decisions: bytes, left_out: frozenset[str]) -> bytes:
+    return msgspec.json.encode(_without_wording(msgspec.json.decode(decisions), left_out), order="deterministic")
 
 
-def _without_wording(value: object, key: str = "") -> object:
+def _without_wording(value: object, left_out: frozenset[str], key: str = "") -> object:
     """Return the JSON value of a key without messages, and reasons as the number of nodes for each code."""
     with suppress(msgspec.DecodeError):  # A damaged value is compared as it is.
         if key == "reasons":
@@ -98,8 +100,8 @@ def _without_wording(value: object, key: str = "") -> object:
         if key in JSON_OBJECTS:
             value = msgspec.json.decode(str(value))
     if isinstance(value, dict):
-        return {name: _without_wording(part, name) for name, part in value.items() if name not in _NOT_COMPARED}
-    return list(map(_without_wording, value)) if isinstance(value, list) else value
+        return {name: _without_wording(part, left_out, name) for name, part in value.items() if name not in left_out}
+    return [_without_wording(part, left_out) for part in value] if isinstance(value, list) else value
 
 
 def with_decisions_of_now(lines: Sequence[bytes]) -> list[bytes]:

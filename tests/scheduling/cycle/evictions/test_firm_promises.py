@@ -7,7 +7,10 @@ from msgspec.structs import replace
 
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
 from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.holds import MOVE, Hold
+from dra_scheduling.state.planned_placements import PlannedPlacement
 from dra_scheduling.wire import read, write
 from dra_scheduling.wire.guarded_fields import GUARDED_ANNOTATION
 
@@ -105,3 +108,23 @@ def test_a_job_that_displaces_a_firm_promise_gets_a_firm_one(is_firm):
     world.put(old, *objects({"pods": {"high": {**POD, "priority": 20}}}))
     world.run()
     assert {name: one.spec.promise.firm for name, one in world.requests.items()} == {"high": is_firm}
+
+
+def test_a_new_leader_knows_that_a_move_has_made_a_promise_firm(monkeypatch):
+    parts, make = [], PromisedJobs.make
+    monkeypatch.setattr(PromisedJobs, "make", lambda *given, **named: parts.append(given[0]) or make(*given, **named))
+    world = waiting(is_firm=False)
+
+    parts[0].keep_for_moved({world.requests["promised"].pod_uid: Hold(kind=MOVE, id="moved", node="b")})
+    world.put(*objects({"pods": {"later": POD}}))
+    world.run()
+    world.restart()
+
+    assert started(world) == ["promised"]
+
+
+def test_the_request_of_an_older_recording_carries_its_promise():
+    world = waiting(is_firm=False)
+    promise = world.scheduler.cluster.placements.promise_of(world.requests["promised"].pod_uid)
+
+    assert PlannedPlacement(promise.assignment, None, promise).is_written_as(read(without_the_field(world)))

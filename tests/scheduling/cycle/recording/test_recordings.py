@@ -210,6 +210,7 @@ def test_a_promise_that_was_recorded_without_its_firmness_is_the_same_decision()
     assert older != lines
     assert not any(b"firm" in line for line in older)
     assert replay(older).divergence is None
+    assert replay(line.replace(b'"firm":false', b'"firm":true') for line in lines).divergence
 
 
 def test_what_cannot_be_recorded_ends_the_recording_and_not_the_scheduling() -> None:
