@@ -202,6 +202,13 @@ def test_a_node_that_has_to_go_is_not_lent_to_a_lower_priority(play):
     assert play(rows, cluster(sizes=(2, 8)), more="team,time_limit_s,priority").starts["big"] <= HOUR + TURNOVER
 
 
+def test_a_free_limit_is_not_lent_to_a_lower_priority(tmp_path):
+    rows = ["first,0,3600,8,a,3600,50", "big,360,3600,16,a,3600,50", "low,1800,20000,1,a,20000,10"]
+    (file := tmp_path / "jobs.csv").write_text(table(*rows, more="team,time_limit_s,priority"))
+    (result,) = runs(str(file), cluster(present=1))
+    assert result["jobs"]["big"]["start"] <= HOUR + 300
+
+
 def test_a_job_that_has_waited_for_its_pool_keeps_its_queues_limit_during_the_launch(play):
     rows = ["first,0,3600,2,a,3600", BIG, "late,1800,20000,1,a,20000"]
     assert play(rows, [*gpu_node("n", 1), *cluster(sizes=(2, 8), queue_limit=8)]).starts["big"] <= HOUR + TURNOVER

@@ -958,3 +958,54 @@ a higher priority passes only if no other node fits, or it ends in time:
     - {add: {pods: {short: {<<: *vip, limit: 30}}}, started: {short: a}}
     - {add: {pods: {p1: *vip, p2: *vip, p3: *vip}}, started: {p1: b, p2: b, p3: b}}
     - {add: {pods: {p4: *vip}}, started: {p4: a}}
+
+a job keeps its node when another one becomes equally good:
+  pods: {x: {gpus: 1, runs: a}, y: {gpus: 1, runs: a}, z: {gpus: 1, runs: b}, big: {gpus: 2}}
+  steps:
+    - {wait: 15, reserved: {b: big}}
+    - {end: [y], reserved: {b: big}}
+
+a job at its limit does not take and give up a node at each review:
+  nodes: {a: {gpus: 4}, b: {gpus: 4}}
+  quotas: {q: {quota: 1, limit: 4}, r: 2}
+  pods:
+    low: {gpus: 1, runs: a, queue: q, started: 0, limit: 60}
+    other: {gpus: 1, runs: a, queue: r}
+    x: {gpus: 2, runs: b, queue: q, priority: 5, started: 0, limit: 60}
+    y: {gpus: 1, runs: b, queue: q}
+    big: {gpus: 3, queue: q, priority: 5}
+  steps:
+    - {wait: 15}
+    - {add: {nodes: {c: {cpu: 1}}}, reserved: {}}
+    - {add: {nodes: {d: {cpu: 1}}}, reserved: {}}
+    - {add: {nodes: {e: {cpu: 1}}}, reserved: {}}
+
+a job reserves its node if pods elsewhere will have freed its limit by then:
+  nodes: {a: {gpus: 4}, b: {gpus: 1}}
+  quotas: {q: {quota: 4, limit: 4}}
+  pods:
+    x: {gpus: 1, runs: a, queue: q, started: 0, limit: 120}
+    y: {gpus: 1, runs: b, queue: q, started: 0, limit: 60}
+    big: {gpus: 4, queue: q}
+  steps: [{wait: 15, reserved: {a: big}}]
+
+no borrower passes a job whose quota will be free in time:
+  nodes: {a: {gpus: 4}, b: {gpus: 4}}
+  quotas: {q: 4, r: 2}
+  pods:
+    x: {gpus: 2, runs: a, queue: q, started: 0, limit: 60}
+    y: {gpus: 1, runs: b, queue: r}
+    big: {gpus: 4, queue: q}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {owed: {gpus: 1, queue: r, selector: *on-a}}}, started: {owed: a}}
+    - {add: {pods: {borrower: {gpus: 1, queue: r, selector: *on-a}}}, says: {borrower: reserved for Pod default/big}}
+
+a borrower does not wait for a placeholder that cannot evict it:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4, r: 0}
+  eviction: "off"
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q, priority: -10}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {late: {gpus: 1, queue: r}}}, started: {late: a}}
