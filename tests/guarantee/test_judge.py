@@ -143,6 +143,14 @@ def stopping(**terms):
     return [B._replace(quota=0), ev.QueueSet("c", 0), *pods, *ONE_GPU, *evicting("chat0")]
 
 
+def stopping_beside_no_queue(count, **terms):
+    """Return how a service stops beside so many pods of `default-queue`, which has no Queue and a share of 3.5."""
+    pods = *running("chat", "c", 3, serves=True), *running("old", ev.DEFAULT_QUEUE, *[1] * count, **terms)
+    cluster = NODE._replace(gpus=count + 3), A._replace(quota=count + 1), B._replace(quota=0), ev.QueueSet("c", 0)
+    later, bound = [1] * (count - 3), (ev.Bound(f"later{at}", "n") for at in range(count - 3))
+    return [*cluster, *pods, *waiting("later", "a", *later, may_evict=False), *ONE_GPU, *evicting("chat0"), *bound]
+
+
 def awaiting(seconds, **terms):
     """Return how new0 waits for a pod that is terminating anyway, beside a borrower with these terms."""
     pods = *running("slow", "b", 2, grace=seconds), *running("old", "b", 2, **terms), ev.Deleted("slow0")
@@ -171,6 +179,8 @@ def behind(*sizes, **terms):
 
 PLANTED = {
     "a service stops though the other victim would not come back to reclaim": ("outage", stopping(is_bare=True)),
+    "a service stops though work without a Queue is above its share": ("outage", stopping_beside_no_queue(5)),
+    "it does so though that work would not come back": ("outage", stopping_beside_no_queue(4, is_bare=True)),
     "a semi-preemptible gang pays within its share": ("fair", paying_a_surplus(2)),
     "it does so with a raised minimum": ("fair", paying_a_surplus(2, ev.Needs("old", {"": 2}), 10)),
     "a queue pays that is within its quota with a promised leader's worker": ("quota", beside_a_leader(4)),
@@ -330,6 +340,7 @@ RIGHT = {
     ],
     "a service stops whose place the other victim would reclaim": stopping(),
     "it would do so because its queue loses another pod as well": stopping_beside_a_victim(4),
+    "work without a Queue would reclaim a stopped service's place": stopping_beside_no_queue(4),
     "its surplus does not raise its share": paying_a_surplus(3),
     "nor does a raised minimum": paying_a_surplus(3, ev.Needs("old", {"": 3}), 10),
     "a promised leader's worker takes its queue above the quota": beside_a_leader(3),

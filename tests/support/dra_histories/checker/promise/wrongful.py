@@ -1,6 +1,7 @@
 """Finds the evictions of one moment that break the promise, in the cluster as it was before them."""
 
 from collections.abc import Collection, Container, Iterator, Sequence
+from copy import copy
 from functools import cached_property
 from itertools import product
 from math import inf
@@ -353,10 +354,11 @@ class Decision:
 
     def _would_reclaim(self, pod: Member, services: list[ev.Submitted]) -> bool:
         """Whether the pod would have a replacement within its fair share, and a service's queue is above its own."""
-        books, job = self._books, pod.gang.workload
+        job = pod.gang.workload
+        books, shares = self._with_default_queue if job.queue == ev.DEFAULT_QUEUE else (self._books, self._shares)
         if job.is_bare or pod in self._victims or not {job.queue, *(one.queue for one in services)} <= {*books.queues}:
             return False
-        above = {name: books.used(books.queues[name]) - share for name, share in self._shares.items()}
+        above = {name: books.used(books.queues[name]) - share for name, share in shares.items()}
         # Another job's victims of this moment may have been chosen first.
         taken = books.below(books.queues[job.queue], (one for one in self._others if one not in self._wrongs.moved))
         is_owed = above[job.queue] - gpus(taken) < 1
@@ -365,6 +367,14 @@ class Decision:
     @cached_property
     def _shares(self) -> dict[str, float]:
         return fair_shares(self._books, self._books.pods.values())
+
+    @cached_property
+    def _with_default_queue(self) -> tuple[Books, dict[str, float]]:
+        """The books and the shares if `default-queue` exists. Without a Queue, its quota is what the others leave."""
+        books = copy(self._books)
+        unwritten = ev.QueueSet(ev.DEFAULT_QUEUE, int(self._wrongs.quotas.least[REMAINDER]))
+        books.queues = {ev.DEFAULT_QUEUE: unwritten} | books.queues
+        return books, fair_shares(books, books.pods.values())
 
     def _units(self) -> Iterator[list[Member]]:
         """Yield the victims that could have stayed without the others: a gang's all, its minimum, or a surplus."""
