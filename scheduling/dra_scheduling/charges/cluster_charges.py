@@ -361,6 +361,11 @@ class ClusterCharges:
             name: one for name, one in taken.items() if name in models
         }
 
+    def charge_at(self, place: Assignment) -> Amounts:
+        """Return what a pod is charged at this place, with all its claims. The pod need not exist yet."""
+        book = self.book()
+        return {} if book is None else sum_of(book.reader.of_place(place, {*place.claim_keys}))
+
     def least_demand(self, pods: Iterable[Pod]) -> Amounts:
         """Return what placing these pending pods adds on any host."""
         return sum_of(one.demand.least for one in self._entries_of(pods) if one.payer.stage is Stage.PENDING)

@@ -35,6 +35,7 @@ from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.reclaim import GUESSED, Reclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove, reclaim_of
 from dra_scheduling.victims.rights import FOREIGN, EvictOverruns, Preempt, Rights, preemption_rights
+from dra_scheduling.victims.search.undone_moves import UNDONE, undone_moves
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
 
@@ -212,6 +213,8 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     running = [one for one in victims if one.pod.spec.node_name]
     moved = rights.moved_among(units)
     yield from (f"{one.pod.key}: {NO_PLACE}" for one in occupants_of(moved) if one.uid not in found.moves)
+    undone = undone_moves(cluster, preemptor, found.assignments, units, found.moves)
+    yield from (f"{unit.occupants[0].pod.key}: {UNDONE}" for unit in undone)
     for unit in (unit for unit in units if unit not in moved):
         claimed, actual = found.ground_of(unit.occupants[0].uid), rights.reason_for(unit)
         if claimed != actual and (claimed in OVERRUNS or actual in OVERRUNS):

@@ -206,7 +206,11 @@ class Reclaim(Rights):
         return bool(self._refused(ReclaimRights(self._table, job, queues), reclaimed))
 
     def would_undo_move(self, units: Sequence[Unit], moved: Collection[str]) -> bool:
-        """Whether a pod moves whose queue is above its fair share, while a victim fits into its own again."""
+        """Whether a pod moves whose queue is above its fair share, while a victim fits into its own again.
+
+        That costs one more eviction, so it only keeps a plan from replacing another. `undone_moves` refuses the plans
+        that would loop, by the models of the new places.
+        """
         leaf, lost = self._table.tree.leaf, [unit for unit in units if unit.occupants[0].uid not in moved]
         if all(self._is_within_share(leaf(unit.job.queue), ()) for unit in units if unit not in lost):
             return False

@@ -49,6 +49,7 @@ from dra_scheduling.victims.search.domain_search import FEW_UNITS, DomainSearch,
 from dra_scheduling.victims.search.move_room import MoveRoom
 from dra_scheduling.victims.search.shortlist import Shortlist
 from dra_scheduling.victims.search.trials import Trials
+from dra_scheduling.victims.search.undone_moves import UNDONE, undone_moves
 from dra_scheduling.victims.settings import BudgetPolicy
 
 COMPARED_DOMAINS = 8
@@ -598,6 +599,9 @@ class VictimSearch:
                 solution, moves = larger, self._places_of([unit for unit in moved if unit in larger.units], larger)
             else:
                 return dict.fromkeys(stuck, NO_PLACE)
+        cluster = self._occupants.cluster
+        if undone := undone_moves(cluster, self._preemptor, solution.assignments, solution.units, moves):
+            return dict.fromkeys(undone, UNDONE)
         pods = occupants_of(solution.units)
         later = frozenset(one.uid for one in occupants_of(rights.later_among(solution.units)))
         due = [one for one in pods if one.uid not in later] if later else pods
