@@ -16,7 +16,6 @@ from dra_binder.outcomes import Foreign, GiveUp, Retry
 from dra_binder.plan import Plan, RegularClaim, binding_state, unknown_request
 from dra_binder.ports import Ports, Presence, View
 from dra_kube.errors import MissingError
-from dra_scheduling.basics.pod_requests import container_requests
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.model.claims import (
     EXTENDED_CLAIM_ANNOTATION,
@@ -166,7 +165,7 @@ def _unserved(plan: Plan, node: Node) -> GiveUp | None:
     mappings = plan.extended.container_mappings if plan.extended is not None else ()
     served = {(mapping.container_name, mapping.resource_name) for mapping in mappings}
     for container in (*plan.pod.spec.init_containers, *plan.pod.spec.containers):
-        for name, asked in sorted(container_requests(container).items()):
+        for name, asked in sorted((container.resources.limits | container.resources.requests).items()):
             if not is_extended_name(name) or not asked.nano or (container.name, name) in served:
                 continue
             offered = node.status.allocatable.get(name)
