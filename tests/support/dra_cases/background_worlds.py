@@ -49,8 +49,8 @@ class Readings:
 class Searches:
     def __init__(self) -> None:
         self.started: list[tuple[int, BackgroundResult | None]] = []
-        self.is_run = True
+        self.is_run, self.may_interrupt = True, False
 
     def start(self, number: int, search: Callable[[], BackgroundResult]) -> None:
-        assert not self.started, "two searches at a time"
+        assert self.may_interrupt or not self.started, "two searches at a time"
         self.started.append((number, search() if self.is_run else None))

@@ -41,6 +41,7 @@ class CopyBackground:
         self._ended = ended
         self._kill: Callable[[], None] | None = None
         self._has_ended: threading.Event | None = None
+        self._last_search = 0
 
     @property
     def is_idle(self) -> bool:
@@ -48,10 +49,12 @@ class CopyBackground:
         return self._has_ended is None or self._has_ended.is_set()
 
     def start(self, number: int, search: Callable[[], BackgroundResult]) -> None:
-        """Run a search. A forecast gives way to it."""
+        """Run a search. A forecast or an earlier search gives way to it, which is no failure."""
+        self._last_search = number
 
         def done(result: BackgroundResult | None) -> None:
-            BACKGROUND_SEARCHES.labels("failed" if result is None else "finished").inc()
+            if result is not None or number == self._last_search:
+                BACKGROUND_SEARCHES.labels("failed" if result is None else "finished").inc()
             self._ended(SearchEnded(number, result))
 
         if not self.run(search, done):

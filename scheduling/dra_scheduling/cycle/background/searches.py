@@ -1,12 +1,14 @@
 """The part of the loop that knows which searches go on in the background, and who waits for them.
 
 A search runs in an open statement, so no event can be taken in halfway. One that takes long is therefore given up and
-started again on a snapshot, while the loop goes on. There is one such search at a time.
+started again on a snapshot, while the loop goes on. There is one such search at a time, and that of a borrower
+gives way to that of a job within its quota.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import copy
 from functools import cache, partial
+from itertools import islice
 from typing import Protocol
 
 import msgspec
@@ -41,7 +43,10 @@ class Background(Protocol):
     """Runs searches outside of the loop."""
 
     def start(self, number: int, search: Callable[[], BackgroundResult]) -> None:
-        """Run the search on the cluster as it is during this call; `SearchEnded` is to follow in any case."""
+        """Run the search on the cluster as it is during this call; `SearchEnded` is to follow in any case.
+
+        An earlier search that still runs is no longer needed.
+        """
 
 
 class NoBackground:
@@ -75,6 +80,11 @@ class LongSearch(msgspec.Struct, kw_only=True):
     """What has changed since its snapshot."""
     unchecked: int = 0
     """How many portions of its victims are to be checked before the job has its attempt."""
+
+    @property
+    def is_urgent(self) -> bool:
+        """Whether its job is within its quota, or repairs a running gang. Without Queues, every job is."""
+        return self.rank is ShareRank.WITHIN_QUOTA or self.priority > REPAIR_PRIORITY // 2
 
     @property
     def is_last(self) -> bool:
@@ -194,14 +204,19 @@ class BackgroundSearches(LoopPart):
         return foreground_part(key, pods, self.by_key)
 
     def has_twins(self, pods: Sequence[Pod]) -> bool:
-        """Whether the searches deferred last are for gangs like this one, so that its victims would take long, too."""
-        if len(self.by_key) < TWINS or not pods[1:]:
+        """Whether the searches deferred last are for jobs like this one, so that its victims would take long, too.
+
+        For a borrower, any borrowers are alike. Hundreds of them can wake at once, and each would use up the limit.
+        """
+        if len(self.by_key) < TWINS:
             return False
-        deferred = (self._queue.pods_of(one.uids) for one in reversed(self.by_key.values()))
-        return is_hard_gang(self._cluster, pods, deferred)
+        last, job = list(islice(reversed(self.by_key.values()), TWINS)), self._cluster.jobs.job_of(pods[0])
+        if not (any(one.is_urgent for one in last) or self._queue.is_repair(pods[0])):
+            return self._cluster.reservations.rank_of(job, pods[0]) is not ShareRank.WITHIN_QUOTA
+        return bool(pods[1:]) and is_hard_gang(self._cluster, pods, (self._queue.pods_of(one.uids) for one in last))
 
     def defer(self, key: str, pods: Sequence[Pod], search: Callable[[], BackgroundResult]) -> None:
-        """Let the search go on in the background, at once unless another job's does."""
+        """Let the search go on in the background, at once unless that of another job must go first."""
         before, cluster = self.by_key.get(key), self._cluster
         job, entry = cluster.jobs.job_of(pods[0]), self._queue.entry(pods[0])
         self._stop(key)
@@ -216,6 +231,8 @@ class BackgroundSearches(LoopPart):
         )
         if key == PLAN:
             self._planned = frozenset(own.uids)
+        elif own.is_urgent and not (own.is_repeated or self._queue.rate_limiter.floods(own.tenant)):
+            self._interrupt_borrower()
         if key == PLAN or not self._running:
             self._started += 1
             own.number, self._running[key] = self._started, own
@@ -253,6 +270,14 @@ class BackgroundSearches(LoopPart):
         swapped = dict(zip(keys.values(), turns, strict=True))
         self.by_key = {key: self.by_key[key] for key in (swapped.get(one, one) for one in self.by_key)}
 
+    def _interrupt_borrower(self) -> None:
+        """Let a borrower's running search begin again later. Its number is forgotten, and so is its end."""
+        if any(key == PLAN or one.is_urgent or one.has_ended for key, one in self._running.items()):
+            return
+        for key, one in list(self._running.items()):
+            self._stop(key)
+            one.number, one.was_called, one.missed = 0, False, ClusterEvent.NOTHING
+
     def _stop(self, key: str) -> None:
         if self._running.pop(key, None) and key != PLAN:
             self.early.clear()
@@ -272,7 +297,11 @@ class BackgroundSearches(LoopPart):
             return None
         floods, by_key = self._queue.rate_limiter.floods, self.by_key
         new = (key for key, one in by_key.items() if not (one.is_repeated or floods(one.tenant)))
-        return max((next(iter(by_key)), *new), key=lambda key: (not floods(by_key[key].tenant), by_key[key].priority))
+
+        def importance(key: str) -> tuple[bool, bool, int]:
+            return not floods(by_key[key].tenant), by_key[key].is_urgent, by_key[key].priority
+
+        return max((next(iter(by_key)), *new), key=importance)
 
     def _note(self, change: ClusterEvent) -> None:
         for one in self._running.values() if self._running else ():

@@ -259,6 +259,58 @@ def test_only_gangs_like_those_in_line_skip_the_short_search_for_victims() -> No
     assert len(world.victims) == 2
 
 
+def borrowing(*names: str) -> BackgroundWorld:
+    """Return a full cluster in which unlike jobs above their quota have begun long searches for victims."""
+    said = full(4)
+    said["quotas"] |= {"own": 8, "guests": 0}
+    jobs = {name: {"gpus": 1, "cpu": cpu, "queue": "guests", "priority": 50} for cpu, name in enumerate(names, 1)}
+    return searching(said | {"pods": said["pods"] | jobs}, readings=0)
+
+
+def searchers(world: BackgroundWorld) -> list[str]:
+    """Return the queue of the search that runs."""
+    return [one.queue for _, one in world.scheduler.state.background.searches if one.number]
+
+
+def test_a_job_within_its_quota_interrupts_a_borrowers_search_which_then_begins_again() -> None:
+    world = borrowing("b1")
+    world.searches.may_interrupt = True
+
+    world.add(owed={"gpus": 1, "queue": "own"})
+    assert searchers(world) == ["own"]
+    world.searches.started.reverse()
+    world.finish(is_lost=True)
+    assert (searchers(world), world.victims) == (["own"], [])
+    world.ports["deadlines"].readings = 10**4
+    world.finish()
+    assert (list(world.requests), searchers(world)) == (["owed"], ["guests"])
+    world.finish()
+
+    assert sorted(world.requests) == ["b1", "owed"]
+
+
+def test_jobs_within_their_quota_search_before_earlier_borrowers_of_a_higher_priority() -> None:
+    world = borrowing("b1", "b2")
+    world.searches.may_interrupt = True
+    world.add(first={"gpus": 1, "queue": "own"}, second={"gpus": 2, "queue": "own"})
+    world.ports["deadlines"].readings = 10**4
+
+    world.finish()
+
+    assert searchers(world) == ["own"]
+
+
+def test_behind_a_line_of_borrowers_only_a_job_within_its_quota_gets_the_short_search() -> None:
+    world = borrowing("b1", "b2", "b3")
+    world.ports["deadlines"].readings = 10**4
+
+    world.add(b4={"gpus": 2, "queue": "guests", "priority": 50})
+    assert (len(world.scheduler.state.background.searches), world.victims) == (4, [])
+    world.add(owed={"gpus": 1, "queue": "own"})
+
+    assert list(world.requests) == ["owed"]
+
+
 def test_a_victim_that_is_protected_by_now_stays() -> None:
     world, found = reclaiming()
     pod = full(2)["pods"][found[0]] | {"is": "non-preemptible"}
