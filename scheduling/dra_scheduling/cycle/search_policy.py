@@ -47,7 +47,7 @@ RETRIES_SECONDS = 1.0
 GANG_PART = 0.25
 """A gang gets this part of the foreground time limit while other searches are long: hard gangs come in numbers."""
 TWINS = 3
-"""After so many equal gangs or borrowers in a row went to the background, the next seeks its victims there at once."""
+"""After this many equal gangs in a row went to the background, the next one seeks its victims there at once."""
 MOST_ATTEMPTS = 2
 """After so many stale results from the background the loop searches by itself, so that every search ends."""
 

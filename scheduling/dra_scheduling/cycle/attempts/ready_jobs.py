@@ -88,7 +88,7 @@ class ReadyJobs:
         is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
         with closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:
-                uid = pod.metadata.uid
+                uid, deferred = pod.metadata.uid, len(self._searches.by_key)
                 if uid not in outcomes and not self._equal.passes_over(pod):
                     steps -= max(self._attempts.attempt(pod, outcomes, now).steps, LEAST_STEPS)
                     admitted += self._count_attempt(pod, outcomes.get(uid), now)
@@ -97,7 +97,9 @@ class ReadyJobs:
                 is_retry = (entry is not None and entry.tries > 0) or uid in queue.round.tried
                 # A member is ready again if its gang was placed without it.
                 in_vain = is_retry and type(outcome) is not Assignment and queue.state_of(uid) is not EntryState.READY
-                retried = uid if in_vain else ""
+                # A job that has just gone to the background no longer heads the order. If the call went on, hundreds of
+                # such jobs would each use up the time limit while new pods wait.
+                retried = uid if in_vain and len(self._searches.by_key) <= deferred else ""
                 if is_late := is_over():
                     queue.rate_limiter.note_timeout(entry.tenant if entry else "")
                 # A job that may reserve at once does so in the next call. If this one went on, later jobs would take

@@ -8,7 +8,6 @@ gives way to that of a job within its quota.
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import copy
 from functools import cache, partial
-from itertools import islice
 from typing import Protocol
 
 import msgspec
@@ -204,16 +203,11 @@ class BackgroundSearches(LoopPart):
         return foreground_part(key, pods, self.by_key)
 
     def has_twins(self, pods: Sequence[Pod]) -> bool:
-        """Whether the searches deferred last are for jobs like this one, so that its victims would take long, too.
-
-        For a borrower, any borrowers are alike. Hundreds of them can wake at once, and each would use up the limit.
-        """
-        if len(self.by_key) < TWINS:
+        """Whether the searches deferred last are for gangs like this one, so that its victims would take long, too."""
+        if len(self.by_key) < TWINS or not pods[1:]:
             return False
-        last, job = list(islice(reversed(self.by_key.values()), TWINS)), self._cluster.jobs.job_of(pods[0])
-        if not (any(one.is_urgent for one in last) or self._queue.is_repair(pods[0])):
-            return self._cluster.reservations.rank_of(job, pods[0]) is not ShareRank.WITHIN_QUOTA
-        return bool(pods[1:]) and is_hard_gang(self._cluster, pods, (self._queue.pods_of(one.uids) for one in last))
+        deferred = (self._queue.pods_of(one.uids) for one in reversed(self.by_key.values()))
+        return is_hard_gang(self._cluster, pods, deferred)
 
     def defer(self, key: str, pods: Sequence[Pod], search: Callable[[], BackgroundResult]) -> None:
         """Let the search go on in the background, at once unless that of another job must go first."""

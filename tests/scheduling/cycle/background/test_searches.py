@@ -300,15 +300,24 @@ def test_jobs_within_their_quota_search_before_earlier_borrowers_of_a_higher_pri
     assert searchers(world) == ["own"]
 
 
-def test_behind_a_line_of_borrowers_only_a_job_within_its_quota_gets_the_short_search() -> None:
-    world = borrowing("b1", "b2", "b3")
-    world.ports["deadlines"].readings = 10**4
+def test_a_retry_that_goes_to_the_background_ends_the_call() -> None:
+    said = with_gangs(full(6), 3, 2)
+    for one in said["pods"].values():
+        one["is"] = "non-preemptible"
+    for number, name in enumerate(name for name in said["pods"] if name.startswith("g")):
+        said["pods"][name]["cpu"] = 1 + number // 2
+    world = BackgroundWorld(said, readings=10**4)
+    world.run()
+    world.ends(*(f"n0000-{slot}" for slot in range(8)))
+    world.put(*objects({"nodes": {"empty": {"gpus": 0}}}))
+    world.decide(1)
+    world.ports["deadlines"].readings = 0
+    world.now += 2
+    world.put(*objects({"nodes": {"another": {"gpus": 0}}}))
 
-    world.add(b4={"gpus": 2, "queue": "guests", "priority": 50})
-    assert (len(world.scheduler.state.background.searches), world.victims) == (4, [])
-    world.add(owed={"gpus": 1, "queue": "own"})
+    world.decide()
 
-    assert list(world.requests) == ["owed"]
+    assert len(world.scheduler.state.background.searches) == 1
 
 
 def test_a_victim_that_is_protected_by_now_stays() -> None:
