@@ -5,7 +5,7 @@ have a controller and a place on another node.
 """
 
 from collections import Counter
-from collections.abc import Collection, Container, Mapping, Sequence
+from collections.abc import Collection, Container, Iterable, Mapping, Sequence
 from functools import cached_property
 from itertools import accumulate, compress
 from math import inf
@@ -62,6 +62,10 @@ class SpareDevices:
     def nodes(self) -> Collection[str]:
         """Return the nodes that could give any."""
         return dict.fromkeys(compress(self._on, self._on.values()))
+
+    def counted_on(self, nodes: Iterable[str]) -> float:
+        """Return the sum over those of the nodes whose devices can be counted."""
+        return sum(one for node in nodes if (one := self._on[node]) < inf)
 
     def may_take(self, one: Occupant, displaced_by: int) -> bool:
         """Whether there may be devices for the pod's replacement, once a pod with so many has taken its place."""

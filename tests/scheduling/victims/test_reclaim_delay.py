@@ -16,7 +16,9 @@ from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.queue_positions import find_positions
 from dra_scheduling.cycle.status.wait_messages import wait_message
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, RECLAIM
 from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.state.idle_waits import IdleWait
 from dra_scheduling.victims.search.victim_search import VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import read
@@ -51,6 +53,24 @@ def test_a_victim_of_the_same_size_is_costly_after_some_hours(hours, victims):
     world = world_of(hours)
     world.run()
     assert world.victims == victims
+
+
+@pytest.mark.parametrize(("hours", "size", "reasons"), [(13, 2, []), (11, 2, [RECLAIM]), (13, 1, [CONSOLIDATE])])
+def test_a_move_that_becomes_a_reclaim_spares_a_costly_victim_too(hours, size, reasons):
+    """After four hours beside idle GPUs the move is worth it. A second pod of the job would reclaim the new place."""
+    lent = {"gpus": 2, "queue": "other", "started": 20 * 3600}
+    running = {"a": lent | {"runs": "a"}, "c": lent | {"runs": "c", "gpus": 8}}
+    running["small"] = lent | {"runs": "b", "moves": True, "started": hours * 3600}
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": "job", "controller": True}
+    waiting = {f"job{number}": job(4 * 3600, ownerReferences=[owner]) | {"gpus": 8} for number in range(size)}
+    nodes, quotas = {name: {"gpus": 8} for name in "abc"}, {"own": {"quota": 0, "weight": 2}, "other": 0}
+    settings = SchedulerSettings(reservation_seconds=-1, eviction=EvictionSettings(reclaim_delay_seconds=86_400))
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": quotas, "pods": running | waiting}), settings)
+    world.cluster.idle_waits.state |= {pod.metadata.uid: IdleWait(4 * 3600) for pod in world.cluster.pending()}
+
+    world.run()
+
+    assert [one.spec.promise.reason for one in world.requests.values()] == reasons
 
 
 def test_the_condition_names_the_end_of_the_delay_which_becomes_the_expected_start():

@@ -23,6 +23,7 @@ from dra_scheduling.cycle.background.search_results import FoundVictims
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions, DecidedState
 from dra_scheduling.cycle.evictions.outranked_reclaims import OutrankedReclaims
 from dra_scheduling.cycle.evictions.promised_jobs import NEW_RIGHTS, SHOWN_VICTIMS, PromisedJobs
+from dra_scheduling.cycle.evictions.vain_moves import without_vain_moves
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import SILENT
@@ -58,7 +59,7 @@ from dra_scheduling.victims.lost_work import SLOW_SECONDS
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_preemptor
 from dra_scheduling.victims.promises import awaits_slow_pod, staying_pods
-from dra_scheduling.victims.reclaim_delay import delay_end
+from dra_scheduling.victims.reclaim_delay import delay_end, reclaim_delay
 from dra_scheduling.victims.rights import BEING_BOUND, Preempt, Rights
 from dra_scheduling.victims.search.damage import seconds_to_leave
 from dra_scheduling.victims.search.victim_search import Victims
@@ -264,10 +265,14 @@ class Preemption(LoopPart):
             return replace(result, message=message, parts=parts, steps=result.steps + steps)
         if why := eviction_refusal(self._cluster, ForJob(occupants, preemptor, found), self.settings, now):
             return replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
+        found = without_vain_moves(occupants, preemptor, found, self.settings, now)
+        # The search knew these victims only as moves, which no delay spares.
+        if found is not result.victims and (delay := reclaim_delay(occupants, preemptor, found, self.settings, now)):
+            return delayed_result(delay, result.steps)
         if message := self._outranked.objection(occupants, preemptor, found, self.settings, now):
             return replace(result, victims=None, message=message, retry_at=self._outranked.lapses_at(preemptor, now))
         if self.settings.mode is EvictionMode.ON:
-            return result
+            return replace(result, victims=found)
         report = _report(found)
         return replace(result, victims=None, message=report.forms[-1], parts=(report,))
 

@@ -77,11 +77,6 @@ def find_leaving(*_: object, **__: object) -> SearchResult:
     return SearchResult()
 
 
-def without_vain_moves(occupants: object, preemptor: object, found: Victims, settings: object, now: float) -> Victims:  # noqa: ARG001  as released
-    """Return the victims as they are: a move stays a move."""
-    return found
-
-
 def _passes_eviction_on(other: Victims, first: Victims) -> bool:
     spared = {one.attributes for one in set(first.pods).difference(other.pods) if not one.is_leaving}
     taken = {one.attributes for one in set(other.pods).difference(first.pods) if not one.is_leaving}
