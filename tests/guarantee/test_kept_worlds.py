@@ -525,6 +525,29 @@ WORLDS = {
         ("delete", "slow"),
         Wish("new", "LWS", "a", size=2, is_staged=True),
     ),
+    "no borrower is moved to a GPU that a later member needs": world(
+        (*TWO_NODES, NodeSet("n2", 4)),
+        (QueueSet("a", 4), QueueSet("b", 7)),
+        Wish("cpu", "Job", "b", gpus=0, cpus=40),
+        Wish("elastic", "Gang", "b", size=4, surplus=3, is_semi=True),
+        Wish("web", "Deployment", "b", priority="", gpus=2, size=3),
+        Wish("own", "Deployment", "a", gpus=0, cpus=40),
+        Wish("wide", "Deployment", "b", size=2, cpus=60),
+        Wish("new", "Gang", "a", size=4, surplus=3, cpus=30, is_semi=True),
+        has_brake=True,
+    ),
+    "idle GPUs of another model do not make a move safe": world(
+        (NodeSet("n0", 4, model="y"), NodeSet("n1", 4, model="x"), NodeSet("n2", 4, model="x")),
+        (QueueSet("a", 5), QueueSet("b", 0), QueueSet("c", 0)),
+        Wish("small", "Gang", "b"),
+        Wish("filler", "Pod", "c", gpus=2),
+        Wish("first", "Job", "b", priority="low", gpus=2),
+        Wish("other", "Pod", "c", gpus=2),
+        Wish("second", "Gang", "b", priority="low", gpus=2),
+        ("delete", "filler"),
+        ("delete", "other"),
+        Wish("new", "Job", "a", gpus=3, size=2, model="x"),
+    ),
     "a gang that has its quota by displacing a nominee reclaims before it preempts": world(
         (*TWO_NODES, NodeSet("n2", 4)),
         (QueueSet("a", 10), QueueSet("b", 0), QueueSet("c", 0)),
@@ -596,6 +619,38 @@ def starts(history, name):
 
 def evictions(history):
     return [one for _, one in history if isinstance(one, Evicted)]
+
+
+@pytest.mark.parametrize("kind", ["Gang", "Job", "Deployment"])
+@pytest.mark.parametrize(("size", "quota", "moves"), [(4, 4, 0), (4, 3, 0), (3, 4, 1)])
+def test_a_borrower_is_moved_unless_further_pods_need_the_idle_gpu(kind, size, quota, moves):
+    plan = WORLDS["no borrower is moved to a GPU that a later member needs"]
+    new = Wish("new", kind, "a", size=size, surplus=(size - 1) * (kind == "Gang"), cpus=30)
+    queues = QueueSet("a", quota), QueueSet("b", 11 - quota)
+
+    history, found = judge(plan._replace(queues=queues, wishes=(*plan.wishes[:-1], new)))
+
+    assert (found, [one.reason for one in evictions(history)].count(MOVE)) == ([], moves)
+
+
+@pytest.mark.parametrize("kind", ["Gang", "MPI"])
+@pytest.mark.parametrize(("linger", "may_evict", "victims"), [(5000, True, 1), (1500, True, 0), (5000, False, 0)])
+def test_a_gang_with_a_running_member_evicts_instead_of_awaiting_a_slow_pod(kind, linger, may_evict, victims):
+    member = {"Gang": {"has_pod_group": True, "added_member": "networked"}, "MPI": {"size": 2, "leaves_launcher": True}}
+    plan = world(
+        (NodeSet("n0", 4),),
+        (QueueSet("a", 2), QueueSet("b", 0)),
+        Wish("slow", "Deployment", "b", gpus=2, linger=linger),
+        Wish("lent", "Job", "b", gpus=2),
+        ("cancel", "slow"),
+        Wish("new", kind, "a", may_evict=may_evict, **member[kind]),
+        rival=Rival((0.03,)),
+    )
+
+    history, found = judge(plan._replace(rest_seconds=5200))
+
+    assert (found, len(evictions(history))) == ([], victims)
+    assert round(starts(history, "new")[-1]) == (61 if victims else 45 + linger)
 
 
 @pytest.mark.parametrize(

@@ -193,11 +193,12 @@ class _Searches(msgspec.Struct):
         """
         failures: dict[str, NoVictims] = {}
         unmoved: set[str] = set()
-        if isinstance(awaited := self.among_leaving(), Victims):
-            return self._found(awaited)
+        self.best = self._awaiting()
+        if self.best and not self.best.is_grave:
+            return self._found(self.best.victims)
         for rights in self._in_turn(failures):
             if (refused := ineligible(self.preemptor, self.now)) is not None:
-                return refused
+                return self._found(self.best.victims) if self.best else refused
             plan = self.best_under(rights)
             if isinstance(plan, NoVictims):
                 failures[rights.title] = plan
@@ -275,18 +276,20 @@ class _Searches(msgspec.Struct):
         is_freed = any(one.queue == queue for one in beside.victim_attributes)
         return is_freed or not is_queue_full(self.occupants.cluster, self.preemptor)
 
-    def among_leaving(self) -> Victims | NoVictims | None:
-        """Return the room of terminating pods, if the job is a running gang below its minimum.
+    def _awaiting(self) -> VictimPlan | None:
+        """Return the room of terminating pods as the first plan of a running gang below its minimum.
 
         Such a gang may have no right to evict anybody. Without a promise, a later job could take the room that is
-        coming free, and the running members would stay idle.
+        coming free, and the running members would stay idle. If those pods are slow, quicker victims replace them.
         """
-        if not self.occupants.cluster.jobs.runs_below_minimum(self.preemptor.job):
+        cluster, job = self.occupants.cluster, self.preemptor
+        if not cluster.jobs.runs_below_minimum(job.job):
             return None
-        if detached := self.once_detached():
-            return detached
-        rights = AwaitLeaving(self.occupants, self.preemptor)
-        return self._run(rights, self.preemptor, self.budget.steps // SMALLEST_PART) if rights.is_relevant else None
+        rights = AwaitLeaving(self.occupants, job)
+        found: Victims | NoVictims | None = self.once_detached()
+        if found is None and rights.is_relevant:
+            found = self._run(rights, job, self.budget.steps // SMALLEST_PART)
+        return plan_of(cluster, job, rights, found, self.now) if isinstance(found, Victims) else None
 
     def once_detached(self) -> Victims | None:
         """Return the place that the job has without victims, once the volumes of ended pods are detached."""
