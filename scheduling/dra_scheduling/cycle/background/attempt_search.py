@@ -35,7 +35,7 @@ from dra_scheduling.cycle.background.search_results import BackgroundResult, Fou
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, LongSearch, TooLongError, search_key
 from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
 from dra_scheduling.cycle.pending.scheduling_queue import FREES_ROOM, RETRY_INTERVAL, SchedulingQueue
-from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
+from dra_scheduling.cycle.pending.sort_keys import is_of_repair
 from dra_scheduling.cycle.search_policy import attempt_budget, foreground_deadline
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.fit.rules import static_refusal
@@ -312,7 +312,7 @@ def would_overtake(
             # Other pods have taken the places of the job's last result. If they passed it again, it would lose this one
             # too.
             is_behind = job.priority <= other.priority and other.number > 0
-        elif cluster.queues and job.queue != other.queue and other.priority <= REPAIR_PRIORITY // 2:
+        elif cluster.queues and job.queue != other.queue and not is_of_repair(other.priority):
             is_behind = cluster.reservations.rank_of(job, pod) > other.rank
         else:
             peers = queue.pods_of(other.uids[:1]) if job.priority == other.priority else ()

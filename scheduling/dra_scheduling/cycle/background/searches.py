@@ -22,7 +22,7 @@ from dra_scheduling.cycle.events import Event, LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.pending.queue_state import EntryState
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
-from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
+from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY, is_of_repair
 from dra_scheduling.cycle.search_policy import MOST_ATTEMPTS, TWINS, foreground_part, is_hard_gang
 from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.model.base import Value
@@ -83,7 +83,7 @@ class LongSearch(msgspec.Struct, kw_only=True):
     @property
     def is_urgent(self) -> bool:
         """Whether its job is within its quota, or repairs a running gang. Without Queues, every job is."""
-        return self.rank is ShareRank.WITHIN_QUOTA or self.priority > REPAIR_PRIORITY // 2
+        return self.rank is ShareRank.WITHIN_QUOTA or is_of_repair(self.priority)
 
     @property
     def is_last(self) -> bool:

@@ -22,6 +22,11 @@ REPAIR_PRIORITY = 2**33
 """Added to the priority of a gang under repair. Priorities have 32 bits."""
 
 
+def is_of_repair(priority: int) -> bool:
+    """Whether `REPAIR_PRIORITY` was added to this priority, which may have been negative."""
+    return priority > REPAIR_PRIORITY // 2
+
+
 class Fullness(IntEnum):
     """How many of a job's pods are placed. Every job gets its minimum before another of its priority gets more."""
 
@@ -46,7 +51,7 @@ class JobSortKey(NamedTuple):
     @property
     def is_repair(self) -> bool:
         """Whether the pod replaces a lost member of a running gang, and so goes before all new work."""
-        return -self.negated_priority > REPAIR_PRIORITY // 2
+        return is_of_repair(-self.negated_priority)
 
 
 def sort_key_of(pod: Pod, place: int | None, arrived: float, queued_at: str = "") -> SortKey:
