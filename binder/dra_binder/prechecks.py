@@ -165,7 +165,7 @@ def _unserved(plan: Plan, node: Node) -> GiveUp | None:
     mappings = plan.extended.container_mappings if plan.extended is not None else ()
     served = {(mapping.container_name, mapping.resource_name) for mapping in mappings}
     for container in (*plan.pod.spec.init_containers, *plan.pod.spec.containers):
-        for name, asked in sorted((container.resources.limits | container.resources.requests).items()):
+        for name, asked in sorted(container.resources.requested.items()):
             if not is_extended_name(name) or not asked.nano or (container.name, name) in served:
                 continue
             offered = node.status.allocatable.get(name)

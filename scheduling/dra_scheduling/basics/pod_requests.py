@@ -75,8 +75,8 @@ def taken_by_claims(claims: Iterable[NodeAllocatableResourceClaimStatus]) -> dic
 
 
 def container_requests(container: Container) -> dict[str, Quantity]:
-    """Return the effective requests of one container: a limit stands in where no request is written."""
-    return {**container.resources.limits, **container.resources.requests}
+    """Return the effective requests of one container."""
+    return container.resources.requested
 
 
 def is_sidecar(init_container: Container) -> bool:

@@ -27,6 +27,7 @@ from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.charges.maintenance import PlannedMaintenance
+from dra_scheduling.charges.member_ranks import MemberRanks
 from dra_scheduling.charges.queue_limits import QueueLimits
 from dra_scheduling.charges.restricted_nodes import is_tainted_as_down
 from dra_scheduling.charges.user_shares import UserShares
@@ -186,8 +187,9 @@ class Cluster:
             unread_kinds,
             lambda pod: pod.spec.scheduler_name in self.scheduler_names,
             features,
-            device_names=opt_in.resources,
+            rank_of=MemberRanks(self.claims, gpu, opt_in.resources).of,
         )
+        self.claims.watchers.append(lambda key: self.jobs.follow_claim(self.claims.get(key)))
         self.opt_in.is_guest, self._remainder_since = self.jobs.remainder.is_guest, dict[str, float]()
         self.clock = ClusterClock()
         self.maintenance = PlannedMaintenance(self.jobs, self.clock)

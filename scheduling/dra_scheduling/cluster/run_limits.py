@@ -11,7 +11,6 @@ from typing import NamedTuple
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of, written_duration
-from dra_scheduling.extended_resources.resource_names import with_devices
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
@@ -183,7 +182,7 @@ class RunLimits:
 
     def _deciding(self, members: list[Pod]) -> list[Pod]:
         """Return the members whose limits are the run's. Once one with devices runs, none without prolongs it."""
-        working = with_devices(members, self._jobs.device_names)
+        working = self._jobs.with_devices(members)
         return working if any(map(_runs, working)) else members
 
     def _of_members(self, job: Job) -> str | None:

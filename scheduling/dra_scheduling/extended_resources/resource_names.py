@@ -1,6 +1,5 @@
 """Which resource names are extended resources or devices, and which pods ask for them."""
 
-from collections.abc import Iterable
 from enum import IntEnum
 from fnmatch import fnmatchcase
 from functools import lru_cache
@@ -61,7 +60,7 @@ def is_cpu_pod(pod: Pod, ignored: tuple[str, ...] = ()) -> bool:
     if pod.spec.resource_claims:
         return False
     for one in (*pod.spec.containers, *pod.spec.init_containers):
-        for name, amount in (one.resources.limits | one.resources.requests).items():
+        for name, amount in one.resources.requested.items():
             if "/" in name and amount.nano and is_extended_name(name) and not (ignored and name.startswith(ignored)):
                 return False
     return True
@@ -88,10 +87,12 @@ class DeviceRank(IntEnum):
     NONE = 0
     OTHER_RESOURCE = 1
     KNOWN_DEVICE = 2
+    GPU = 3
+    """Only `MemberRanks` tells it from a known device, since that takes the pod's claims."""
 
 
-def device_rank(pod: Pod, known: tuple[str, ...]) -> DeviceRank:
-    """Return the rank of one pod. A claim counts as a known device.
+def device_rank(pod: Pod, known: tuple[str, ...] = DEVICE_RESOURCES) -> DeviceRank:
+    """Return the rank of a pod by its spec alone. A claim counts as a known device.
 
     A limit counts only where no request is written, because a pod gets what it requests. The API server takes the
     implicit name of a class for a native resource, so it accepts a request of 0 beside any limit.
@@ -100,20 +101,9 @@ def device_rank(pod: Pod, known: tuple[str, ...]) -> DeviceRank:
         return DeviceRank.KNOWN_DEVICE
     rank = DeviceRank.NONE
     for one in (*pod.spec.containers, *pod.spec.init_containers):
-        for name, amount in (one.resources.limits | one.resources.requests).items():
+        for name, amount in one.resources.requested.items():
             if amount.nano and is_device_name(name, known):
                 return DeviceRank.KNOWN_DEVICE
             if amount.nano and is_extended_name(name):
                 rank = DeviceRank.OTHER_RESOURCE
     return rank
-
-
-def with_devices(members: Iterable[Pod], known: tuple[str, ...]) -> list[Pod]:
-    """Return the members that have their job's devices. Only their starts, limits and grants protect it.
-
-    Beside known devices, other extended resources are none. A launcher often has a network device, and a tenant
-    could otherwise shield a gang by adding any pod that asks for one.
-    """
-    ranked = [(pod, rank) for pod in members if (rank := device_rank(pod, known))]
-    highest = max((rank for _, rank in ranked), default=DeviceRank.NONE)
-    return [pod for pod, rank in ranked if rank is highest]

@@ -8,7 +8,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.mappings import add_count, move_member
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.extended_resources.resource_names import DEVICE_RESOURCES
+from dra_scheduling.extended_resources.resource_names import DeviceRank, device_rank
 from dra_scheduling.jobs.drivers import DriverIndex
 from dra_scheduling.jobs.index.job_objects import GroupDefinitions
 from dra_scheduling.jobs.index.job_watchers import JobWatcher
@@ -50,6 +50,7 @@ from dra_scheduling.jobs.sources.kueue_workloads import KueueWorkloads
 from dra_scheduling.jobs.sources.unknown_group_fields import UnknownGroupFields
 from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.podgroups import GroupObject, PodGroup, PriorityClass, Topology
 from dra_scheduling.model.ids import ObjectKey
@@ -73,14 +74,14 @@ class JobIndex(GroupDefinitions):
         is_ours: Callable[[Pod], bool] = lambda _pod: True,
         features: Features = DEFAULT_FEATURES,
         *,
-        device_names: tuple[str, ...] = DEVICE_RESOURCES,
+        rank_of: Callable[[Pod], DeviceRank] = device_rank,
     ) -> None:
         self._placements, self._grouping, self._unread_kinds = placements, grouping, unread_kinds
-        self.is_ours, self.device_names, self._has_queues = is_ours, device_names, False
+        self.is_ours, self.device_rank, self._has_queues = is_ours, rank_of, False
         self._owners, self._siblings = OwnerIndex(self._keep_queues, self.retime, placements.pods), Siblings()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
         self.drivers, self.kept_queues = DriverIndex(placements.pods), KeptQueues()
-        self.services, self.sweeps, self._grants = ServiceIndex(), SweepLimits(), GroupGrants(device_names)
+        self.services, self.sweeps, self._grants = ServiceIndex(), SweepLimits(), GroupGrants(rank_of)
         facts = PodFacts(
             lambda pod: self._owners.former_lineage(pod).kind,
             lambda pod: self._description(self.membership(pod)).is_spare,
@@ -196,6 +197,17 @@ class JobIndex(GroupDefinitions):
             self._regroup_siblings(self._siblings.set_naming(key, None, None), key)
         self.services.remove_pod(key)
         self.ordinals.remove_pod(key)
+
+    def follow_claim(self, claim: ResourceClaim | None) -> None:
+        """Rank the running members again that use the claim. Its allocation may be seen after their binds."""
+        if claim is None or not self._memberships:
+            return
+        for user in claim.status.reserved_for:
+            key = ObjectKey(claim.metadata.namespace, user.name)
+            pod, member = self._placements.pods.get(key), self._memberships.get(key)
+            if pod and member and pod.spec.node_name:
+                self._settle_each(self._grants.rank_again(pod))
+                self.touch_group(member.job)
 
     def _follow_terms(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> None:
         # What another scheduler's pod says of its terms is its owner's word.

@@ -46,6 +46,11 @@ class ResourceRequirements(Value, frozen=True):
     limits: dict[str, Quantity] = {}
     claims: tuple[ContainerResourceClaim, ...] = ()
 
+    @property
+    def requested(self) -> dict[str, Quantity]:
+        """What a container gets: a limit stands in where no request is written."""
+        return self.limits | self.requests
+
 
 class ContainerPort(Value, frozen=True):
     """A port; only host ports can collide."""

@@ -19,12 +19,11 @@ from dra_scheduling.cluster.restarts import loses_work_since
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.devices.pool_shares import ONE, PARENT, part_of_resource, part_of_result
-from dra_scheduling.extended_resources.resource_names import is_extended_name, with_devices
+from dra_scheduling.extended_resources.resource_names import DeviceRank, is_extended_name
 from dra_scheduling.gangs.foreign_members import is_foreign_member
 from dra_scheduling.gangs.node_counts import DEVICES, DRA_GONE, PLUGIN_GONE, WAY_PER_DEVICE
 from dra_scheduling.jobs.job import GUEST_QUEUE, LONE_POD, NON_PREEMPTIBLE_PRIORITY, DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.members.cpu_jobs import is_cpu_pod
-from dra_scheduling.jobs.opt_in import asks_for_devices
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.priority_classes import names_priority
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
@@ -625,10 +624,10 @@ def _is_immune(cluster: Cluster, pod: Pod) -> bool:
 def _lacks_devices(cluster: Cluster, pod: Pod) -> bool:
     if is_cpu_pod(pod):
         return True
-    jobs, terms = cluster.jobs, cluster.opt_in.terms
-    if asks_for_devices(pod, terms) or (job := jobs.group_of(pod)) is None:
+    jobs = cluster.jobs
+    if jobs.device_rank(pod) is DeviceRank.GPU or (job := jobs.group_of(pod)) is None:
         return False
-    return all(one.key != pod.key for one in with_devices(jobs.members(job), jobs.device_names))
+    return all(one.key != pod.key for one in jobs.with_devices(jobs.members(job)))
 
 
 def _harm(cluster: Cluster, pod: Pod, job: Job) -> Harm:

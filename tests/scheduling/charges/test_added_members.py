@@ -5,9 +5,11 @@ import pytest
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import merged
+from dra_cases.gpu_clusters import cluster_with, objects_of
 from dra_scenarios.offline import LibraryRun
 from dra_scenarios.scenario import Scenario, differences
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.claims import ResourceClaim
 
 GRANT, QUEUE, LIMIT = (f"dra-scheduler.dev/{name}" for name in ("granted", "queue", "max-run-time"))
 
@@ -42,6 +44,17 @@ IMPLICIT = "deviceclass.resource.kubernetes.io/gpu.nvidia.com"
 ONLY_A_LIMIT = {
     "spec": {"containers": [{"name": "main", "resources": {"limits": {IMPLICIT: "1"}, "requests": {IMPLICIT: "0"}}}]}
 }
+HELD = {"has": ["nics/nic"], "users": ["extra"]}
+NIC_OR_GPU = [{"name": "gpu", "class": "gpu.nvidia.com"}, {"name": "nic", "class": "nic"}]
+OTHER_DEVICES = {
+    "a claim": {"wants": {"requests": [{"name": "r", "class": "nic"}]} | HELD},
+    "an empty claim": {"wants": {"requests": [], "has": [], "users": ["extra"]}},
+    "a second choice": {"wants": {"requests": [{"name": "r", "first": NIC_OR_GPU}], "got": "r/nic"} | HELD},
+    "an implicit name": {"asks": {"deviceclass.resource.kubernetes.io/nic": 1}},
+    "a name of the GPUs' maker": {"asks": {"nvidia.com/hostdev": 1}},
+}
+NO_GPUS = {"nothing": {}, "an extended resource": NIC, "only a limit": ONLY_A_LIMIT} | OTHER_DEVICES
+without_gpus = pytest.mark.parametrize("asks", NO_GPUS.values(), ids=NO_GPUS)
 BINDERS = {"another scheduler": {"scheduler": "other"}, "its owner": {}, "us": notes({QUEUE: "a"})}
 STAYING = {
     "a DaemonSet": AGENT,
@@ -89,6 +102,21 @@ def test_nor_does_one_with_a_limit_for_devices_that_it_does_not_request(mark):
     play({"groups": {"g": {"min": 3}}, "pods": pods}, evicts="w0, w1", **RECLAIMS)
 
 
+@pytest.mark.parametrize("mark", [{"scheduler": "other"}, STAYING["a mirror"]], ids=["foreign", "mirror"])
+@pytest.mark.parametrize("asks", OTHER_DEVICES.values(), ids=OTHER_DEVICES)
+def test_nor_does_one_with_another_device_than_a_gpu(mark, asks):
+    pods = {"extra": merged(EXTRA | asks, mark)}
+
+    play({"groups": {"g": {"min": 3}}, "pods": pods}, evicts="w0, w1", **RECLAIMS | {"seconds": 40})
+
+
+@pytest.mark.parametrize("by", ["template", "name", "plugin"])
+def test_a_gang_stays_with_another_schedulers_member_that_has_a_gpu(by):
+    pods = {"w1": {"gpus": 3}, "extra": EXTRA | {"gpus": 1, "by": by, "scheduler": "other"}}
+
+    play({"groups": {"g": {"min": 3}}, "pods": pods}, pods=NEW, waits={"new": "other schedulers"})
+
+
 def test_a_gang_that_has_only_unknown_devices_stays_with_another_schedulers_worker():
     worker = {"gpus": 0, "cpu": 2, "asks": {"example.com/chip": 1}}
     pods = {"w0": worker, "w1": worker | {"scheduler": "other"}}
@@ -131,7 +159,7 @@ def test_a_service_within_quota_that_joins_the_gang_does_not_lend_it_its_terms()
 
 @pytest.mark.parametrize("binder", ["its owner", "us"])
 @pytest.mark.parametrize("limit", [{}, {LIMIT: "900h"}])
-@pytest.mark.parametrize("asks", [{}, NIC, ONLY_A_LIMIT])
+@without_gpus
 def test_a_member_without_devices_does_not_prolong_a_run(binder, limit, asks):
     late = merged(bound("non-preemptible"), notes({LIMIT: "10m"}))
     extra = merged(merged(EXTRA | asks, BINDERS[binder]), notes(limit))
@@ -141,23 +169,33 @@ def test_a_member_without_devices_does_not_prolong_a_run(binder, limit, asks):
     play(world, evicts="w0, w1, extra", **RECLAIMS | {"reason": "Overrun"})
 
 
-@pytest.mark.parametrize("asks", [{}, NIC, ONLY_A_LIMIT])
+@pytest.mark.parametrize("asks", [*NO_GPUS.values(), {"gpus": 1}], ids=[*NO_GPUS, "even a GPU"])
 def test_nor_does_it_renew_a_minimum_runtime(asks):
     group = {"min": 3, "metadata": {"annotations": {"kai.scheduler/last-start-timestamp": time_of(NOW)}}}
     quotas = {"a": {"quota": 1, "spec": {"reclaimMinRuntime": "10m"}}}
 
-    world = {"groups": {"g": group}, "quotas": quotas, "pods": {"extra": EXTRA | asks}}
+    world = {"groups": {"g": group}, "quotas": quotas, "pods": {"w1": {"gpus": 3}, "extra": EXTRA | asks}}
 
     play(world, evicts="w0, w1, extra", **RECLAIMS)
 
 
-@pytest.mark.parametrize("asks", [{}, NIC, ONLY_A_LIMIT])
+@without_gpus
 def test_nor_does_it_lend_its_gang_the_grant_of_a_replica(asks):
     replica = merged(EXTRA | asks, bound("semi-preemptible serves"))
     world = {"groups": {"g": {"min": 3}}, "quotas": {"a": 8, "b": 0}, "pods": {"extra": replica}}
     urgent = {"gpus": 8, "queue": "a", "priority": 50}
 
     play(world, pods={"new": urgent}, evicts="w0, w1, extra", reason="Preempt", binds="new@n1", seconds=90)
+
+
+def test_nor_if_the_claims_are_seen_after_the_pods():
+    replica = merged(EXTRA | OTHER_DEVICES["a claim"], bound("semi-preemptible serves"))
+    group = {"min": 3, "spec": {"preemptibility": "preemptible"}}
+    objects = objects_of(merged(WORLD, {"groups": {"g": group}, "pods": {"extra": replica}}))
+
+    cluster = cluster_with(sorted(objects, key=lambda one: isinstance(one, ResourceClaim)))
+
+    assert [job.preemptibility for job in cluster.jobs] == ["preemptible"]
 
 
 def derived(queue, named):

@@ -185,7 +185,9 @@ def claim_of(name: str, written: list[Written] | Json) -> ResourceClaim:
 def status_of(said: Json) -> Json:
     if "has" not in said:
         return {}
-    allocation: Json = {"devices": {"results": [result_of(number, each) for number, each in enumerate(said["has"])]}}
+    served = {"request": said["got"]} if "got" in said else {}
+    results = [result_of(number, each) | served for number, each in enumerate(said["has"])]
+    allocation: Json = {"devices": {"results": results}}
     if "at" in said:
         allocation["nodeSelector"] = selector_of(said["at"])
     users = [

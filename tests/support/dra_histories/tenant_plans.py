@@ -11,6 +11,7 @@ ADDED_MEMBERS = {
     "agent": ("dra-scheduler", {}, AGENT, {}),
     "mirror": ("dra-scheduler", {"kubernetes.io/config.mirror": "x"}, None, {}),
     "networked": ("default-scheduler", {}, None, {"rdma/hca": "1"}),
+    "known device": ("default-scheduler", {}, None, {"nvidia.com/hostdev": "1"}),
 }
 """Such a pod's scheduler, annotations, owner and further resources. It is created on a node."""
 

@@ -16,7 +16,6 @@ from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.queue_sums import Figure, Stage
 from dra_scheduling.charges.replicas.replica_quota import Needs, PlacedReplica, ReplicaRank
-from dra_scheduling.extended_resources.resource_names import with_devices
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.granted_minimums import granted_and_moved_up
 from dra_scheduling.jobs.members.minimum_and_surplus import Parts, seniority
@@ -163,7 +162,7 @@ class ProtectionRules:
     def _devices_serve(self, pods: Sequence[Pod]) -> bool:
         """Whether the job's devices serve. Otherwise a replica without any, added to a training, would shield it."""
         jobs = self._jobs
-        return all(map(jobs.serves, pods)) or any(map(jobs.serves, with_devices(pods, jobs.device_names) or pods))
+        return all(map(jobs.serves, pods)) or any(map(jobs.serves, jobs.with_devices(pods) or pods))
 
     def _read_service(
         self, book: ChargeBook, subject: Subject, members: Members, ranked: Pod, joined: list[Pod]

@@ -1,10 +1,10 @@
 """The members of a job, and their counts. Their state is read from the placements, so it follows a statement."""
 
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.extended_resources.resource_names import with_devices
+from dra_scheduling.extended_resources.resource_names import DeviceRank
 from dra_scheduling.jobs.index.job_lookup import JobLookup
 from dra_scheduling.jobs.job import (
     LONE_POD,
@@ -25,8 +25,7 @@ from dra_scheduling.model.pods import Pod
 class JobMembers(JobLookup):
     """The questions about a job's pods."""
 
-    device_names: tuple[str, ...]
-    """Which extended resources are known to be devices."""
+    device_rank: Callable[[Pod], DeviceRank]
     _tallies: dict[JobKey, MemberTally]
     _guests: dict[JobKey, set[ObjectKey]]
 
@@ -101,13 +100,23 @@ class JobMembers(JobLookup):
             )
         return member is not None and not self._lifecycles.members_of(member.job).is_current(member.place)
 
+    def with_devices(self, members: Iterable[Pod]) -> list[Pod]:
+        """Return the members that have their job's devices. Only their starts, limits and grants protect it.
+
+        Beside GPUs no other device counts, and beside known devices no other extended resource. A launcher often has
+        a network device, and a tenant could otherwise shield a gang by adding any pod that asks for one.
+        """
+        ranked = [(pod, rank) for pod in members if (rank := self.device_rank(pod))]
+        highest = max((rank for _, rank in ranked), default=DeviceRank.NONE)
+        return [pod for pod, rank in ranked if rank is highest]
+
     def started_at(self, job: Job) -> float:
         """Return when the job started, in seconds since 1970: by its group or its first pod; 0 if unknown."""
         placed = self.placed(job)
         times = _start_times(placed) or [0.0]
-        # The group's owner can write its time and add members without devices. Neither may extend a min-runtime.
-        latest = max(_start_times(with_devices(placed, self.device_names)) or times)
-        return min(max(seconds_of(job.last_start), min(times)), latest)
+        # The group's owner can write its time and add members. Neither may extend a min-runtime.
+        working_since = min(_start_times(self.with_devices(placed)) or times)
+        return min(max(seconds_of(job.last_start), min(times)), working_since)
 
     def later_members(self, job: Job) -> Sequence[LaterMembers]:
         """Return the pods that the controller creates only once a leader is placed or ready."""

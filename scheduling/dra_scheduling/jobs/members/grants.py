@@ -7,14 +7,14 @@ A grant holds in the queue whose quota it took. A running pod can be edited into
 borrows there, or its owner could use the same quota again and again.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import count_member, exchange
-from dra_scheduling.extended_resources.resource_names import DEVICE_RESOURCES, DeviceRank, device_rank
+from dra_scheduling.extended_resources.resource_names import DeviceRank, device_rank
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE, SEMI_PREEMPTIBLE
 from dra_scheduling.model.ids import ObjectKey
@@ -75,8 +75,8 @@ def _precedence(devices: DeviceRank, member: _Member) -> tuple[bool, int, bool]:
 class GroupGrants:
     """The grants of each group's running members."""
 
-    def __init__(self, device_names: tuple[str, ...] = DEVICE_RESOURCES) -> None:
-        self._device_names = device_names
+    def __init__(self, rank_of: Callable[[Pod], DeviceRank] = device_rank) -> None:
+        self._rank_of = rank_of
         self._members: dict[ObjectKey, tuple[JobKey, _Member]] = {}
         self._counts: dict[JobKey, dict[_Member, int]] = {}
 
@@ -97,12 +97,15 @@ class GroupGrants:
         """Take over a pod, or with None forget it; return the groups whose set of grants has changed."""
         now = None
         if pod and group and (grant := grant_of(pod)) and not (pod.is_finished or pod.metadata.is_deleting):
-            devices = device_rank(pod, self._device_names)
-            now = group, _Member(Grant(grant.preemptibility, grant.serves), kept_queue(pod), devices)
+            now = group, _Member(Grant(grant.preemptibility, grant.serves), kept_queue(pod), self._rank_of(pod))
         elif key not in self._members:
             return []
         before = exchange(self._members, key, now)
         return [] if before == now else [*self._count(now, 1), *self._count(before, -1)]
+
+    def rank_again(self, pod: Pod) -> list[JobKey]:
+        """Like `set_pod`, for a pod of which only a claim has changed."""
+        return self.set_pod(pod.key, pod, self._members[pod.key][0]) if pod.key in self._members else []
 
     def _count(self, member: tuple[JobKey, _Member] | None, step: int) -> Iterator[JobKey]:
         if member is not None and count_member(self._counts, *member, step):
