@@ -24,16 +24,18 @@ class MemberRanks:
         names = (name for one in containers for name, amount in one.resources.requested.items() if amount.nano)
         if any("/" in name and self._measure.counting(resource_name=name) for name in names):
             return DeviceRank.GPU
-        if pod.spec.resource_claims and any(map(self._has_gpu, claim_keys(pod).values())):
+        if pod.spec.resource_claims and any(self._has_gpu(key, pod) for key in claim_keys(pod).values()):
             return DeviceRank.GPU
         return device_rank(pod, self._known)
 
-    def _has_gpu(self, key: ObjectKey) -> bool:
-        """Whether the claim holds a GPU, or could get one if it is not allocated."""
+    def _has_gpu(self, key: ObjectKey, pod: Pod) -> bool:
+        """Whether the claim holds a GPU, or could get one. Nobody allocates it for a pod that is on a node already."""
         if (claim := self._claims.get(key)) is None:
             return False
         ways = dict(way for one in claim.spec.devices.requests for way in alternatives_of(one))
         if (allocation := self._claims.held_allocation(key)) is not None:
             taken = {one.request for one in allocation.devices.results if not one.admin_access}
             ways = {name: way for name, way in ways.items() if name in taken}
+        elif pod.spec.node_name:
+            return False
         return any(self._measure.counting(way.device_class_name) for way in ways.values())

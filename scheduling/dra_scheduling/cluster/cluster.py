@@ -189,7 +189,7 @@ class Cluster:
             features,
             rank_of=MemberRanks(self.claims, gpu, opt_in.resources).of,
         )
-        self.claims.watchers.append(lambda key: self.jobs.follow_claim(self.claims.get(key)))
+        self.claims.allocation_watchers.append(self.jobs.follow_allocation)
         self.opt_in.is_guest, self._remainder_since = self.jobs.remainder.is_guest, dict[str, float]()
         self.clock = ClusterClock()
         self.maintenance = PlannedMaintenance(self.jobs, self.clock)

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of, written_duration
+from dra_scheduling.extended_resources.resource_names import DeviceRank
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
@@ -182,8 +183,9 @@ class RunLimits:
 
     def _deciding(self, members: list[Pod]) -> list[Pod]:
         """Return the members whose limits are the run's. Once one with devices runs, none without prolongs it."""
-        working = self._jobs.with_devices(members)
-        return working if any(map(_runs, working)) else members
+        rank_of = self._jobs.device_rank
+        highest = max(map(rank_of, filter(_runs, members)), default=DeviceRank.NONE)
+        return [pod for pod in members if rank_of(pod) >= highest]
 
     def _of_members(self, job: Job) -> str | None:
         members = self._deciding([pod for pod in self._members(job) if not self._jobs.is_left_over(pod)])

@@ -198,16 +198,14 @@ class JobIndex(GroupDefinitions):
         self.services.remove_pod(key)
         self.ordinals.remove_pod(key)
 
-    def follow_claim(self, claim: ResourceClaim | None) -> None:
-        """Rank the running members again that use the claim. Its allocation may be seen after their binds."""
-        if claim is None or not self._memberships:
-            return
-        for user in claim.status.reserved_for:
+    def follow_allocation(self, claim: ResourceClaim) -> None:
+        """Rank the members again whose binds were seen before the allocation of their claim."""
+        for user in claim.status.reserved_for if self._memberships else ():
             key = ObjectKey(claim.metadata.namespace, user.name)
-            pod, member = self._placements.pods.get(key), self._memberships.get(key)
-            if pod and member and pod.spec.node_name:
-                self._settle_each(self._grants.rank_again(pod))
-                self.touch_group(member.job)
+            for pod in self._pods(self.kubernetes.members_of(key) if user.is_group else (key,)):
+                if pod.spec.node_name and (member := self._memberships.get(pod.key)):
+                    self._settle_each(self._grants.rank_again(pod))
+                    self.touch_group(member.job)
 
     def _follow_terms(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> None:
         # What another scheduler's pod says of its terms is its owner's word.

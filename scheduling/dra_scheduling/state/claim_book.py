@@ -74,6 +74,8 @@ class ClaimBook:
         """Is called with every claim that changes, or whose intents do."""
         self.watchers: list[Callable[[ObjectKey], object]] = []
         """Each is called with a claim whose object has come, changed or gone, except by trial."""
+        self.allocation_watchers: list[Callable[[ResourceClaim], object]] = []
+        """Each is called with a claim when the API server first shows its allocation."""
         self.special_watchers: list[Callable[[ResourceClaim], object]] = []
         """Each is called with a special claim that has come or changed."""
 
@@ -148,6 +150,9 @@ class ClaimBook:
         # A status that a statement tries out does not come from the API server.
         if (is_replaced or claim.status.allocation is not None) and not self._changes.journal.is_open:
             change |= self.forget(key)
+            if before is None or is_replaced or before.status.allocation is None:
+                for watcher in self.allocation_watchers:
+                    watcher(claim)
         return change | (ClusterEvent.DEVICES if freed else ClusterEvent.NOTHING)
 
     def remove(self, key: ObjectKey) -> ClusterEvent:

@@ -627,7 +627,7 @@ def _lacks_devices(cluster: Cluster, pod: Pod) -> bool:
     jobs = cluster.jobs
     if jobs.device_rank(pod) is DeviceRank.GPU or (job := jobs.group_of(pod)) is None:
         return False
-    return all(one.key != pod.key for one in jobs.with_devices(jobs.members(job)))
+    return all(one.key != pod.key for one in jobs.with_devices((pod, *jobs.placed(job))))
 
 
 def _harm(cluster: Cluster, pod: Pod, job: Job) -> Harm:

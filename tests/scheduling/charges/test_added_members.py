@@ -2,6 +2,7 @@
 
 import msgspec
 import pytest
+from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import merged
@@ -9,7 +10,8 @@ from dra_cases.gpu_clusters import cluster_with, objects_of
 from dra_scenarios.offline import LibraryRun
 from dra_scenarios.scenario import Scenario, differences
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimConsumerReference
+from dra_scheduling.model.pods import Pod
 
 GRANT, QUEUE, LIMIT = (f"dra-scheduler.dev/{name}" for name in ("granted", "queue", "max-run-time"))
 
@@ -49,12 +51,14 @@ NIC_OR_GPU = [{"name": "gpu", "class": "gpu.nvidia.com"}, {"name": "nic", "class
 OTHER_DEVICES = {
     "a claim": {"wants": {"requests": [{"name": "r", "class": "nic"}]} | HELD},
     "an empty claim": {"wants": {"requests": [], "has": [], "users": ["extra"]}},
+    "a claim that is not allocated": {"wants": {"requests": [{"name": "r", "class": "gpu.nvidia.com"}]}},
     "a second choice": {"wants": {"requests": [{"name": "r", "first": NIC_OR_GPU}], "got": "r/nic"} | HELD},
     "an implicit name": {"asks": {"deviceclass.resource.kubernetes.io/nic": 1}},
     "a name of the GPUs' maker": {"asks": {"nvidia.com/hostdev": 1}},
 }
 NO_GPUS = {"nothing": {}, "an extended resource": NIC, "only a limit": ONLY_A_LIMIT} | OTHER_DEVICES
 without_gpus = pytest.mark.parametrize("asks", NO_GPUS.values(), ids=NO_GPUS)
+PENDING_GPUS = {"pending": {"gpus": 16, "by": "plugin", "group": "g", "queue": "a", "priority": 0}}
 BINDERS = {"another scheduler": {"scheduler": "other"}, "its owner": {}, "us": notes({QUEUE: "a"})}
 STAYING = {
     "a DaemonSet": AGENT,
@@ -117,9 +121,11 @@ def test_a_gang_stays_with_another_schedulers_member_that_has_a_gpu(by):
     play({"groups": {"g": {"min": 3}}, "pods": pods}, pods=NEW, waits={"new": "other schedulers"})
 
 
-def test_a_gang_that_has_only_unknown_devices_stays_with_another_schedulers_worker():
-    worker = {"gpus": 0, "cpu": 2, "asks": {"example.com/chip": 1}}
-    pods = {"w0": worker, "w1": worker | {"scheduler": "other"}}
+@pytest.mark.parametrize("device", ["example.com/chip", "google.com/tpu"])
+@pytest.mark.parametrize("pending", [{}, PENDING_GPUS])
+def test_a_gang_that_runs_only_on_other_devices_stays_with_another_schedulers_worker(device, pending):
+    worker = {"gpus": 0, "cpu": 2, "asks": {device: 1}}
+    pods = {"w0": worker, "w1": worker | {"scheduler": "other"}} | pending
     urgent = {"gpus": 0, "cpu": 2, "queue": "a", "priority": 50}
 
     play({"nodes": {"n1": {"cpu": 4}}, "pods": pods}, pods={"new": urgent}, waits={"new": "other schedulers"})
@@ -169,6 +175,20 @@ def test_a_member_without_devices_does_not_prolong_a_run(binder, limit, asks):
     play(world, evicts="w0, w1, extra", **RECLAIMS | {"reason": "Overrun"})
 
 
+def test_nor_beside_a_pending_member_that_asks_for_better_devices_than_the_gang_runs_on():
+    late = merged(bound("non-preemptible"), notes({LIMIT: "10m"})) | {
+        "gpus": 0,
+        "cpu": 2,
+        "asks": {"google.com/tpu": 1},
+    }
+    world = {"nodes": {"n1": {"cpu": 5}}, "groups": {"g": {"min": 3}}}
+    world["pods"] = {"w0": late, "w1": late, "extra": EXTRA} | PENDING_GPUS
+    world["quotas"] = {"a": {"quota": 8, "spec": {"maxRunTime": "10m"}}}
+    new = {"gpus": 0, "cpu": 2, "queue": "b", "priority": 50}
+
+    play(world, evicts="w0, w1, extra", **RECLAIMS | {"pods": {"new": new}, "reason": "Overrun"})
+
+
 @pytest.mark.parametrize("asks", [*NO_GPUS.values(), {"gpus": 1}], ids=[*NO_GPUS, "even a GPU"])
 def test_nor_does_it_renew_a_minimum_runtime(asks):
     group = {"min": 3, "metadata": {"annotations": {"kai.scheduler/last-start-timestamp": time_of(NOW)}}}
@@ -188,12 +208,24 @@ def test_nor_does_it_lend_its_gang_the_grant_of_a_replica(asks):
     play(world, pods={"new": urgent}, evicts="w0, w1, extra", reason="Preempt", binds="new@n1", seconds=90)
 
 
-def test_nor_if_the_claims_are_seen_after_the_pods():
+def through_podgroup(one):
+    if isinstance(one, Pod):
+        return replace(
+            one, spec=replace(one.spec, scheduling_group=replace(one.spec.scheduling_group, pod_group_name="g"))
+        )
+    if isinstance(one, ResourceClaim):
+        user = ResourceClaimConsumerReference("scheduling.k8s.io", "podgroups", "g", "g")
+        return replace(one, status=replace(one.status, reserved_for=(user,)))
+    return one
+
+
+@pytest.mark.parametrize("reserved", [lambda one: one, through_podgroup], ids=["for pods", "for a PodGroup"])
+def test_nor_if_the_claims_are_seen_after_the_pods(reserved):
     replica = merged(EXTRA | OTHER_DEVICES["a claim"], bound("semi-preemptible serves"))
     group = {"min": 3, "spec": {"preemptibility": "preemptible"}}
     objects = objects_of(merged(WORLD, {"groups": {"g": group}, "pods": {"extra": replica}}))
 
-    cluster = cluster_with(sorted(objects, key=lambda one: isinstance(one, ResourceClaim)))
+    cluster = cluster_with(sorted(map(reserved, objects), key=lambda one: isinstance(one, ResourceClaim)))
 
     assert [job.preemptibility for job in cluster.jobs] == ["preemptible"]
 
