@@ -115,7 +115,7 @@ spec:
                         items: {type: string}
                       isBeyondForecast:
                         description: >-
-                          Whether it has no expected start because too many jobs are ahead of it to estimate one.
+                          Whether it has no expected start because too many jobs may start before it to estimate one.
                         type: boolean
                       tooLarge:
                         description: Why it would not fit even on empty nodes. Only the first 100 jobs are checked.

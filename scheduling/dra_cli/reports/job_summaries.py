@@ -15,6 +15,7 @@ from dra_scheduling.basics.mappings import exchange, grouped, move_member
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.nodes.nomination_messages import stored_nomination
 from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.cycle.status.group_status import PENDING, SCHEDULED
 from dra_scheduling.jobs.job import LONE_POD, POD_GROUP, Job, JobKey
@@ -258,7 +259,9 @@ class JobSummaries:
             reason, message = state.status, state.message
         else:
             reason, message = (written.reason or PENDING, written.message) if written else (PENDING, "")
-        if self._snapshot.is_partial and (listed := published(self._snapshot).jobs.get(key)) and listed.too_large:
+        listed = published(self._snapshot).jobs.get(key) if self._snapshot.is_partial else None
+        # The pod hears of its new node before the view does.
+        if listed and listed.too_large and not (written and stored_nomination(written.message)):
             return TOO_LARGE, listed.too_large
         asked = partial(asked_devices, self._cluster, pending[0])
         return cause_of(reason, self._cluster.jobs.named(message), lambda: self._has_devices(pending[0]), asked)

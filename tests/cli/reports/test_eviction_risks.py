@@ -27,9 +27,9 @@ from dra_scheduling.settings.published import SHARD_LABEL_VARIABLE
 RUNS = {"gpus": 2, "queue": "a", "runs": "n"}
 
 
-def sites(quotas, pods, *words):
+def sites(quotas, pods, *words, **more):
     """The administrator's, and that of a user of the namespace."""
-    objects = objects_of(timed({"nodes": {"n": {"gpus": 4}}, "pods": pods, "quotas": quotas}))
+    objects = objects_of(timed({"nodes": {"n": {"gpus": 4}}, "pods": pods, "quotas": quotas} | more))
     words = ("--now", time_of(NOW), "--gpu", "a,gpu.nvidia.com", *words)
     whole = site_of_objects(objects, *words)
     cluster, views = whole.snapshot.cluster, {}
@@ -90,6 +90,13 @@ def test_the_line_has_rounded_starts_and_gpus_that_only_a_hidden_class_names():
         line = site.get("/queues").html.partition('id="line"')[2]
         assert (">in 3h<" in line, ">3 gpu<" in line) == (True, True)
         assert ">in 3h<" in site.get("/pods/default/next").html
+
+
+@pytest.mark.parametrize(("nodeclaims", "is_too_large"), [({}, True), ({"new": {"pods": ["vast"]}}, False)])
+def test_beside_a_nodepool_a_job_is_too_large_for_the_nodes_unless_one_is_launched_for_it(nodeclaims, is_too_large):
+    _, own = sites({"a": 4}, {"vast": {"gpus": 16, "queue": "a"}}, pools={"default": {}}, nodeclaims=nodeclaims)
+
+    assert ("no node has what it needs, even an empty one" in own.get("/pods/default/vast").html) == is_too_large
 
 
 def sharded(pods, *words, more=(), order=1, label=SHARD_LABEL):

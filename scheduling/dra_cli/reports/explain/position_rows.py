@@ -26,7 +26,7 @@ from dra_scheduling.queues.users import User
 from kube_cel.quantity import NANO_PER_UNIT
 
 SHOWN_OF_OTHERS = 5
-_TOO_FAR = "no expected start: the forecast does not reach that far"
+_TOO_FAR = "no expected start: more jobs may start before it than the forecast covers"
 _NO_ROOM = "no expected start: the pods with known run times would not free enough"
 
 

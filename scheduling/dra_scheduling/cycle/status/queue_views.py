@@ -46,8 +46,9 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
     def viewed(number: int, key: JobKey) -> ViewedJob:
         place, (job, _, pods) = places[key], found.jobs[key]
         is_sized = number < MOST_SIZED and not place.expected_start
-        # A new node may be larger.
-        size = too_large(cluster, pods[0], known) if is_sized and not cluster.inventory.pools else None
+        # The node that is launched for it may be larger than the present ones.
+        awaits_node = is_sized and any(any(cluster.inventory.nominated_to(pod)) for pod in pods)
+        size = too_large(cluster, pods[0], known) if is_sized and not awaits_node else None
         return ViewedJob(
             kind=key.kind,
             name=key.name,
