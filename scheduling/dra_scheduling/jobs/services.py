@@ -21,6 +21,8 @@ class _Member(NamedTuple):
     state: tuple[str, str, bool]
     """What else the watchers hear of: its UID, its node, and whether it is terminating."""
     traffic: TrafficShare
+    is_spare: bool
+    """A scale-up can keep an extra group. That changes its rollout, but not its replica."""
 
 
 class ServiceIndex:
@@ -103,11 +105,20 @@ class ServiceIndex:
         members = [self._members[key] for key in self.replicas(replica.service).get(replica, ()) if not is_lost(key)]
         return sum(one.is_ready for one in members) >= max((one.needed for one in members), default=1)
 
-    def set_pod(self, pod: Pod, replica: Replica, needed: int, traffic: TrafficShare = TrafficShare.WHEN_READY) -> None:
+    def set_pod(
+        self,
+        pod: Pod,
+        replica: Replica,
+        needed: int,
+        traffic: TrafficShare = TrafficShare.WHEN_READY,
+        *,
+        is_spare: bool = False,
+    ) -> None:
         """Take over a pod of a replica that works with `needed` pods."""
         meta, node = pod.metadata, pod.spec.node_name
         self.tenures.set_pod(pod, replica.service)
-        self._set(pod.key, _Member(replica, needed, is_available(pod), (meta.uid, node, meta.is_deleting), traffic))
+        state = meta.uid, node, meta.is_deleting
+        self._set(pod.key, _Member(replica, needed, is_available(pod), state, traffic, is_spare))
 
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget a pod, if it is known."""

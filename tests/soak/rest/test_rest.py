@@ -6,6 +6,7 @@ from dra_cases.call_counts import calls_to
 from dra_histories.checker.events import NodeSet, QueueSet
 from dra_histories.plans import Step, Wish
 from dra_histories.put_off_plans import FIRST_PUT_OFF
+from dra_histories.service_plans import FIRST_SERVICES
 from dra_scheduling.cycle.attempts.put_off_jobs import next_turn
 from dra_soak.plans import SoakPlan, soak_plan
 from dra_soak.planted import PLANTED
@@ -44,3 +45,12 @@ def test_the_invariants_hold_in_a_seed_in_which_jobs_are_put_off() -> None:
 
     assert found == [None]
     assert turns
+
+
+def test_the_extra_group_of_a_stuck_rollout_is_not_tried_again_when_its_turn_at_the_autoscalers_ends() -> None:
+    plan = soak_plan(FIRST_SERVICES + 12)
+
+    outcome = play(plan)
+
+    assert any(one.kind == "LWS" and one.surge for one in plan.wishes)
+    assert (outcome.violation, outcome.counts["rests watched"]) == (None, 1)

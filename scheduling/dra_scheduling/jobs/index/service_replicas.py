@@ -44,8 +44,8 @@ class ServiceReplicas(PodWorkloads, JobWatchers):
             replica, needed = replica_for(model, lineage, description, member, job)
             if description.is_spare or (member and was_spare(self.groups.get(member.job))):
                 replica = replica._replace(is_extra=True)
-                self.rollouts.touch(replica.service)
-            self.services.set_pod(pod, replica, needed, traffic_share(pod.metadata, lineage.main_revision))
+            traffic = traffic_share(pod.metadata, lineage.main_revision)
+            self.services.set_pod(pod, replica, needed, traffic, is_spare=description.is_spare)
         elif self.serves(pod):
             self.services.remove_pod(pod.key)
             self._replaced_otherwise((pod.key,))
