@@ -117,9 +117,17 @@ spec:
                         description: >-
                           Whether it has no expected start because too many jobs may start before it to estimate one.
                         type: boolean
+                      notBefore:
+                        description: >-
+                          For such a job that later ones pass, the time up to which it is not expected to start.
+                        type: string
+                        format: date-time
                       tooLarge:
                         description: Why it would not fit even on empty nodes. Only the first 100 jobs are checked.
                         type: string
                       excess:
                         description: The quota or limit that it exceeds by itself. The same jobs are checked.
+                        type: string
+                      aboveQuota:
+                        description: That it needs more GPUs than its queue's whole quota. The same jobs are checked.
                         type: string

@@ -14,7 +14,7 @@ from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.expected_starts import Forecast
-from dra_scheduling.cycle.status.queue_positions import QueuePositions, find_positions, position_of, stored_position
+from dra_scheduling.cycle.status.queue_positions import QueuePositions, find_positions, stored_position, with_places
 from dra_scheduling.cycle.status.waiting_jobs import jobs_in_queue_order
 from dra_scheduling.gangs.stand_ins import standing_in
 from dra_scheduling.model.crds.podgroups import QueuePosition
@@ -66,9 +66,7 @@ def _bounded(snapshot: Snapshot) -> QueuePositions:
     if snapshot.is_partial or steps >= LEAST_STEPS:
         found = positions_of(snapshot, steps)
     else:
-        jobs, now = jobs_in_queue_order(cluster), seconds_of(snapshot.now)
-        places = {key: position_of(cluster, one, {}, now) for key, one in jobs.items()}
-        found = QueuePositions(jobs, places, Forecast({}, is_cut=True))
+        found = with_places(cluster, jobs_in_queue_order(cluster), Forecast({}, is_cut=True), seconds_of(snapshot.now))
     for key, place in found.places.items() if found.forecast.is_cut else ():
         if not place.expected_start and (stored := stored_position(cluster, key)):
             found.places[key] = replace(place, expected_start=stored.expected_start)

@@ -119,6 +119,17 @@ def test_commands_give_queue_place_start_and_risk_after_one_short_line(site, res
     assert [one["check"] for one in json.loads(researcher.dra("doctor").out)] == ["rights"]
 
 
+def test_a_job_in_a_missing_queue_has_no_place_and_awaits_none(site, researcher):
+    site.create(workload("typo", 1, **{"kai.scheduler/queue": "lap"}))
+    wait_until(lambda: researcher.jobs().get("typo", {}).get("reason") == "QueueInvalid", "the refusal")
+
+    fill(site, researcher)
+
+    assert researcher.jobs()["typo"]["position"] is None
+    assert "no place in line yet" not in researcher.dra("jobs").err
+    assert "queue lap does not exist" in researcher.reads("explain job typo")
+
+
 def test_the_answers_follow_a_reclaim_and_a_service_of_equal_priority(site, researcher):
     site.create(workload("train", 2, pods=2))
     site.mirror.until(lambda: len(site.bound_pods()) == 2, "both pods of train")

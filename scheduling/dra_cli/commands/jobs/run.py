@@ -23,7 +23,7 @@ from dra_cli.reports.job_summaries import RUNNING, WAITING, job_summaries
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import position_fields, positions_of, start_text
 from dra_cli.sources.snapshots import ReadScope, Snapshot
-from dra_cli.sources.written_state import has_queues, why_no_position
+from dra_cli.sources.written_state import has_queues, why_no_position, written_reason
 from dra_cli.terminal.kind_words import Named
 from dra_cli.terminal.near_names import unknown_name
 from dra_cli.terminal.output import Table
@@ -34,6 +34,7 @@ from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE
+from dra_scheduling.queues.queue_tree import NO_QUEUE
 
 HEADERS = ("NAMESPACE", "JOB", "STATE", "QUEUE", "PODS", "GPUS", "AGE", "POSITION", "START", "REASON")
 ONLY_WIDE = ("PRIORITY", "MESSAGE")
@@ -67,10 +68,16 @@ def _listing(snapshot: Snapshot) -> Listing:
     if is_any_pending and (absence := scheduler_absence(snapshot)):
         notes.append(f"Warning: {absence}; see `dra doctor`")
     unplaced = (one.whole for one in rows if one.whole.pending and not any(each.key in places for each in one.parts))
-    if snapshot.is_partial and (job := next(unplaced, None)):
+    in_line = (one for one in unplaced if snapshot.is_partial and not _lacks_queue(snapshot, one.key))
+    if job := next(in_line, None):
         why = why_no_position(snapshot, Job(key=job.key, queue=job.queue))
         notes.append(f"{job.kind.lower()}/{job.name}: {why}")
     return Listing(items, table_of, notes, ["No jobs.", *notes])
+
+
+def _lacks_queue(snapshot: Snapshot, key: JobKey) -> bool:
+    written = written_reason(job_summaries(snapshot).pods_of(key))
+    return written is not None and written.reason == NO_QUEUE
 
 
 def _wanted(snapshot: Snapshot) -> list[WorkloadRow]:

@@ -20,6 +20,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.attempts.stalled_rollouts import stalled_rollout
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
 from dra_scheduling.cycle.status.queue_views import excess_text
+from dra_scheduling.cycle.status.waiting_jobs import lacks_queue
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.topology_domains import required_domains
@@ -59,10 +60,8 @@ def mended_mistakes(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Pr
 
 def missing_queue(cluster: Cluster, pod: Pod) -> MissingQueue | None:
     """Return the pod's queue if no shard has it."""
-    job, queues = cluster.jobs.job_of(pod), cluster.queues
-    is_known = job.queue in queues.objects or queues.elsewhere(job.queue) or queues.refusal(job.queue) is None
-    is_missing = queues and not job.manager and not is_known
-    return MissingQueue.of(cluster.jobs, pod) if is_missing and not is_system_pod(pod) else None
+    is_missing = lacks_queue(cluster, pod) and not cluster.queues.elsewhere(cluster.jobs.job_of(pod).queue)
+    return MissingQueue.of(cluster.jobs, pod) if is_missing else None
 
 
 def missing_template(cluster: Cluster, pod: Pod) -> MissingTemplate | None:

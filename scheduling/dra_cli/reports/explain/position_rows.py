@@ -13,8 +13,8 @@ from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.status.queue_positions import SHOWN_NODES, QueuePositions, stored_position
-from dra_scheduling.cycle.status.waiting_jobs import ordering_queue
+from dra_scheduling.cycle.status.queue_positions import SHOWN_NODES, QueuePositions, passed_over, stored_position
+from dra_scheduling.cycle.status.waiting_jobs import lacks_queue, ordering_queue
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION, time_problems
 from dra_scheduling.jobs.run_times import run_time_of
@@ -60,7 +60,7 @@ class PositionRow(Value, frozen=True, kw_only=True):
 @old_arguments(line="positions")
 def position_row(cluster: Cluster, pod: Pod, now: str, positions: QueuePositions | None = None) -> PositionRow | None:
     """Return the position of a pending pod among these, by default among new ones; None for any other pod."""
-    if not cluster.is_pending(pod):
+    if not cluster.is_pending(pod) or lacks_queue(cluster, pod):
         return None
     positions, job = positions or positions_in(cluster, now), cluster.jobs.job_of(pod)
     place, queue = positions.places[job.key], ordering_queue(cluster, job)
@@ -69,7 +69,7 @@ def position_row(cluster: Cluster, pod: Pod, now: str, positions: QueuePositions
     is_first = job.is_gang or positions.jobs[job.key].pods[0].key == pod.key
     start = place.expected_start if is_first else "" if own is None else time_of(own)
     length = sum(ordering_queue(cluster, one.job) == queue for one in positions.jobs.values())
-    row = _row(place, start, _expected(start, now) or _why_unknown(cluster, pod, positions), queue, length)
+    row = _row(place, start, _expected(start, now) or _why_unknown(cluster, pod, positions, now), queue, length)
     return replace(row, behind=_why_behind(cluster, pod, positions))
 
 
@@ -93,7 +93,8 @@ def published_position_row(snapshot: Snapshot, pod: Pod) -> PositionRow | None:
     if listed is None or queue is None or (place := written_position(snapshot, job.key)) is None:
         return written_position_row(snapshot.cluster, pod, snapshot.now)
     never = listed.excess or listed.too_large
-    why_none = f"no expected start: {never}" if never else _TOO_FAR if listed.is_beyond_forecast else _NO_ROOM
+    too_far = listed.is_beyond_forecast and _beyond_forecast(listed.not_before, snapshot.now)
+    why_none = f"no expected start: {never}" if never else too_far or _NO_ROOM
     text = _expected(place.expected_start, snapshot.now) or why_none
     return _row(place, place.expected_start, text, queue.name, queue.waiting)
 
@@ -167,13 +168,18 @@ def _why_behind(cluster: Cluster, pod: Pod, positions: QueuePositions) -> str:
     return f"users take turns, least usage first: {usage(user)}, {usage(other)}" if other else ""
 
 
-def _why_unknown(cluster: Cluster, pod: Pod, positions: QueuePositions) -> str:
+def _beyond_forecast(not_before: str, now: str) -> str:
+    end = start_text(not_before, now)
+    return _TOO_FAR if end in {"", "now"} else f"not expected before {end}, where the forecast ends: later jobs pass it"
+
+
+def _why_unknown(cluster: Cluster, pod: Pod, positions: QueuePositions, now: str) -> str:
     if positions.forecast.starts is None:
         return ""
     if any(cluster.inventory.nominated_to(pod)):
         return "starts when its new node is ready"
     if positions.forecast.is_cut:
-        return _TOO_FAR
+        return _beyond_forecast(passed_over(cluster, positions).get(cluster.jobs.job_of(pod).key, ""), now)
     deadline = run_time_of(cluster.jobs, pod).deadline
     before = f" before its deadline at {time_of(deadline)}" if deadline < inf else ""
     return _NO_ROOM + before

@@ -197,11 +197,12 @@ def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
     who = EACH_POD if sum(map(cluster.is_pending, cluster.jobs.members(job))) > 1 else "it"
     cause = f"{who} {brief}" if brief.startswith("needs ") else message
     start, step = _start(line) if line else f"{UNKNOWN_START}; {why_no_position(snapshot, job)}", ""
+    listed, above = published(snapshot).jobs.get(job.key), ""
     if stored_nomination(message):
         start = _start(line) if line and line.expected_start else ONCE_FREE
     elif line and line.expected_start:
         step = JUST_WAIT
-    elif (listed := published(snapshot).jobs.get(job.key)) and listed.excess:
+    elif listed and listed.excess:
         cause, start, step = listed.excess, UNTIL_MENDED, "ask for less, or have an administrator raise that"
     elif listed and listed.too_large:
         cause, start, step = listed.too_large, NOT_ON_THESE_NODES, "ask for less, or for other hardware"
@@ -209,10 +210,14 @@ def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
         step = obstacle.remedy
     elif written and written.reason in {*MISTAKES, NO_QUEUE}:
         start = UNTIL_MENDED
+    elif listed and (above := listed.above_quota):
+        step = "to start sooner, ask for less at once, or have an administrator raise the quota"
     name, queue = job.charged_queue if has_queues(snapshot) else "", published_queue(snapshot, job)
     state = f"{name}, which {use_text(queue)}" if name and queue and queue.quota else name
     details = "" if cause == message else cluster.jobs.named(message, job.key.namespace)
-    return WaitSummary(subject="", cause=cause, start=start, first_step=step, queue=state, details=details)
+    return WaitSummary(
+        subject="", cause=cause, start=start, first_step=step, above_quota=above, queue=state, details=details
+    )
 
 
 def _until_unprotected(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:

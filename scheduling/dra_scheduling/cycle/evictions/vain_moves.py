@@ -56,15 +56,7 @@ def _needs_idle_gpus(occupants: Occupants, preemptor: Preemptor) -> bool:
 
 def _further_pods(cluster: Cluster, preemptor: Preemptor) -> list[Pod]:
     """Return the other pods of the job or of its controller that have no place."""
-    at, own, owner = (
-        cluster.placements,
-        {pod.key for pod in preemptor.needed_pods},
-        preemptor.pods[0].metadata.controller,
-    )
-    waiting = (pod for key in at.unbound if key not in own and cluster.is_pending(pod := at.pods[key]))
-    alike = (
-        pod
-        for pod in waiting
-        if (owner and pod.metadata.controller == owner) or cluster.jobs.job_of(pod).key == preemptor.job.key
-    )
-    return sorted((pod for pod in alike if at.promise_of(pod.metadata.uid) is None), key=lambda pod: pod.key)
+    at = cluster.placements
+    keys = cluster.jobs.workload_keys(preemptor.pods[0]) - {pod.key for pod in preemptor.needed_pods}
+    waiting = (at.pods[key] for key in sorted(key for key in keys if key in at.unbound))
+    return [pod for pod in waiting if cluster.is_pending(pod) and at.promise_of(pod.metadata.uid) is None]

@@ -32,6 +32,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.queues.queue_status import figures_of, quantities
+from dra_scheduling.queues.queue_tree import NO_QUEUE
 from dra_scheduling.state.assignments import Nominated, PreemptionDelay, Refused
 
 KAI_REASONS = frozenset({OVER_QUOTA, OVER_LIMIT, "QueueDoesNotExist"})
@@ -65,6 +66,11 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
     def is_waiting(self) -> bool:
         """Whether pods of its minimum are pending."""
         return bool(self.pending) and not self.scheduled.is_true
+
+    @property
+    def is_in_line(self) -> bool:
+        """Whether it waits in a queue that exists."""
+        return self.is_waiting and self.scheduled.reason != NO_QUEUE
 
 
 def group_report(
@@ -192,13 +198,14 @@ def pod_group_status(report: GroupReport, before: PodGroupStatus, now: str) -> P
         return PodGroupStatus(conditions, (), report.resources)
     why = condition_of(conditions, SCHEDULED) or report.scheduled
     unschedulable = scheduling_condition(why, report.details, before.scheduling_conditions, report.delay)
-    return PodGroupStatus(conditions, (unschedulable,), report.resources, report.line or before.line)
+    line = (report.line or before.line) if report.is_in_line else None
+    return PodGroupStatus(conditions, (unschedulable,), report.resources, line)
 
 
 def _with_common(conditions: tuple[Condition, ...], report: GroupReport, now: str) -> tuple[Condition, ...]:
     """Return the conditions with those that the groups of all APIs have. A position stays until another is known."""
     conditions = _with(_with(conditions, DEVICE_FAULT, report.fault, now), NEVER_READY, report.never_ready, now)
-    if not report.is_waiting:
+    if not report.is_in_line:
         return without_condition(conditions, IN_LINE)
     return conditions if report.line is None else _with(conditions, IN_LINE, position_condition(report.line), now)
 

@@ -9,8 +9,8 @@ from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.status.expected_starts import FORECAST_STEPS, Forecast, forecast
-from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, jobs_in_queue_order
+from dra_scheduling.cycle.status.expected_starts import FORECAST_STEPS, Forecast, forecast, has_place_ahead
+from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, jobs_in_queue_order, lacks_queue
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
@@ -28,7 +28,7 @@ _RECLAIM_DELAY = re.compile(r"reclaim: delayed until ([-0-9T:]{19}Z)")
 
 
 class QueuePositions(NamedTuple):
-    """The waiting jobs, the position of each, and the forecast that their times are from."""
+    """The waiting jobs, the position of each whose queue exists, and the forecast that their times are from."""
 
     jobs: dict[JobKey, WaitingJob]
     places: dict[JobKey, QueuePosition]
@@ -39,8 +39,31 @@ def find_positions(cluster: Cluster, now: float, reserve_after: float, steps: in
     """Return the position of every waiting job. The arguments are those of `forecast`."""
     jobs = jobs_in_queue_order(cluster)
     found = forecast(cluster, jobs.values(), now, reserve_after, steps)
-    starts = found.starts or {}
-    return QueuePositions(jobs, {key: position_of(cluster, one, starts, now) for key, one in jobs.items()}, found)
+    return with_places(cluster, jobs, found, now)
+
+
+def with_places(cluster: Cluster, jobs: dict[JobKey, WaitingJob], found: Forecast, now: float) -> QueuePositions:
+    """Return the positions of these jobs, with the starts of a forecast."""
+    in_line = ((key, one) for key, one in jobs.items() if not lacks_queue(cluster, one.pods[0]))
+    return QueuePositions(
+        jobs, {key: position_of(cluster, one, found.starts or {}, now) for key, one in in_line}, found
+    )
+
+
+def passed_over(cluster: Cluster, found: QueuePositions) -> dict[JobKey, str]:
+    """Return the jobs that a cut forecast has tried in vain, each with the time up to which it did.
+
+    The forecast takes in jobs by their positions, so it has tried all before the last one that it starts.
+    """
+    starts = (found.forecast.starts or {}) if found.forecast.is_cut else {}
+    pods = ((one.position, pod) for one in found.jobs.values() for pod in one.pods if pod.key in starts)
+    started = [(position, starts[pod.key]) for position, pod in pods if not has_place_ahead(cluster, pod)]
+    if not started:
+        return {}
+    last, end = map(max, zip(*started, strict=True))
+    tried = (key for key, one in found.places.items() if one.position < last and not one.expected_start)
+    waiting = (key for key in tried if not any(has_place_ahead(cluster, pod) for pod in found.jobs[key].pods))
+    return dict.fromkeys(waiting, time_of(end))
 
 
 def position_of(cluster: Cluster, waiting: WaitingJob, starts: Mapping[ObjectKey, float], now: float) -> QueuePosition:

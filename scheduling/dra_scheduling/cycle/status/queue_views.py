@@ -13,7 +13,8 @@ from dra_scheduling.charges.device_measure import counts_for
 from dra_scheduling.charges.queue_limits import OVER_LIMIT
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE
-from dra_scheduling.cycle.status.queue_positions import LEAST_SHIFT, SHOWN_NODES, QueuePositions
+from dra_scheduling.cycle.status.expected_starts import has_place_ahead
+from dra_scheduling.cycle.status.queue_positions import LEAST_SHIFT, SHOWN_NODES, QueuePositions, passed_over
 from dra_scheduling.cycle.status.waiting_jobs import ordering_queue
 from dra_scheduling.gangs.empty_nodes import KnownRoom, too_large
 from dra_scheduling.jobs.job import GUEST_QUEUE, NON_PREEMPTIBLE_PRIORITY, Job, JobKey
@@ -42,13 +43,14 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
     lengths, places, lines = Counter(queues.values()), found.places, {}
     in_order = sorted(places, key=lambda key: (places[key].position, key))
     known: KnownRoom = {}
+    tried_until = passed_over(cluster, found)
 
     def viewed(number: int, key: JobKey) -> ViewedJob:
         place, (job, _, pods) = places[key], found.jobs[key]
         is_sized = number < MOST_SIZED and not place.expected_start
         # The node that is launched for it may be larger than the present ones.
-        awaits_node = is_sized and any(any(cluster.inventory.nominated_to(pod)) for pod in pods)
-        size = too_large(cluster, pods[0], known) if is_sized and not awaits_node else None
+        lacks_place = is_sized and not any(has_place_ahead(cluster, pod) for pod in pods)
+        size = too_large(cluster, pods[0], known) if lacks_place else None
         return ViewedJob(
             kind=key.kind,
             name=key.name,
@@ -56,6 +58,8 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
             expected_start=place.expected_start,
             reserved_nodes=place.reserved_nodes[:SHOWN_NODES],
             is_beyond_forecast=found.forecast.is_cut and not place.expected_start,
+            not_before="" if size else tried_until.get(key, ""),
+            above_quota=_above_quota_text(cluster, job, pods) if lacks_place else "",
             too_large=size.text("it") if size else "",
             excess=excess_text(cluster, job, pods) if is_sized else "",
         )
@@ -72,7 +76,7 @@ def excess_text(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> str:
 
     Of the job's pending `pods`, only as many count as have to start together.
     """
-    pods = pods[: max(job.root.lacking(cluster.jobs.counts(job)), 1) if job.is_gang else 1]
+    pods = _starting_together(cluster, job, pods)
     if (one := cluster.limits.too_low_for(pods)) is None:
         return ""
     demand = cluster.charges.least_demand(pods)
@@ -82,6 +86,21 @@ def excess_text(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> str:
         return f"{text} limit of {bound}"
     who = f"{job.preemptibility} job" if job.preemptibility else f"job of priority {NON_PREEMPTIBLE_PRIORITY} or more"
     return f"{text} quota of {bound}, and a {who} cannot borrow"
+
+
+def _above_quota_text(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> str:
+    """Return in words that the job needs more GPUs than its queue's whole quota, else nothing."""
+    if job.charged_queue not in cluster.queues.attached:
+        return ""
+    wanted = cluster.charges.least_demand(_starting_together(cluster, job, pods)).get(GPU, 0)
+    if wanted <= (quota := cluster.shares.current().deserved(job.queue).get(GPU, wanted)):
+        return ""
+    text = f"it needs {figure(GPU, wanted)} {GPU}, and queue {job.queue} has a quota of {figure(GPU, quota)}"
+    return f"{text}, so it must borrow, and jobs within their quotas go first"
+
+
+def _starting_together(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Sequence[Pod]:
+    return pods[: max(job.root.lacking(cluster.jobs.counts(job)), 1) if job.is_gang else 1]
 
 
 def gpu_resources(cluster: Cluster) -> tuple[str, ...]:
@@ -98,6 +117,10 @@ def is_line_outdated(shown: NamespaceLine, line: NamespaceLine, now: float, *, h
         return True
 
     def differs(old: ViewedJob, new: ViewedJob) -> bool:
+        if old.not_before and new.not_before:
+            # It stays true while the forecast reaches further, until it has passed.
+            is_true = now < seconds_of(old.not_before) <= seconds_of(new.not_before) + LEAST_SHIFT
+            new = replace(new, not_before=old.not_before) if is_true or not has_changed else new
         if not (old.expected_start and new.expected_start) or old != replace(new, expected_start=old.expected_start):
             return old != new
         before, start = seconds_of(old.expected_start), seconds_of(new.expected_start)

@@ -7,6 +7,7 @@ from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSo
 from dra_scheduling.cycle.pending.user_turns import gathers_room
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.crds.holds import whole_amounts
 from dra_scheduling.model.pods import Pod
 
@@ -46,6 +47,13 @@ def jobs_in_queue_order(cluster: Cluster) -> dict[JobKey, WaitingJob]:
 def ordering_queue(cluster: Cluster, job: Job) -> str:
     """Return the queue in which the job has its position. Without Queues, all jobs are in one without a name."""
     return job.queue if cluster.queues else NO_QUEUE
+
+
+def lacks_queue(cluster: Cluster, pod: Pod) -> bool:
+    """Whether the pod waits for a queue that does not exist here, so that there is no line to have a position in."""
+    job, queues = cluster.jobs.job_of(pod), cluster.queues
+    is_missing = job.queue not in queues.objects and queues.refusal(job.queue) is not None
+    return is_missing and not (job.manager or is_system_pod(pod))
 
 
 def _within_its_queue(key: JobSortKey) -> tuple[object, ...]:

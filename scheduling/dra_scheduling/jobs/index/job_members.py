@@ -42,6 +42,10 @@ class JobMembers(JobLookup):
         """Return the job's pods in any state, in scheduling order."""
         return self._pods(self._keys(job))
 
+    def workload_keys(self, pod: Pod) -> set[ObjectKey]:
+        """Return the pods of the pod's job and of its controller, in any state."""
+        return {*self._keys(self.job_of(pod)), *self._owners.same_controller(pod.key)}
+
     def size(self, job: Job) -> int:
         """Return the number of the job's pods in any state."""
         return len(self._keys(job))

@@ -191,6 +191,10 @@ class OwnerIndex:
         controllers = self._readers.get(OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key), ())
         return [pod for one in controllers for pod in self._families[key.namespace, one].pods]
 
+    def same_controller(self, pod: ObjectKey) -> Collection[ObjectKey]:
+        """Return the pods of the pod's controller, itself included; none if it has no controller."""
+        return family.pods.keys() if (family := self._family_of.get(pod)) else ()
+
     def has_more_pods_than(self, kind: type[OwnerObject], key: ObjectKey, most: int) -> bool:
         """Whether the owner has more `pods_below` it. They are not read."""
         controllers = self._readers.get(OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key), ())

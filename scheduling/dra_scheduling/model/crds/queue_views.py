@@ -33,6 +33,10 @@ class ViewedJob(Value, frozen=True, kw_only=True):
     expected_start: str = ""
     reserved_nodes: tuple[str, ...] = ()
     is_beyond_forecast: bool = False
+    not_before: str = ""
+    """Where the forecast ends, if it starts later jobs and not this one."""
+    above_quota: str = ""
+    """That it needs more than its queue's whole quota, in words."""
     too_large: str = ""
     """Why it would not even fit on empty nodes, in words."""
     excess: str = ""

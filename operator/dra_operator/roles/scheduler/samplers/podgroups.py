@@ -114,7 +114,7 @@ class GroupSampler:
             return reports
         # The groups below a CompositePodGroup wait as one job.
         places = {
-            key: line.note(key, now, is_waiting=bool(one and one.is_waiting)) for key, one in reports[: len(changed)]
+            key: line.note(key, now, is_waiting=bool(one and one.is_in_line)) for key, one in reports[: len(changed)]
         }
         return [(key, replace(one, line=places[key]) if one and places.get(key) else one) for key, one in reports]
 

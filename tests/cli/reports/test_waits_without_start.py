@@ -1,0 +1,97 @@
+"""What an administrator and a user of one namespace read about a job that has no expected start."""
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.gpu_worlds import NOW
+from dra_builders.timed_worlds import HOUR, timed
+from dra_cases.gpu_clusters import cluster_of
+from dra_cli.reports.explain.position_rows import position_row
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
+from dra_scheduling.cycle.status.queue_positions import IN_LINE, find_positions
+from dra_scheduling.cycle.status.queue_views import NamespaceLine, is_line_outdated, namespace_lines
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.conditions import Condition, condition_of
+from dra_scheduling.model.crds.podgroups import PodGroupStatus, QueuePosition
+from dra_scheduling.model.crds.queue_views import ViewedJob
+
+FEW_STEPS = 3_000
+
+
+def backlog(quota):
+    """The oldest job needs the whole node, and never reserves it while small ones follow each other."""
+    pods = {
+        "short": {"gpus": 1, "runs": "n", "hours": 0.5, "queue": "a"},
+        "long": {"gpus": 1, "runs": "n", "hours": 1, "queue": "a"},
+        "wide": {"gpus": 2, "waited": 9, "hours": 1, "queue": "a"},
+        "small": {"gpus": 1, "count": 99, "waited": 1, "hours": 1, "queue": "a"},
+    }
+    return cluster_of(timed({"pools": {}, "nodes": {"n": {"gpus": 2}}, "pods": pods, "quotas": {"a": quota}}))
+
+
+def pod_named(cluster, name):
+    return next(pod for pod in cluster.pending() if pod.key.name == name)
+
+
+def test_a_job_that_later_ones_pass_learns_how_long_it_waits_at_least():
+    cluster = backlog(2)
+    found = find_positions(cluster, NOW, -1, FEW_STEPS)
+    wide, *small = namespace_lines(cluster, found)["default"].jobs
+
+    last = max(one.expected_start for one in small)
+    assert (wide.name, wide.expected_start, wide.not_before) == ("wide", "", last)
+    assert (small[-1].is_beyond_forecast, [one for one in small if one.not_before]) == (True, [])
+    row = position_row(cluster, pod_named(cluster, "wide"), time_of(NOW), found)
+    assert row.start.startswith(f"not expected before {last} (in ")
+    whole = find_positions(cluster, NOW, -1)
+    assert seconds_of(whole.places[cluster.jobs.job_of(pod_named(cluster, "wide")).key].expected_start) > seconds_of(
+        last
+    )
+
+
+@pytest.mark.parametrize(("quota", "text"), [(1, "it needs 2 gpu, and queue a has a quota of 1"), (2, "")])
+def test_the_view_says_that_a_job_without_a_start_is_larger_than_its_quota(quota, text):
+    cluster = backlog(quota)
+
+    wide, *small = namespace_lines(cluster, find_positions(cluster, NOW, -1, FEW_STEPS))["default"].jobs
+
+    assert (wide.above_quota.partition(", so ")[0], any(one.above_quota for one in small)) == (text, False)
+
+
+@pytest.mark.parametrize(
+    ("shown", "found", "has_changed", "is_outdated"),
+    [(5, 9, True, False), (5, 2, True, True), (-1, 9, True, True), (5, 2, False, False)],
+)
+def test_the_end_of_the_forecast_is_written_again_only_when_it_has_become_untrue(
+    shown, found, has_changed, is_outdated
+):
+    old, new = (
+        NamespaceLine((ViewedJob(kind="Pod", name="p", position=1, not_before=time_of(NOW + hours * HOUR)),))
+        for hours in (shown, found)
+    )
+
+    assert is_line_outdated(old, new, NOW, has_changed=has_changed) == is_outdated
+
+
+@pytest.mark.parametrize(("quotas", "names"), [({"a": 1}, ["right"]), ({}, ["right", "typo"])])
+def test_a_job_in_a_missing_queue_has_no_position(quotas, names):
+    pods = {"right": {"gpus": 2, "queue": "a"}, "typo": {"gpus": 2, "queue": "b"}}
+    cluster = cluster_of(timed({"nodes": {"n": {"gpus": 1}}, "pods": pods, "quotas": quotas}))
+
+    found = find_positions(cluster, NOW, -1)
+
+    assert sorted(one.name for one in namespace_lines(cluster, found)["default"].jobs) == names
+    assert [name for name in pods if position_row(cluster, pod_named(cluster, name), time_of(NOW))] == names
+
+
+@pytest.mark.parametrize(("reason", "has_position"), [("Unschedulable", True), ("QueueDoesNotExist", False)])
+def test_a_group_loses_its_position_with_its_queue(reason, has_position):
+    world = {"nodes": {"n": {"gpus": 1}}, "groups": {"g": {"min": 1}}, "pods": {"p": {"gpus": 2, "group": "g"}}}
+    cluster = cluster_of(timed(world))
+    report = group_report(cluster, cluster.jobs.get(JobKey("default", "g")), {})
+    before = pod_group_status(replace(report, line=QueuePosition(3)), PodGroupStatus(), time_of(NOW))
+
+    after = pod_group_status(replace(report, scheduled=Condition("Scheduled", "False", reason)), before, time_of(NOW))
+
+    assert (bool(after.line), bool(condition_of(after.conditions, IN_LINE))) == (has_position, has_position)
