@@ -119,7 +119,7 @@ spec:
                         type: boolean
                       notBefore:
                         description: >-
-                          For such a job that later ones pass, the time up to which it is not expected to start.
+                          For such a job, the time up to which it is not expected to start, if that is known.
                         type: string
                         format: date-time
                       tooLarge:

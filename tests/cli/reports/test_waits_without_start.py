@@ -1,7 +1,6 @@
 """What an administrator and a user of one namespace read about a job that has no expected start."""
 
 import pytest
-from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.timed_worlds import HOUR, timed
@@ -9,10 +8,10 @@ from dra_cases.gpu_clusters import cluster_of
 from dra_cli.reports.explain.position_rows import position_row
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
-from dra_scheduling.cycle.status.queue_positions import IN_LINE, find_positions
+from dra_scheduling.cycle.status.queue_positions import IN_LINE, find_positions, position_condition
 from dra_scheduling.cycle.status.queue_views import NamespaceLine, is_line_outdated, namespace_lines
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.conditions import Condition, condition_of
+from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.crds.podgroups import PodGroupStatus, QueuePosition
 from dra_scheduling.model.crds.queue_views import ViewedJob
 
@@ -34,7 +33,7 @@ def pod_named(cluster, name):
     return next(pod for pod in cluster.pending() if pod.key.name == name)
 
 
-def test_a_job_that_later_ones_pass_learns_how_long_it_waits_at_least():
+def test_a_job_that_the_forecast_passes_over_learns_how_long_it_waits_at_least():
     cluster = backlog(2)
     found = find_positions(cluster, NOW, -1, FEW_STEPS)
     wide, *small = namespace_lines(cluster, found)["default"].jobs
@@ -61,7 +60,7 @@ def test_the_view_says_that_a_job_without_a_start_is_larger_than_its_quota(quota
 
 @pytest.mark.parametrize(
     ("shown", "found", "has_changed", "is_outdated"),
-    [(5, 9, True, False), (5, 2, True, True), (-1, 9, True, True), (5, 2, False, False)],
+    [(5, 9, True, False), (5, 2, True, True), (-1, 9, True, True), (5, 2, False, False), (-0.01, 0, True, False)],
 )
 def test_the_end_of_the_forecast_is_written_again_only_when_it_has_become_untrue(
     shown, found, has_changed, is_outdated
@@ -85,13 +84,14 @@ def test_a_job_in_a_missing_queue_has_no_position(quotas, names):
     assert [name for name in pods if position_row(cluster, pod_named(cluster, name), time_of(NOW))] == names
 
 
-@pytest.mark.parametrize(("reason", "has_position"), [("Unschedulable", True), ("QueueDoesNotExist", False)])
-def test_a_group_loses_its_position_with_its_queue(reason, has_position):
-    world = {"nodes": {"n": {"gpus": 1}}, "groups": {"g": {"min": 1}}, "pods": {"p": {"gpus": 2, "group": "g"}}}
-    cluster = cluster_of(timed(world))
+@pytest.mark.parametrize("minimum", [1, 3])
+@pytest.mark.parametrize(("queue", "has_position"), [("a", True), ("deleted", False)])
+def test_a_group_loses_its_position_with_its_queue(queue, has_position, minimum):
+    groups, pods = {"g": {"min": minimum, "queue": queue}}, {"p": {"gpus": 2, "group": "g"}}
+    cluster = cluster_of(timed({"nodes": {"n": {"gpus": 1}}, "quotas": {"a": 1}, "groups": groups, "pods": pods}))
     report = group_report(cluster, cluster.jobs.get(JobKey("default", "g")), {})
-    before = pod_group_status(replace(report, line=QueuePosition(3)), PodGroupStatus(), time_of(NOW))
+    before = PodGroupStatus((position_condition(QueuePosition(3)),), line=QueuePosition(3))
 
-    after = pod_group_status(replace(report, scheduled=Condition("Scheduled", "False", reason)), before, time_of(NOW))
+    after = pod_group_status(report, before, time_of(NOW))
 
     assert (bool(after.line), bool(condition_of(after.conditions, IN_LINE))) == (has_position, has_position)

@@ -170,7 +170,7 @@ def _why_behind(cluster: Cluster, pod: Pod, positions: QueuePositions) -> str:
 
 def _beyond_forecast(not_before: str, now: str) -> str:
     end = start_text(not_before, now)
-    return _TOO_FAR if end in {"", "now"} else f"not expected before {end}, where the forecast ends: later jobs pass it"
+    return _TOO_FAR if end in {"", "now"} else f"not expected before {end}, which is as far as the forecast goes"
 
 
 def _why_unknown(cluster: Cluster, pod: Pod, positions: QueuePositions, now: str) -> str:

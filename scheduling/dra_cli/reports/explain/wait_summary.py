@@ -197,6 +197,7 @@ def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
     who = EACH_POD if sum(map(cluster.is_pending, cluster.jobs.members(job))) > 1 else "it"
     cause = f"{who} {brief}" if brief.startswith("needs ") else message
     start, step = _start(line) if line else f"{UNKNOWN_START}; {why_no_position(snapshot, job)}", ""
+    name, queue = job.charged_queue if has_queues(snapshot) else "", published_queue(snapshot, job)
     listed, above = published(snapshot).jobs.get(job.key), ""
     if stored_nomination(message):
         start = _start(line) if line and line.expected_start else ONCE_FREE
@@ -210,9 +211,9 @@ def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
         step = obstacle.remedy
     elif written and written.reason in {*MISTAKES, NO_QUEUE}:
         start = UNTIL_MENDED
-    elif listed and (above := listed.above_quota):
-        step = "to start sooner, ask for less at once, or have an administrator raise the quota"
-    name, queue = job.charged_queue if has_queues(snapshot) else "", published_queue(snapshot, job)
+    elif listed and cause != message and (above := listed.above_quota):
+        smaller = "" if queue and queue.quota == "0" else "ask for less at once, or "
+        step = f"to start sooner, {smaller}have an administrator raise the quota"
     state = f"{name}, which {use_text(queue)}" if name and queue and queue.quota else name
     details = "" if cause == message else cluster.jobs.named(message, job.key.namespace)
     return WaitSummary(

@@ -16,6 +16,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.cycle.status.queue_positions import IN_LINE, position_condition
+from dra_scheduling.cycle.status.waiting_jobs import lacks_queue
 from dra_scheduling.gangs.topology_domains import levels_of
 from dra_scheduling.jobs import staleness
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, Job, JobKey
@@ -32,7 +33,6 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.queues.queue_status import figures_of, quantities
-from dra_scheduling.queues.queue_tree import NO_QUEUE
 from dra_scheduling.state.assignments import Nominated, PreemptionDelay, Refused
 
 KAI_REASONS = frozenset({OVER_QUOTA, OVER_LIMIT, "QueueDoesNotExist"})
@@ -61,6 +61,7 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
     never_ready: Condition | None = None
     line: podgroups.QueuePosition | None = None
     """Of a waiting group; None as long as its position has not been worked out."""
+    lacks_queue: bool = False
 
     @property
     def is_waiting(self) -> bool:
@@ -70,7 +71,7 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def is_in_line(self) -> bool:
         """Whether it waits in a queue that exists."""
-        return self.is_waiting and self.scheduled.reason != NO_QUEUE
+        return self.is_waiting and not self.lacks_queue
 
 
 def group_report(
@@ -123,6 +124,7 @@ def _report(
         delay=why.delay if isinstance(why, Refused) else None,
         fault=fault and _named(cluster, job, fault),
         never_ready=never_ready and _named(cluster, job, never_ready),
+        lacks_queue=bool(pending) and lacks_queue(cluster, pending[0]),
     )
 
 

@@ -119,7 +119,8 @@ def is_line_outdated(shown: NamespaceLine, line: NamespaceLine, now: float, *, h
     def differs(old: ViewedJob, new: ViewedJob) -> bool:
         if old.not_before and new.not_before:
             # It stays true while the forecast reaches further, until it has passed.
-            is_true = now < seconds_of(old.not_before) <= seconds_of(new.not_before) + LEAST_SHIFT
+            shown_end, end = (max(seconds_of(one.not_before), now) for one in (old, new))
+            is_true = abs(end - shown_end) <= LEAST_SHIFT or now < shown_end < end
             new = replace(new, not_before=old.not_before) if is_true or not has_changed else new
         if not (old.expected_start and new.expected_start) or old != replace(new, expected_start=old.expected_start):
             return old != new

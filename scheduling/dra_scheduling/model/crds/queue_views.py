@@ -34,7 +34,7 @@ class ViewedJob(Value, frozen=True, kw_only=True):
     reserved_nodes: tuple[str, ...] = ()
     is_beyond_forecast: bool = False
     not_before: str = ""
-    """Where the forecast ends, if it starts later jobs and not this one."""
+    """Where the forecast ends, if it has tried this job in vain."""
     above_quota: str = ""
     """That it needs more than its queue's whole quota, in words."""
     too_large: str = ""
