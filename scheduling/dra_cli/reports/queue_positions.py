@@ -8,15 +8,22 @@ from msgspec.structs import replace
 
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import written_position
+from dra_cli.sources.written_state import published, written_position
 from dra_cli.terminal.output import counted
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.expected_starts import Forecast
-from dra_scheduling.cycle.status.queue_positions import QueuePositions, find_positions, stored_position, with_places
+from dra_scheduling.cycle.status.queue_positions import (
+    QueuePositions,
+    find_positions,
+    passed_over,
+    stored_position,
+    with_places,
+)
 from dra_scheduling.cycle.status.waiting_jobs import jobs_in_queue_order
 from dra_scheduling.gangs.stand_ins import standing_in
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.settings.table import DEFAULT_RESERVATION_SECONDS
 
@@ -45,6 +52,15 @@ def positions_of(snapshot: Snapshot, steps: int = COMMAND_STEPS) -> QueuePositio
     # A leader starts only with room for the pods that are created after it.
     with standing_in(cluster, cluster.pending()):
         return positions_in(cluster, snapshot.now, steps)
+
+
+def earliest_starts(snapshot: Snapshot, found: QueuePositions) -> dict[JobKey, str]:
+    """Return the times before which jobs beyond the forecast are not expected to start, where one is known."""
+    if snapshot.is_partial:
+        times = {key: one.not_before for key, one in published(snapshot).jobs.items() if key in found.places}
+    else:
+        times = passed_over(snapshot.cluster, found)
+    return {key: time for key, time in times.items() if time and seconds_of(time) > seconds_of(snapshot.now) + 1}
 
 
 def bounded_positions(snapshot: Snapshot) -> QueuePositions:

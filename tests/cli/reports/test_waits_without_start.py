@@ -1,10 +1,15 @@
 """What an administrator and a user of one namespace read about a job that has no expected start."""
 
+import json
+import re
+
 import pytest
 
-from dra_builders.gpu_worlds import NOW
+from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_builders.timed_worlds import HOUR, timed
+from dra_cases.command import as_list, dra
 from dra_cases.gpu_clusters import cluster_of
+from dra_cli.reports import queue_positions
 from dra_cli.reports.explain.position_rows import position_row
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
@@ -19,6 +24,10 @@ FEW_STEPS = 3_000
 
 
 def backlog(quota):
+    return cluster_of(world_with_backlog(quota))
+
+
+def world_with_backlog(quota):
     """The oldest job needs the whole node, and never reserves it while small ones follow each other."""
     pods = {
         "short": {"gpus": 1, "runs": "n", "hours": 0.5, "queue": "a"},
@@ -26,7 +35,7 @@ def backlog(quota):
         "wide": {"gpus": 2, "waited": 9, "hours": 1, "queue": "a"},
         "small": {"gpus": 1, "count": 99, "waited": 1, "hours": 1, "queue": "a"},
     }
-    return cluster_of(timed({"pools": {}, "nodes": {"n": {"gpus": 2}}, "pods": pods, "quotas": {"a": quota}}))
+    return timed({"pools": {}, "nodes": {"n": {"gpus": 2}}, "pods": pods, "quotas": {"a": quota}})
 
 
 def pod_named(cluster, name):
@@ -47,6 +56,20 @@ def test_a_job_that_the_forecast_passes_over_learns_how_long_it_waits_at_least()
     assert seconds_of(whole.places[cluster.jobs.job_of(pod_named(cluster, "wide")).key].expected_start) > seconds_of(
         last
     )
+
+
+def test_the_list_of_jobs_has_that_time(monkeypatch):
+    monkeypatch.setattr(
+        queue_positions, "positions_in", lambda cluster, *_: find_positions(cluster, NOW, -1, FEW_STEPS)
+    )
+    text = as_list([*gpu_classes(), *gpu_manifests(world_with_backlog(2))])
+
+    table, records = (
+        dra("jobs", "-f", "-", "--now", time_of(NOW), "-o", one, text=text).out for one in ("table", "json")
+    )
+
+    assert [one["name"] for one in json.loads(records) if one["notBefore"]] == ["wide"]
+    assert [line.split()[1] for line in table.splitlines() if re.search(r" after [0-9]+h ", line)] == ["pod/wide"]
 
 
 @pytest.mark.parametrize(("quota", "text"), [(1, "it needs 2 gpu, and queue a has a quota of 1"), (2, "")])

@@ -119,15 +119,22 @@ def test_commands_give_queue_place_start_and_risk_after_one_short_line(site, res
     assert [one["check"] for one in json.loads(researcher.dra("doctor").out)] == ["rights"]
 
 
-def test_a_job_in_a_missing_queue_has_no_place_and_awaits_none(site, researcher):
-    site.create(workload("typo", 1, **{"kai.scheduler/queue": "lap"}))
-    wait_until(lambda: researcher.jobs().get("typo", {}).get("reason") == "QueueInvalid", "the refusal")
+def test_the_answers_name_a_mistyped_queue_and_the_jobs_own_choice_of_nodes(site, researcher):
+    site.create(workload("train", 2, pods=2))
+    site.mirror.until(lambda: len(site.bound_pods()) == 2, "both pods of train")
+    node = site.find_pod(site.bound_pods()[0])["spec"]["nodeName"]
+    selector = {"spec": {"template": {"spec": {"nodeSelector": {"kubernetes.io/hostname": node}}}}}
 
-    fill(site, researcher)
+    site.create(workload("typo", 1, **{"kai.scheduler/queue": "labs"}))
+    wait_until(lambda: researcher.jobs().get("typo", {}).get("reason") == "QueueInvalid", "the refusal")
+    site.create(merged(workload("pinned", 1), selector))
+    wait_until(lambda: researcher.jobs().get("pinned", {}).get("position"), "the place of pinned")
 
     assert researcher.jobs()["typo"]["position"] is None
     assert "no place in line yet" not in researcher.dra("jobs").err
-    assert "queue lap does not exist" in researcher.reads("explain job typo")
+    why = researcher.reads("explain job typo")
+    assert ("queue labs does not exist" in why, why.count("did you mean lab?")) == (True, 1)
+    assert f"allows only nodes with kubernetes.io/hostname={node}" in researcher.reads("explain job pinned")
 
 
 def test_the_answers_follow_a_reclaim_and_a_service_of_equal_priority(site, researcher):

@@ -4,7 +4,7 @@
 # A meaning may be followed by the sources of the keys below it, with `key=` for those of a deeper level.
 dra jobs:
   intro: It prints a list, with an entry for each row.
-  from: [commands.jobs.run:_item, reports.queue_positions:position_fields]
+  from: [commands.jobs.run:_item, commands.jobs.run:_line_fields, reports.queue_positions:position_fields]
   keys:
     namespace, kind, name: The workload.
     state, queue, priority: Its state, its queue and its priority. The last two are null if there is none, or if you may not see it.
@@ -12,6 +12,7 @@ dra jobs:
     devices: What its pods use and ask for, by resource.
     created, since: When the workload was created, and when its oldest waiting pod was.
     position, expectedStart, reservedNodes: For a waiting job, its position in its queue, its expected start and the nodes that are reserved for it.
+    notBefore: For a job beyond the forecast, the time up to which it is not expected to start, if that is known.
     reason, summary, message: Why it waits, as a [reason](messages.md#why-a-pod-waits), in a few words, and in full.
     overrun: Whether it has run for longer than its queue's `maxRunTime`.
     idleSince: Since when its GPUs are idle, or null.

@@ -21,7 +21,7 @@ from dra_cli.reports.job_list.workload_rows import (
 )
 from dra_cli.reports.job_summaries import RUNNING, WAITING, job_summaries
 from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.reports.queue_positions import position_fields, positions_of, start_text
+from dra_cli.reports.queue_positions import earliest_starts, position_fields, positions_of, start_text
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.sources.written_state import has_queues, why_no_position, written_reason
 from dra_cli.terminal.kind_words import Named
@@ -48,11 +48,15 @@ def run_jobs(arguments: argparse.Namespace) -> int:
 def _listing(snapshot: Snapshot) -> Listing:
     rows = _wanted(snapshot)
     is_any_pending = any(one.whole.pending for one in rows)
-    places = positions_of(snapshot).places if is_any_pending else {}
+    found = positions_of(snapshot) if is_any_pending else None
+    places, earliest = (found.places, earliest_starts(snapshot, found)) if found else ({}, {})
     with counting(snapshot.cluster):
         devices = [devices_of(snapshot, one.parts) for one in rows]
     created = _creation_times(snapshot, rows)
-    records = [_item(snapshot, places, *one) for one in zip(rows, devices, created, strict=True)]
+    records = [
+        _item(snapshot, _line_fields(one[0], places, earliest), *one)
+        for one in zip(rows, devices, created, strict=True)
+    ]
     records.sort(key=lambda one: (STATES.index(one["state"]), one["queue"] or "", one["position"] or INFINITE))
     items: dict[str, Item] = {}
     for one in records:
@@ -106,14 +110,14 @@ def _creation_times(snapshot: Snapshot, rows: Iterable[WorkloadRow]) -> Iterator
         yield own or min(filter(None, (*groups, *(one.since for one in parts))), default="")
 
 
-def _item(
-    snapshot: Snapshot,
-    places: Mapping[JobKey, QueuePosition],
-    row: WorkloadRow,
-    devices: Mapping[str, str],
-    created: str,
-) -> Item:
-    job, own = row.whole, (places[one.key] for one in row.parts if one.key in places)
+def _line_fields(row: WorkloadRow, places: Mapping[JobKey, QueuePosition], earliest: Mapping[JobKey, str]) -> Item:
+    """Return the place of the workload's first job in line."""
+    key = min((one.key for one in row.parts if one.key in places), key=lambda key: places[key].position, default=None)
+    return {**position_fields(key and places[key]), "notBefore": key and earliest.get(key)}
+
+
+def _item(snapshot: Snapshot, line: Item, row: WorkloadRow, devices: Mapping[str, str], created: str) -> Item:
+    job = row.whole
     title, message = (job.cause.title, job.message) if job.cause else row.troubles[0] if row.troubles else ("", "")
     pods = [pod for one in row.parts for pod in job_summaries(snapshot).pods_of(one.key)]
     is_overrun, idle = has_overrun(snapshot.cluster, pods), idleness(snapshot.cluster, pods)
@@ -136,7 +140,7 @@ def _item(
         "devices": devices,
         "created": created or None,
         "since": job.since or None,
-        **position_fields(min(own, key=lambda one: one.position, default=None)),
+        **line,
         "reason": job.cause.reason if job.cause else None,
         "summary": title or None,
         "message": message or None,
@@ -148,6 +152,8 @@ def _item(
 
 def _cells(item: Item, now: str) -> tuple[str, ...]:
     start = start_text(item["expectedStart"] or "", now, is_brief=True)
+    if item["notBefore"]:
+        start = f"after {age_text(now, item['notBefore'], is_rounded=True)}"
     start = start or ("unknown" if item["position"] else "")
     others = ", ".join(f"{amount} {name}" for name, amount in item["devices"].items())
     cells = (

@@ -195,7 +195,7 @@ def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
         written.reason if written else "", message, lambda: True, partial(asked_devices, cluster, found.pod)
     )
     who = EACH_POD if sum(map(cluster.is_pending, cluster.jobs.members(job))) > 1 else "it"
-    cause = f"{who} {brief}" if brief.startswith("needs ") else message
+    cause = f"{who} {brief}{_own_choice(found.pod)}" if brief.startswith("needs ") else message
     start, step = _start(line) if line else f"{UNKNOWN_START}; {why_no_position(snapshot, job)}", ""
     name, queue = job.charged_queue if has_queues(snapshot) else "", published_queue(snapshot, job)
     listed, above = published(snapshot).jobs.get(job.key), ""
@@ -206,11 +206,14 @@ def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
     elif listed and listed.excess:
         cause, start, step = listed.excess, UNTIL_MENDED, "ask for less, or have an administrator raise that"
     elif listed and listed.too_large:
-        cause, start, step = listed.too_large, NOT_ON_THESE_NODES, "ask for less, or for other hardware"
+        cause = listed.too_large + _own_choice(found.pod)
+        start, step = NOT_ON_THESE_NODES, "ask for less, or for other hardware"
     elif obstacle := stored_cause(message):
         step = obstacle.remedy
     elif written and written.reason in {*MISTAKES, NO_QUEUE}:
         start = UNTIL_MENDED
+        known = {one for _, one in published(snapshot).queues} if written.reason == NO_QUEUE else set()
+        message = cause = message + did_you_mean(job.queue, known - {job.queue})
     elif listed and cause != message and (above := listed.above_quota):
         smaller = "" if queue and queue.quota == "0" else "ask for less at once, or "
         step = f"to start sooner, {smaller}have an administrator raise the quota"
@@ -219,6 +222,14 @@ def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
     return WaitSummary(
         subject="", cause=cause, start=start, first_step=step, above_quota=above, queue=state, details=details
     )
+
+
+def _own_choice(pod: Pod) -> str:
+    """Return how the pod narrows its nodes, as the end of a cause. The scheduler's message is about those alone."""
+    if labels := ", ".join(f"{key}={value}" for key, value in sorted(pod.spec.node_selector.items())):
+        return f". Its nodeSelector allows only nodes with {labels}"
+    has_affinity = pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution is not None
+    return ". Only nodes that meet its required node affinity count" if has_affinity else ""
 
 
 def _until_unprotected(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:
