@@ -69,7 +69,7 @@ def test_the_list_of_jobs_has_that_time(monkeypatch):
     )
 
     assert [one["name"] for one in json.loads(records) if one["notBefore"]] == ["wide"]
-    assert [line.split()[1] for line in table.splitlines() if re.search(r" after [0-9]+h ", line)] == ["pod/wide"]
+    assert [line.split()[1] for line in table.splitlines() if re.search(r" in over [0-9]+h ", line)] == ["pod/wide"]
 
 
 @pytest.mark.parametrize(("quota", "text"), [(1, "it needs 2 gpu, and queue a has a quota of 1"), (2, "")])

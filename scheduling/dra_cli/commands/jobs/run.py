@@ -153,7 +153,7 @@ def _item(snapshot: Snapshot, line: Item, row: WorkloadRow, devices: Mapping[str
 def _cells(item: Item, now: str) -> tuple[str, ...]:
     start = start_text(item["expectedStart"] or "", now, is_brief=True)
     if item["notBefore"]:
-        start = f"after {age_text(now, item['notBefore'], is_rounded=True)}"
+        start = f"in over {age_text(now, item['notBefore'], is_rounded=True)}"
     start = start or ("unknown" if item["position"] else "")
     others = ", ".join(f"{amount} {name}" for name, amount in item["devices"].items())
     cells = (

@@ -14,7 +14,7 @@ from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.queue_positions import SHOWN_NODES, QueuePositions, passed_over, stored_position
-from dra_scheduling.cycle.status.waiting_jobs import lacks_queue, ordering_queue
+from dra_scheduling.cycle.status.waiting_jobs import ordering_queue
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION, time_problems
 from dra_scheduling.jobs.run_times import run_time_of
@@ -59,10 +59,12 @@ class PositionRow(Value, frozen=True, kw_only=True):
 
 @old_arguments(line="positions")
 def position_row(cluster: Cluster, pod: Pod, now: str, positions: QueuePositions | None = None) -> PositionRow | None:
-    """Return the position of a pending pod among these, by default among new ones; None for any other pod."""
-    if not cluster.is_pending(pod) or lacks_queue(cluster, pod):
+    """Return the position of a pending pod among these, by default among new ones; None if it is in no line."""
+    if not cluster.is_pending(pod):
         return None
     positions, job = positions or positions_in(cluster, now), cluster.jobs.job_of(pod)
+    if job.key not in positions.places:
+        return None
     place, queue = positions.places[job.key], ordering_queue(cluster, job)
     own = (positions.forecast.starts or {}).get(pod.key)
     # The pods of a job that is no gang start one after the other.

@@ -36,7 +36,7 @@ class QueuePositions(NamedTuple):
 
 
 def find_positions(cluster: Cluster, now: float, reserve_after: float, steps: int = FORECAST_STEPS) -> QueuePositions:
-    """Return the position of every waiting job. The arguments are those of `forecast`."""
+    """Return the positions of the waiting jobs. The arguments are those of `forecast`."""
     jobs = jobs_in_queue_order(cluster)
     found = forecast(cluster, jobs.values(), now, reserve_after, steps)
     return with_places(cluster, jobs, found, now)
