@@ -1,7 +1,7 @@
 # syntax=docker/dockerfile:1
 
-# Any image with `python` 3.11 or newer, venv and pip.
-ARG BASE_IMAGE=docker.io/library/python:3.13-slim-bookworm
+# Any image with `python` 3.14, venv and pip.
+ARG BASE_IMAGE=docker.io/library/python:3.14-slim-bookworm
 
 FROM ${BASE_IMAGE} AS dependencies
 ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1

@@ -1,5 +1,7 @@
 # One environment in .venv, installed from requirements.lock whenever that or pyproject.toml changes.
-PYTHON ?= python3
+# Some libraries have no wheels for a Python that is newer than that of .python-version.
+PINNED := $(shell cat .python-version)
+PYTHON ?= $(shell python$(PINNED) -c "" 2>/dev/null && echo python$(PINNED) || echo python3)
 VENV ?= .venv
 # Benchmarks run on the image's Python, whichever the tests have.
 BENCH_VENV ?= .venv-bench
@@ -30,10 +32,10 @@ sync: $(SYNCED) ## install .venv from the lock file
 
 $(SYNCED): PINS = $(PY) -m pip install --disable-pip-version-check --require-hashes -r requirements.lock
 $(DEMO_SYNCED): PINS = $(TOOLS) $(PY) -m dra_demo.environment
-$(SYNCED) $(DEMO_SYNCED): requirements.lock pyproject.toml scheduling/dra_scheduling/__init__.py
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11) and "Python 3.11 or newer is needed; name one by PYTHON=...")'
+$(SYNCED) $(DEMO_SYNCED): requirements.lock pyproject.toml .python-version scheduling/dra_scheduling/__init__.py
+	@$(PYTHON) -c 'import sys; sys.exit(not sys.version.startswith("$(PINNED).") and "Python $(PINNED) is needed; name one by PYTHON=...")'
 	@echo "environment: installing $(VENV) from requirements.lock (a minute or two the first time)"
-	@$(PY) -c "" 2>/dev/null || $(PYTHON) -m venv --clear $(VENV)
+	@$(PY) -V 2>/dev/null | grep -qF " $(PINNED)." || $(PYTHON) -m venv --clear $(VENV)
 	@$(PY) -m pip --version >/dev/null 2>&1 || $(PY) -m ensurepip
 	@rm -f $@
 	@{ $(PINS) && \
@@ -42,7 +44,7 @@ $(SYNCED) $(DEMO_SYNCED): requirements.lock pyproject.toml scheduling/dra_schedu
 	@test -e $@
 
 lock: $(SYNCED) ## pin the newest versions that pyproject.toml allows
-	$(call tool,uv) pip compile pyproject.toml --group dev --universal --python-version 3.11 --upgrade --quiet \
+	$(call tool,uv) pip compile pyproject.toml --group dev --universal --python-version $(PINNED) --upgrade --quiet \
 		--generate-hashes --no-emit-index-url --no-emit-find-links --no-header --no-annotate -o requirements.lock
 
 demo: $(if $(filter real,$(NODE)),node,$(or $(wildcard $(SYNCED)),$(DEMO_SYNCED))) ## run the operator through a tour, then open the web view (for KEEP=1, EMPTY=1, JOBSET=1, KUEUE=1 and NODE=real, see the tutorial)
@@ -73,7 +75,7 @@ verify: sync ## run all long suites, and go on where the last run stopped (LONG=
 verify-table: sync ## print the results of make verify, and run nothing
 	@$(TOOLS) LONG=$(LONG) $(PY) -m dra_verify --only "$(ONLY)" --table
 
-coverage: sync ## measure branch coverage of the product under make test-all FULL=1, in all processes (needs PYTHON=python3.14 VENV=.venv-3.14)
+coverage: sync ## measure branch coverage of the product under make test-all FULL=1, in all processes
 	@$(TOOLS) $(PY) -m dra_coverage
 
 test-workloads: control-plane ## run workloads under the real JobSet, LeaderWorkerSet, KubeRay and MPI controllers, and Kueue (Linux; ONLY="steady and lws")
@@ -131,7 +133,7 @@ histories: sync ## play HISTORIES=1000 random histories and check them (FIRST, W
 
 # atheris has wheels for few platforms, so it is not in the lock file.
 fuzz: sync ## fuzz the parsers with atheris, for FUZZ_SECONDS=60 each (Linux; ONLY=cel,calls,quantity,version,table)
-	@$(PY) -m pip install --disable-pip-version-check --quiet atheris==3.0.0
+	@$(PY) -m pip install --disable-pip-version-check --quiet atheris==3.1.0
 	@$(TOOLS) $(PY) -m dra_fuzz --seconds $(or $(FUZZ_SECONDS),60) $(if $(ONLY),--only $(ONLY))
 
 soak: sync ## run the whole operator under random faults until Ctrl-C (MINUTES, HOURS, FIRST, WORKERS; SEED=7 tells one; PLANT=all)

@@ -35,7 +35,7 @@ class Credentials:
 
 def connect(
     kubeconfig: str | None = None, context: str | None = None, namespace: str | None = None, *, prefer_pod: bool = False
-) -> "Connection":
+) -> Connection:
     """Return the connection that kubectl would use with these flags; nothing is sent or run yet.
 
     With `prefer_pod` a pod's service account comes before ~/.kube/config. Raises `NoAccessError`.

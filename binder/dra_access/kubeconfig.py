@@ -60,14 +60,14 @@ class _Merged(KubeConfigMerger):
         # The texts of these errors quote the file, secrets included.
         try:
             self.load_config(path)  # type: ignore[no-untyped-call]
-        except (FileNotFoundError, ConfigException):
+        except FileNotFoundError, ConfigException:
             return
         except OSError as error:
             raise NoAccessError(f"{UNUSABLE}: {path}: {error.strerror}") from None
         except yaml.MarkedYAMLError as error:
             line = f"line {error.problem_mark.line + 1}: " if error.problem_mark else ""
             raise NoAccessError(f"{UNUSABLE}: {path}: {line}expected YAML") from None
-        except (yaml.YAMLError, AttributeError, LookupError, TypeError, ValueError, RecursionError):
+        except yaml.YAMLError, AttributeError, LookupError, TypeError, ValueError, RecursionError:
             raise NoAccessError(f"{UNUSABLE}: {path}: expected lists of named clusters, users and contexts") from None
 
 
@@ -119,7 +119,7 @@ def _context(merged: _Merged, name: str) -> Context:
     try:
         names = _read(merged.entry("context", name), "context", _Names)
         place = merged.entry("cluster", names.cluster)
-    except (AttributeError, TypeError):
+    except AttributeError, TypeError:
         raise NoAccessError(f"{UNUSABLE}: {merged.source}: expected lists of named entries") from None
     cluster = _anchored(_read(place, "cluster", ClusterEntry), place, "certificate_authority")
     has_authority = cluster.certificate_authority or cluster.certificate_authority_data
@@ -129,7 +129,7 @@ def _context(merged: _Merged, name: str) -> Context:
     found = Context(cluster=cluster, user=UserEntry(), name=name, namespace=names.namespace, source=merged.source)
     try:
         node = merged.entry("user", names.user)
-    except (NoAccessError, AttributeError):
+    except NoAccessError, AttributeError:
         # kubectl asks without credentials, as through `kubectl proxy`.
         return found
     user = _anchored(_read(node, "user", UserEntry), node, "token_file", "client_certificate", "client_key")

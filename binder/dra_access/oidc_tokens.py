@@ -46,7 +46,7 @@ def _issued(token: str) -> Issued:
     try:
         claims = json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))
         return Issued(token=token, expiration_timestamp=datetime.fromtimestamp(claims["exp"] - EARLY_SECONDS, UTC))
-    except (LookupError, TypeError, ValueError, OverflowError):
+    except LookupError, TypeError, ValueError, OverflowError:
         return Issued(token=token)
 
 

@@ -24,7 +24,7 @@ def tls_context(authority: bytes, certificate: bytes = b"", key: bytes = b"", *,
     else:
         try:
             context.load_verify_locations(cadata=authority.decode("ascii", errors="ignore"))
-        except (ssl.SSLError, ValueError):
+        except ssl.SSLError, ValueError:
             raise NoAccessError("the certificate-authority holds no certificate in PEM") from None
     if certificate:
         _present(context, certificate, key)

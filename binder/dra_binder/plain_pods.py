@@ -148,6 +148,6 @@ async def revoke_bindings(pods: PodBindings, pod: Pod) -> bool:
     """
     try:
         await pods.touch(pod)
-    except (ConflictError, MissingError):
+    except ConflictError, MissingError:
         return False
     return True

@@ -20,7 +20,7 @@ class Resource(msgspec.Struct, frozen=True, kw_only=True):
     plural: str
 
     @classmethod
-    def of(cls, kind: Kind, version: str = "") -> "Resource":
+    def of(cls, kind: Kind, version: str = "") -> Resource:
         """Return where objects of the kind are, in one of its versions; without one in that which is written."""
         known = KIND_OF[kind]
         return cls(kind=kind, group=known.group, version=version or known.versions[0], plural=known.plural)
@@ -63,7 +63,7 @@ class Target(NamedTuple):
 
     @classmethod
     @lru_cache(maxsize=256)
-    def of(cls, path: str) -> "Target":
+    def of(cls, path: str) -> Target:
         """Return what a path such as `/api/v1/nodes/n` names; a query is ignored."""
         parts = path.partition("?")[0].strip("/").split("/")
         rest = parts[2:] if parts[0] == "api" else parts[3:]

@@ -71,7 +71,7 @@ class WatchedKinds(NamedTuple):
     optional: tuple[Resource, ...] = OPTIONAL
 
     @classmethod
-    def of(cls, roles: Iterable[str]) -> "WatchedKinds":
+    def of(cls, roles: Iterable[str]) -> WatchedKinds:
         """Return what a process with these roles keeps in memory."""
         played = frozenset(map(str, roles))
         return cls(*(tuple(one for one in some if KIND_OF[one.kind].roles & played) for some in (WATCHED, OPTIONAL)))

@@ -34,7 +34,6 @@ async def wait_until(is_done: Callable[[], bool], seconds: float, poll_seconds: 
 async def wait_at_most(awaited: Awaitable[object], seconds: float | None) -> bool:
     """Wait for something, and cancel it after so many seconds; return whether it has ended by itself."""
     with suppress(TimeoutError):
-        # Before Python 3.12, wait_for loses a cancellation that comes together with the result.
         async with asyncio.timeout(seconds):
             await awaited
         return True

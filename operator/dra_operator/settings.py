@@ -339,7 +339,7 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
         flags: Mapping[str, str] | None = None,
         *,
         renamed: Mapping[str, str] = RENAMED,
-    ) -> "Settings":
+    ) -> Settings:
         """Return the settings that the variables describe, and `flags` in their place: values by flag.
 
         Raises `SettingsError` for the first variable or flag that is gone or whose value cannot be used.

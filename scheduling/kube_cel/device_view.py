@@ -40,7 +40,7 @@ class DeviceView:
         capacity: Mapping[str, Quantity],
         *,
         allow_multiple_allocations: bool = False,
-    ) -> "DeviceView":
+    ) -> DeviceView:
         """Return the view of a device with attributes and capacity under their published names.
 
         A name without a domain belongs to the domain of the driver.
@@ -53,7 +53,7 @@ class DeviceView:
         return view
 
     @classmethod
-    def of_driver(cls, driver: str) -> "DeviceView":
+    def of_driver(cls, driver: str) -> DeviceView:
         """Return a view of which only the driver is known; an expression fails where it looks at anything else."""
         view = _DriverOnly()
         object.__setattr__(view, "driver", driver)

@@ -65,7 +65,7 @@ class CostExceededError(EvaluationError):
     def __init__(self) -> None:
         super().__init__(CelErrorKind.COST, "operation cancelled: actual cost limit exceeded")
 
-    def __reduce__(self) -> tuple[type["CostExceededError"], tuple[()]]:
+    def __reduce__(self) -> tuple[type[CostExceededError], tuple[()]]:
         return CostExceededError, ()
 
 

@@ -68,7 +68,11 @@ class _Structures:
         if kind not in _STRUCTURES:
             return equal(left, right)
         if kind is tuple:
-            return right.__class__ is tuple and len(left) == len(right) and not any(map(self._differ, left, right))
+            return (
+                right.__class__ is tuple
+                and len(left) == len(right)
+                and not any(map(self._differ, left, right, strict=False))
+            )
         if kind is Maybe:
             return right.__class__ is Maybe and self._equal_optionals(left, right)
         return right.__class__ in MAPS and len(left) == len(right) and self._equal_maps(left, right)

@@ -53,7 +53,7 @@ class Quantity:
         object.__setattr__(self, "family", family)
 
     @staticmethod
-    def parse(text: str) -> "Quantity":
+    def parse(text: str) -> Quantity:
         """Return the quantity written in `text`, or raise ValueError saying what was expected.
 
         Stricter than Kubernetes in two points that no stored object shows: at least one digit is needed, and exponents
@@ -67,7 +67,7 @@ class Quantity:
         return cls(value * NANO_PER_UNIT)
 
     @classmethod
-    def of(cls, value: object) -> "Quantity":
+    def of(cls, value: object) -> Quantity:
         """Return the quantity for a JSON or YAML scalar: text, an integer or a finite float.
 
         Raises ValueError for anything else.
@@ -96,33 +96,33 @@ class Quantity:
         """Return the amount in thousandths, rounded away from zero as Kubernetes' `MilliValue()` does."""
         return _round_away(self.nano, NANO_PER_MILLI)
 
-    def __add__(self, other: "Quantity") -> "Quantity":
+    def __add__(self, other: Quantity) -> Quantity:
         return Quantity(self.nano + other.nano, self.family if self.nano else other.family)
 
-    def __sub__(self, other: "Quantity") -> "Quantity":
+    def __sub__(self, other: Quantity) -> Quantity:
         return Quantity(self.nano - other.nano, self.family if self.nano else other.family)
 
-    def __mul__(self, factor: int) -> "Quantity":
+    def __mul__(self, factor: int) -> Quantity:
         return Quantity(self.nano * factor, self.family)
 
     __rmul__ = __mul__
 
-    def __neg__(self) -> "Quantity":
+    def __neg__(self) -> Quantity:
         return Quantity(-self.nano, self.family)
 
     def __eq__(self, other: object) -> bool:
         return self.nano == other.nano if isinstance(other, Quantity) else NotImplemented
 
-    def __lt__(self, other: "Quantity") -> bool:
+    def __lt__(self, other: Quantity) -> bool:
         return self.nano < other.nano
 
-    def __le__(self, other: "Quantity") -> bool:
+    def __le__(self, other: Quantity) -> bool:
         return self.nano <= other.nano
 
-    def __gt__(self, other: "Quantity") -> bool:
+    def __gt__(self, other: Quantity) -> bool:
         return self.nano > other.nano
 
-    def __ge__(self, other: "Quantity") -> bool:
+    def __ge__(self, other: Quantity) -> bool:
         return self.nano >= other.nano
 
     def __hash__(self) -> int:
@@ -150,7 +150,7 @@ class Quantity:
     def __delattr__(self, name: str) -> None:
         raise AttributeError(f"Quantity is immutable, cannot delete {name}")
 
-    def __reduce__(self) -> tuple[type["Quantity"], tuple[int, Family]]:
+    def __reduce__(self) -> tuple[type[Quantity], tuple[int, Family]]:
         return Quantity, (self.nano, self.family)
 
 

@@ -87,7 +87,7 @@ class Program(Expression[bool]):
         except EvaluationError:
             return True
 
-    def __reduce__(self) -> tuple[Callable[[str], "Program"], tuple[str]]:
+    def __reduce__(self) -> tuple[Callable[[str], Program], tuple[str]]:
         return compile_selector, (self.source,)
 
 
@@ -96,7 +96,7 @@ class Derivation(Expression[AttributeValue]):
 
     __slots__ = ()
 
-    def __reduce__(self) -> tuple[Callable[[str], "Derivation"], tuple[str]]:
+    def __reduce__(self) -> tuple[Callable[[str], Derivation], tuple[str]]:
         return compile_derivation, (self.source,)
 
 

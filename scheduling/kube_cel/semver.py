@@ -35,12 +35,12 @@ class Version:
         object.__setattr__(self, "precedence", precedence)
 
     @staticmethod
-    def parse(text: str) -> "Version":
+    def parse(text: str) -> Version:
         """Return the version in `text`, strictly by semver 2.0.0, or raise ValueError saying what was expected."""
         return _parse(text)
 
     @staticmethod
-    def parse_normalized(text: str) -> "Version":
+    def parse_normalized(text: str) -> Version:
         """Return the version in `text` after dropping one `v`, filling a missing minor and patch and dropping zeros.
 
         This is Kubernetes' `semver(text, true)`: `v1.2` is 1.2.0. A short version with a prerelease or build raises
@@ -66,16 +66,16 @@ class Version:
     def __eq__(self, other: object) -> bool:
         return self.precedence == other.precedence if isinstance(other, Version) else NotImplemented
 
-    def __lt__(self, other: "Version") -> bool:
+    def __lt__(self, other: Version) -> bool:
         return self.precedence < other.precedence
 
-    def __le__(self, other: "Version") -> bool:
+    def __le__(self, other: Version) -> bool:
         return self.precedence <= other.precedence
 
-    def __gt__(self, other: "Version") -> bool:
+    def __gt__(self, other: Version) -> bool:
         return self.precedence > other.precedence
 
-    def __ge__(self, other: "Version") -> bool:
+    def __ge__(self, other: Version) -> bool:
         return self.precedence >= other.precedence
 
     def __hash__(self) -> int:
@@ -93,7 +93,7 @@ class Version:
     def __delattr__(self, name: str) -> None:
         raise AttributeError(f"Version is immutable, cannot delete {name}")
 
-    def __reduce__(self) -> tuple[type["Version"], tuple[str, Precedence]]:
+    def __reduce__(self) -> tuple[type[Version], tuple[str, Precedence]]:
         return Version, (self.text, self.precedence)
 
 

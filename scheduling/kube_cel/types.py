@@ -7,7 +7,7 @@ class Kind(Struct, frozen=True):
     """A type, or a type parameter that stands for any."""
 
     name: str
-    parameters: tuple["Kind", ...] = ()
+    parameters: tuple[Kind, ...] = ()
     is_parameter: bool = False
 
     def __str__(self) -> str:

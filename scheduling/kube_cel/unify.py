@@ -43,7 +43,7 @@ def _is_at_most_as_specific(first: Kind, second: Kind) -> bool:
         return False
     if first.name == TYPE:
         return True
-    return all(map(_is_at_most_as_specific, first.parameters, second.parameters))
+    return all(map(_is_at_most_as_specific, first.parameters, second.parameters, strict=False))
 
 
 def _assign(bindings: Bindings, given: Kind, wanted: Kind) -> bool:

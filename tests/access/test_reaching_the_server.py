@@ -3,6 +3,7 @@
 import asyncio
 import ssl
 import subprocess
+import sys
 from collections.abc import AsyncIterator, Iterator
 from functools import partial
 from pathlib import Path
@@ -33,7 +34,6 @@ from dra_operator.api.credentials import Access
 from dra_operator.watch.session import open_session
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.pods import Pod
-from dra_tools.programs import program
 
 REVIEWS = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
 REVIEW = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
@@ -233,7 +233,9 @@ async def test_a_server_may_stand_below_a_path(client: Client) -> None:
         assert await client.name() == f"/k8s/clusters/c-1{REVIEWS}"
 
 
-def test_python_3_13_takes_an_authority_without_key_usage(control_plane: ControlPlane) -> None:
+def test_an_authority_without_key_usage_is_taken_although_pythons_default_refuses_it(
+    control_plane: ControlPlane,
+) -> None:
     code = """if True:
         import pathlib, ssl, sys, urllib.request
         from dra_access.tls import tls_context
@@ -242,7 +244,7 @@ def test_python_3_13_takes_an_authority_without_key_usage(control_plane: Control
             print(urllib.request.urlopen(url + "/version", context=tls).status)
     """
     authority = control_plane.ca.with_name("ca-without-key-usage.crt")
-    command = [program("python3.13"), "-B", "-c", code, control_plane.url, str(authority)]
+    command = [sys.executable, "-B", "-c", code, control_plane.url, str(authority)]
     environment = {"PYTHONPATH": f"{ROOT / 'binder'}:{ROOT / 'scheduling'}"}
 
     ended = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)

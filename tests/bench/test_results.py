@@ -256,11 +256,11 @@ def fake_python(folder, version, flags):
 
 @pytest.mark.parametrize(
     ("version", "flags", "is_taken"),
-    [("3.13", "--enable-optimizations", True), ("3.13", "--enable-shared", False), ("", "", False)],
+    [("3.14", "--enable-optimizations", True), ("3.14", "--enable-shared", False), ("", "", False)],
 )
 def test_only_the_images_python_with_pgo_is_taken_from_path(tmp_path, monkeypatch, version, flags, is_taken) -> None:
     on_path = fake_python(tmp_path, version, flags)
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setattr(image_python, "install_package", Path)
 
-    assert image_python.image_python() == (on_path if is_taken else Path("python=3.13/python3.13"))
+    assert image_python.image_python() == (on_path if is_taken else Path("python=3.14/python3.14"))

@@ -52,7 +52,6 @@ PLANTS = {
     "copy": lambda pods: pods.copy(),
     "maximum": max,
 }
-needs_monitoring = pytest.mark.skipif(sys.version_info < (3, 12), reason="Python 3.11 has no sys.monitoring")
 
 
 @contextmanager
@@ -138,12 +137,10 @@ def large() -> growth.Stage:
     return warm_stage(MORE_NODES)
 
 
-@needs_monitoring
 def test_a_lone_pod_is_decided_without_reading_all_pods_or_nodes(monkeypatch, small):
     assert reads_for_lone_pod(monkeypatch, small) == set()
 
 
-@needs_monitoring
 @pytest.mark.parametrize("read", PLANTS.values(), ids=PLANTS)
 def test_a_planted_read_of_all_pods_is_named(monkeypatch, small, read):
     plant(monkeypatch, read)
@@ -166,7 +163,6 @@ def test_the_memory_for_a_lone_pod_grows_with_the_cluster_only_by_a_planted_copy
     assert (more > 4 * (MORE_NODES - NODES)) == grows, f"{more} bytes more"
 
 
-@needs_monitoring
 def test_the_turns_of_a_full_cluster_at_rest_read_all_pods_only_if_that_is_planted(monkeypatch):
     loop = backlog_rows.at_rest().site.loop
     # Until then a reservation's review may start the safety net again, and its attempts are no turns at rest.

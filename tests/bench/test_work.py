@@ -11,7 +11,6 @@ from dra_bench.instructions import counting
 from dra_bench.work_guard import STORED, StoredCounts
 from dra_checkout import ROOT
 
-counts_instructions = pytest.mark.skipif(sys.version_info < (3, 12), reason="Python 3.11 has no sys.monitoring")
 ROW = "lone-pod"
 # It calls nothing, and so a count of calls would miss it.
 SLOWDOWN = """
@@ -43,7 +42,6 @@ def guard(monkeypatch, tmp_path, capsys):
     return run
 
 
-@counts_instructions
 def test_only_what_runs_inside_the_chosen_function_counts_and_a_generator_belongs_to_its_function():
     with counting((Sums, "up_to")) as small:
         Sums.up_to(100)
@@ -55,7 +53,6 @@ def test_only_what_runs_inside_the_chosen_function_counts_and_a_generator_belong
     assert large.total() / small.total() == pytest.approx(10, rel=0.05)
 
 
-@counts_instructions
 def test_the_guard_passes_the_same_product_exactly_and_fails_a_planted_slowdown(guard, monkeypatch, tmp_path):
     before = work_guard.count([ROW], print)
     stored = {ROW: sum(before[ROW].values())}

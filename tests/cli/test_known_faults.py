@@ -43,7 +43,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.skipif(not FAULTS.is_dir(), reason="
 
 def matches(names, patterns):
     patterns = patterns.split()
-    return len(names) == len(patterns) and all(map(fnmatchcase, sorted(names), patterns))
+    return len(names) == len(patterns) and all(map(fnmatchcase, sorted(names), patterns, strict=False))
 
 
 @pytest.mark.parametrize("restarts", [False, True], ids=["steady", "restarts"])

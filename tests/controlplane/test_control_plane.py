@@ -193,6 +193,6 @@ def is_alive(pid: int) -> bool:
     """Whether the process runs; one that ended and was not waited for yet does not."""
     try:
         state = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
     return state != "Z"

@@ -89,7 +89,7 @@ def excerpt(value, sample):
     """The keys and first items of the value that the sample has."""
     if isinstance(sample, dict):
         return {key: excerpt(value[key], one) for key, one in sample.items()}
-    return list(map(excerpt, value, sample)) if sample and isinstance(sample, list) else value
+    return list(map(excerpt, value, sample, strict=False)) if sample and isinstance(sample, list) else value
 
 
 @pytest.mark.parametrize("name", ["simulate", "explain"])

@@ -429,7 +429,7 @@ RIGHT = {
         1,
         *map(ev.Gone, ("x0", "y0")),
         ev.Created("x1", "x", "x1", 1),
-        *map(ev.Bound, ("new0", "new1", "x1"), "nmm"),
+        *map(ev.Bound, ("new0", "new1", "x1"), "nmm", strict=False),
     ],
     "only a move would help, of a pod that may not come back": SCATTERED,
     "a move would lose ten hours": [*MOVABLE, *running("x", "b", 1, comes_back=True), 36_000, *WHOLE],

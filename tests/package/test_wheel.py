@@ -23,18 +23,16 @@ from dra_tools.wheels import build_wheel, install_wheel, outside
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.timeout(900)]
 
-# The oldest and the newest that are supported, but for the one that all other tests run with.
-OTHER_PYTHONS = sorted({"python3.11", "python3.13"} - {f"python3.{sys.version_info.minor}"})
-
 
 @pytest.fixture(scope="module")
 def wheel(tmp_path_factory):
     return build_wheel(tmp_path_factory.mktemp("dist"))
 
 
-@pytest.fixture(scope="module", params=OTHER_PYTHONS)
+@pytest.fixture(scope="module", params=["ours", "python3.15"])
 def programs(request, wheel, tmp_path_factory):
-    return install_wheel(wheel, program(request.param), tmp_path_factory.mktemp("venv"))
+    python = sys.executable if request.param == "ours" else program(request.param)
+    return install_wheel(wheel, python, tmp_path_factory.mktemp("venv"))
 
 
 @pytest.fixture

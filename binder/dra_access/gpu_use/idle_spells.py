@@ -137,7 +137,7 @@ class _Steps:
         self.of_card: dict[_Card, tuple[int, int]] = {}
 
     async def read(
-        self, source: SeriesSource, *, names: "_CardNames | None" = None, wanted: Collection[_Card] | None = None
+        self, source: SeriesSource, *, names: _CardNames | None = None, wanted: Collection[_Card] | None = None
     ) -> int:
         """Take in the series of the `wanted` cards, and keep none of them; return how many there are."""
         count = 0

@@ -238,7 +238,7 @@ class PrometheusServer:
             raise self._strange_reply() from None
         return GpuSeries(metric, values)
 
-    def _part(self, decoder: "msgspec.json.Decoder[T]", raw: msgspec.Raw) -> T:
+    def _part(self, decoder: msgspec.json.Decoder[T], raw: msgspec.Raw) -> T:
         if len(raw) > _LONGEST_PART:
             raise self._too_large(f"{_LONGEST_PART:,} bytes in one series or message")
         return decoder.decode(raw)

@@ -23,7 +23,7 @@ class ClonedKind(msgspec.Struct, frozen=True, order=True):
     group: str
 
     @classmethod
-    def all_of(cls, texts: Iterable[str]) -> tuple["ClonedKind", ...]:
+    def all_of(cls, texts: Iterable[str]) -> tuple[ClonedKind, ...]:
         """Return the kinds that are written as `Kind.group`, or as `Kind` for the usual group."""
         parts = (text.partition(".") for text in texts)
         return tuple(sorted({cls(kind, group or _usual_group(kind)) for kind, _, group in parts}))

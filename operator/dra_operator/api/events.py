@@ -56,7 +56,7 @@ class Regarding(msgspec.Struct, frozen=True, kw_only=True):
     uid: str
 
     @classmethod
-    def of(cls, value: KubernetesObject) -> "Regarding":
+    def of(cls, value: KubernetesObject) -> Regarding:
         """Return the reference to a value."""
         meta = value.metadata
         return cls(

@@ -81,7 +81,7 @@ class ShardNeeds:
         """Return the places of an object that is not needed, None for one that is."""
         try:
             places = self.rules[kind](raw["metadata"], raw)
-        except (KeyError, TypeError, AttributeError):
+        except KeyError, TypeError, AttributeError:
             # The decoder says what is wrong with it.
             return None
         return None if places is None or any(map(self._has_place, places)) else places

@@ -33,7 +33,7 @@ def _by_period(_: Snapshot) -> dict[float, str]:
     return {}
 
 
-def _may_run(live: "LiveCluster", shard: str) -> bool:
+def _may_run(live: LiveCluster, shard: str) -> bool:
     from dra_cli.sources.leases import has_scheduler  # noqa: PLC0415  files need no HTTP client
 
     with suppress(ApiError, SettingsError):

@@ -170,5 +170,5 @@ def _moment(text: str) -> datetime | None:
     try:
         moment = datetime.fromisoformat(text)
         return moment.astimezone(UTC) if moment.tzinfo and moment.year < MAXYEAR else None
-    except (OverflowError, ValueError):
+    except OverflowError, ValueError:
         return None

@@ -15,7 +15,7 @@ FOR_JOBS = SchedulingOptions(cooldown_seconds=0.0, republish_timeout_seconds=0.0
 """For a table of jobs. To look for idle nodes at the operator's interval would be nearly all of a replay."""
 
 
-def simulated_settings(defaults: SchedulingOptions = FOR_FILES, **given: Any) -> "SchedulerSettings":  # noqa: ANN401  values of any setting
+def simulated_settings(defaults: SchedulingOptions = FOR_FILES, **given: Any) -> SchedulerSettings:  # noqa: ANN401  values of any setting
     """Return the loop's settings. Unless `nodeclaims` is given, nodes are planned in every NodePool."""
     from dra_scheduling.cycle.scheduler_settings import scheduler_settings  # noqa: PLC0415  keeps --help fast
     from dra_scheduling.jobs.members.membership import Grouping  # noqa: PLC0415

@@ -134,7 +134,7 @@ class _Subject:
 def _holds(rule: str, subject: _Subject) -> bool:
     try:
         return bool(_program(rule).evaluate({"self": json_to_cel(subject.value)}))
-    except (CELEvalError, KeyError, TypeError, ValueError):
+    except CELEvalError, KeyError, TypeError, ValueError:
         # As on a server, a rule that cannot be answered does not hold.
         return False
 

@@ -65,7 +65,7 @@ def _json_or_flow_style(text: str) -> list[tuple[object, list[tuple[str, str]]]]
 
 def _value_in_dump(text: str) -> Scalar:
     """PyYAML has written the dumps of `dra dump`, and puts no quotes around texts such as `y`, `08` and `12e34`."""
-    is_text = Resolver().resolve(ScalarNode, text, (True, False)) == f"{TAG}str"  # type: ignore[no-untyped-call]
+    is_text = Resolver().resolve(ScalarNode, text, (True, False)) == f"{TAG}str"
     return text if is_text else plain_value(text)
 
 

@@ -84,7 +84,7 @@ class EvictionHistory:
                 self._changed(kind, key, None, value)
         snapshot.watchers.append(self._changed)
 
-    def learn(self, other: "EvictionHistory", allows: Callable[[type[KubernetesObject], str], bool]) -> None:
+    def learn(self, other: EvictionHistory, allows: Callable[[type[KubernetesObject], str], bool]) -> None:
         """Take in what another history has from objects whose kind and namespace a user may list."""
         for one in (each for sources in other.by_source.values() for each in sources.values()):
             namespace = one.pod.namespace

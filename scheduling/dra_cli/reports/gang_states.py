@@ -49,7 +49,7 @@ class SubgroupState(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=Tru
     nodes: tuple[str, ...]
     required: str
     preferred: str
-    sub_groups: tuple["SubgroupState", ...]
+    sub_groups: tuple[SubgroupState, ...]
     total: int = 0
 
 

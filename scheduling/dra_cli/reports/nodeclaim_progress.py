@@ -104,7 +104,7 @@ def age_text(since: str, now: str, *, is_rounded: bool = False) -> str:
     """Return how long ago that was; empty where either time is not known. kubectl cuts off what is not rounded."""
     try:
         seconds = int((datetime.fromisoformat(now) - datetime.fromisoformat(since)).total_seconds())
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return ""
     unit = next(((size, name) for size, name in UNITS if seconds >= ENOUGH * size), (1, "s"))
     return f"{(max(seconds, 0) + is_rounded * unit[0] // 2) // unit[0]}{unit[1]}"

@@ -29,7 +29,7 @@ class ExaminedCluster:
                 self._listed[kind] = list(self.live.objects(kind))
         return [one for kind in dict.fromkeys(kinds) for one in self._listed[kind]]
 
-    def derived(self, build: Callable[["ExaminedCluster", K], T], key: K) -> T:
+    def derived(self, build: Callable[[ExaminedCluster, K], T], key: K) -> T:
         """Return what `build` makes of this cluster and the key. It runs only once, however many checks ask."""
         if (build, key) not in self._derived:
             self._derived[build, key] = build(self, key)

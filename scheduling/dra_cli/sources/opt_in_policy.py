@@ -44,7 +44,7 @@ def set_options(policy: Json, options: Json) -> None:
     selector["matchExpressions"] = [one for one in selector["matchExpressions"] if one["key"] != OPT_IN_LABEL]
 
 
-def terms_in_force(live: "LiveCluster") -> OptInTerms | None:
+def terms_in_force(live: LiveCluster) -> OptInTerms | None:
     """Return the options of the policy; None if it is missing, unbound or of another form. Raises `ApiError`."""
     parts: list[Json] = []
     for plural in ("mutatingadmissionpolicies", "mutatingadmissionpolicybindings"):

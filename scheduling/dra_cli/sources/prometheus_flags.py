@@ -38,7 +38,7 @@ def add_prometheus(command: argparse.ArgumentParser) -> None:
     group.add_argument("--query-timeout", metavar="DURATION", type=span_named, default=30, help=meaning)
 
 
-def prometheus_of(arguments: argparse.Namespace) -> "PrometheusServer | None":
+def prometheus_of(arguments: argparse.Namespace) -> PrometheusServer | None:
     """Return the server that the flags or the variables name. Raises `UnusableInputError`."""
     from dra_access.gpu_use import prometheus  # noqa: PLC0415  keeps --help fast
 

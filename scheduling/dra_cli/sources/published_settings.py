@@ -33,7 +33,7 @@ def published_in_views(objects: Iterable[object]) -> dict[str, str]:
     return {one.metadata.name: text for one in objects if isinstance(one, QueueView) and (text := one.status.settings)}
 
 
-def with_dumped_settings(arguments: argparse.Namespace, loaded: "RawManifests") -> argparse.Namespace:
+def with_dumped_settings(arguments: argparse.Namespace, loaded: RawManifests) -> argparse.Namespace:
     """Return the arguments with the settings of the scheduler whose objects these files hold."""
     return with_published(arguments, published_in(stored_in(loaded, DeviceUsage)), queues_in(loaded))
 

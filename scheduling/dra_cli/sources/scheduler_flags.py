@@ -112,12 +112,12 @@ def written_gpu(objects: Iterable[object]) -> DeviceResource:
     return gpu_named(vars(with_written_gpu(argparse.Namespace(), objects)).get("gpu", DEFAULT_GPU_TEXT))
 
 
-def queues_in(loaded: "RawManifests") -> Iterator[Queue]:
+def queues_in(loaded: RawManifests) -> Iterator[Queue]:
     """Yield the Queues of files that have a status."""
     return stored_in(loaded, Queue)
 
 
-def stored_in(loaded: "RawManifests", kind: type[T]) -> Iterator[T]:
+def stored_in(loaded: RawManifests, kind: type[T]) -> Iterator[T]:
     """Yield the objects of a kind that have a status, as those of a dump do. Others report what is wrong with them."""
     from dra_scheduling.wire import InvalidObjectError, UnknownKindError, read  # noqa: PLC0415  keeps --help fast
 

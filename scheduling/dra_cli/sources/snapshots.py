@@ -136,7 +136,7 @@ class Snapshot:
         """The shards that the nodes are labelled with, unless one was chosen."""
         return [] if self.shard is not None else shards_among(self.by_key(Node).values(), self.shard_label)
 
-    def of_shard(self, name: str) -> "Snapshot":
+    def of_shard(self, name: str) -> Snapshot:
         """Return the same objects as a shard sees them."""
         views: dict[str, Snapshot] = self.kept(_no_views, object)
         if name not in views:
@@ -184,7 +184,7 @@ class Snapshot:
         """Return the objects of one kind, in no order and at no cost; the mapping follows the changes."""
         return self._by_kind[kind]
 
-    def kept(self, build: Callable[["Snapshot"], T], *kinds: type) -> T:
+    def kept(self, build: Callable[[Snapshot], T], *kinds: type) -> T:
         """Return what `build` makes of this snapshot, built again only after an object of these kinds has changed.
 
         `object` stands for every kind. Without kinds it is built once, and may follow by `watchers`.
@@ -274,14 +274,14 @@ def snapshots(
         yield snapshot
 
 
-def _followed(live: "LiveCluster", kinds: Kinds, namespace: str | None, *, partial: bool) -> Iterator[list["Change"]]:
+def _followed(live: LiveCluster, kinds: Kinds, namespace: str | None, *, partial: bool) -> Iterator[list[Change]]:
     try:
         yield from live.follow(*kinds, namespace=namespace, partial=partial)
     except UnusableInputError as error:
         raise _in_short(live, error) from None
 
 
-def _in_short(live: "LiveCluster", error: UnusableInputError) -> UnusableInputError:
+def _in_short(live: LiveCluster, error: UnusableInputError) -> UnusableInputError:
     """Return a refusal to a user of one namespace with what that user can do instead; any other error as it is."""
     problem = error.problems[0]
     if f'"pods" in API group "" in the namespace "{live.namespace}"' in problem.message:
@@ -294,7 +294,7 @@ def _in_short(live: "LiveCluster", error: UnusableInputError) -> UnusableInputEr
     return UnusableInputError(InputProblem("cluster", "", "", message))
 
 
-def _with_opt_in(arguments: argparse.Namespace, live: "LiveCluster") -> argparse.Namespace:
+def _with_opt_in(arguments: argparse.Namespace, live: LiveCluster) -> argparse.Namespace:
     """Return the arguments with the cluster's policy as the default of `--opt-in`, if the user may read it."""
     with suppress(ApiError):
         if "opt_in" in arguments and arguments.opt_in is None and (terms := terms_in_force(live)):
@@ -302,21 +302,21 @@ def _with_opt_in(arguments: argparse.Namespace, live: "LiveCluster") -> argparse
     return arguments
 
 
-def _insist(live: "LiveCluster", needed: Kinds, *, everywhere: bool) -> None:
+def _insist(live: LiveCluster, needed: Kinds, *, everywhere: bool) -> None:
     """Raise `UnusableInputError` in the words of the server if it refused a needed kind."""
     for kind, refusal in (live.unseen | live.narrowed if everywhere else live.unseen).items():
         if kind.model in needed and refusal not in live.skipped:
             raise _in_short(live, UnusableInputError(refusal))
 
 
-def _insist_on_hours(live: "LiveCluster", needed: Kinds) -> None:
+def _insist_on_hours(live: LiveCluster, needed: Kinds) -> None:
     """Raise `UnusableInputError` if the hours that a command is about are hidden, and would seem not to be recorded."""
     if needed and needed[0] in {DailyUsage, DeviceUsage} and KIND_OF[needed[0]] in live.unseen:
         message = "you may not read GPU hours; an administrator allows it by binding the ClusterRole dra-queue-reader"
         raise UnusableInputError(InputProblem("cluster", "", "", message))
 
 
-def mention_gaps(live: "LiveCluster") -> None:
+def mention_gaps(live: LiveCluster) -> None:
     """Report on standard error, once, what could not be read."""
     unseen = [kind.plural + kind.qualifier for kind, refusal in live.unseen.items() if refusal not in live.skipped]
     if KIND_OF[Pod] in live.narrowed or (KIND_OF[ResourceClaim] in live.narrowed and live.is_confined()):

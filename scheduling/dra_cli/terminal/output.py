@@ -111,7 +111,7 @@ class RunningOutput:
     def _continued(self, table: Table) -> str:
         above, self._above = self._above, table.headers
         before = self._widths.get(table.headers, _widths(table))
-        widths = self._widths[table.headers] = list(map(max, before, _widths(table)))
+        widths = self._widths[table.headers] = list(map(max, before, _widths(table), strict=False))
         if above == table.headers:
             return _lines(table.rows, widths)
         return ("" if above is None else "\n") + _lines((table.headers, *table.rows), widths)

@@ -56,7 +56,7 @@ class Paged(Generic[T]):
         """The place of the last row in the whole list; like `first`, counted from one."""
         return self.first + len(self.rows) - 1
 
-    def of(self, rows: Sequence[U]) -> "Paged[U]":
+    def of(self, rows: Sequence[U]) -> Paged[U]:
         """Return the same page with what was made of its rows."""
         return Paged(rows, self.number, self.pages, self.total, self.first, self.parameter, self.order)
 

@@ -57,11 +57,11 @@ class SiteThread:
         self._last_bug = ""
         threading.Thread(target=self._run, daemon=True).start()
 
-    def page(self, request: PageRequest, rank: WorkRank) -> "Future[HtmlPage | Callable[[], HtmlPage]]":
+    def page(self, request: PageRequest, rank: WorkRank) -> Future[HtmlPage | Callable[[], HtmlPage]]:
         """Return the page to come, or the rest of the work for it."""
         return self._submit(partial(self._begin, request), rank)
 
-    def finish(self, request: PageRequest, rest: Callable[[], HtmlPage]) -> "Future[HtmlPage]":
+    def finish(self, request: PageRequest, rest: Callable[[], HtmlPage]) -> Future[HtmlPage]:
         """Return the page to come, from work that runs beside all other pages."""
         future: Future[HtmlPage] = Future()
         work = partial(self._guarded, request, rest)
@@ -96,7 +96,7 @@ class SiteThread:
             self._last_bug = text
             sys.stderr.writelines(text.splitlines(keepends=True))
 
-    def _submit(self, work: Callable[[], T], rank: WorkRank) -> "Future[T]":
+    def _submit(self, work: Callable[[], T], rank: WorkRank) -> Future[T]:
         future: Future[T] = Future()
         self._work.put((rank, next(self._numbers), partial(_settle, future, work)))
         return future
@@ -168,7 +168,7 @@ class SiteThread:
             yield PageRequest("pod", key._asdict())
 
 
-def _settle(future: "Future[T]", work: Callable[[], T]) -> None:
+def _settle(future: Future[T], work: Callable[[], T]) -> None:
     if future.set_running_or_notify_cancel():
         try:
             future.set_result(work())

@@ -94,7 +94,7 @@ class WebServer:
         except web.HTTPRequestEntityTooLarge:
             message = f"A form may have {MOST_FORM_BYTES >> 20} MiB. For more: dra dump | dra simulate - FILE"
             problem = PageError("The manifest is too large", message, HTTPStatus.REQUEST_ENTITY_TOO_LARGE)
-        except (ValueError, LookupError, HttpProcessingError):
+        except ValueError, LookupError, HttpProcessingError:
             problem = PageError("The form cannot be read", "Expected text in UTF-8.", HTTPStatus.BAD_REQUEST)
         else:
             return await self._answer(replace(asked, form={name: _text(value) for name, value in fields.items()}))

@@ -84,7 +84,7 @@ class CounterRule:
         self._drawers = sheet.drawers
         self._users = sheet.users
         self._shareable = shareable
-        self._blocked = list(map(drawing_more, sheet.users, sheet.left))
+        self._blocked = list(map(drawing_more, sheet.users, sheet.left, strict=False))
         self._uses: dict[int, int] = {}
         self._history: list[tuple[int, CounterConsumers | None]] = []
         self.distinctions = (*(drawer.devices for drawer in sheet.drawers), shareable)

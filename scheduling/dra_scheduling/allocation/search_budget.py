@@ -38,11 +38,11 @@ class SearchBudget(msgspec.Struct, frozen=True, kw_only=True):
         return self.each if self.steps >= self.each else max(self.steps, 0)
 
     @property
-    def untimed(self) -> "SearchBudget":
+    def untimed(self) -> SearchBudget:
         """The same steps, whatever the clock says."""
         return msgspec.structs.replace(self, is_late=never)
 
-    def after(self, steps: int) -> "SearchBudget":
+    def after(self, steps: int) -> SearchBudget:
         """Return what is left after so many steps."""
         return msgspec.structs.replace(self, steps=self.steps - steps) if steps else self
 

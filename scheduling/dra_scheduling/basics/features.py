@@ -74,7 +74,7 @@ class Features(msgspec.Struct, frozen=True, omit_defaults=True):
     """Whether the server has `EXTENDED_RESOURCE` off by default. Only advice depends on it."""
 
     @classmethod
-    def of(cls, switches: Mapping[str, bool]) -> "Features":
+    def of(cls, switches: Mapping[str, bool]) -> Features:
         """Return the defaults with these gates switched.
 
         Raises ValueError for a name that is not known and for a switch that cannot be thrown.
@@ -95,7 +95,7 @@ class Features(msgspec.Struct, frozen=True, omit_defaults=True):
             gates ^= {name}
         return cls(frozenset(gates), tuple(name for name in ON_SINCE if name in switches and name not in gates))
 
-    def on_server(self, version: ServerVersion | None) -> "Features":
+    def on_server(self, version: ServerVersion | None) -> Features:
         """Return these features with the defaults of that version, except those that were switched off."""
         later = {name for name, since in ON_SINCE.items() if version is not None and version >= since}
         added = later.difference(self.gates, self.kept_off)
@@ -106,7 +106,7 @@ class Features(msgspec.Struct, frozen=True, omit_defaults=True):
         """Whether the gate is on."""
         return gate in self.gates
 
-    def without(self, *gates: str) -> "Features":
+    def without(self, *gates: str) -> Features:
         """Return the same features with these gates off."""
         return Features(self.gates - set(gates), tuple(name for name in ON_SINCE if name in (*self.kept_off, *gates)))
 

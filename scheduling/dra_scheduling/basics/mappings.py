@@ -87,7 +87,7 @@ def discard_member(groups: dict[Key, set[Member]], key: Key, member: Member) -> 
         del groups[key]
 
 
-def plus(left: Mapping[Key, int], right: "SupportsItems[Key, int]", times: int = 1) -> dict[Key, int]:
+def plus(left: Mapping[Key, int], right: SupportsItems[Key, int], times: int = 1) -> dict[Key, int]:
     """Return `left + times * right`; a sum of zero is not stored."""
     total = dict(left)
     for key, amount in right.items():

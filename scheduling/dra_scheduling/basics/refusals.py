@@ -63,12 +63,12 @@ class ClusterEvent(IntFlag):
     """A nominated pod has lost its place."""
 
     # `Flag` takes a microsecond to look up a result, and each event that is observed needs several.
-    def __or__(self, other: int) -> "ClusterEvent":
+    def __or__(self, other: int) -> ClusterEvent:
         if not other:
             return self
         return other if not self and type(other) is ClusterEvent else _event(int.__or__(self, other))
 
-    def __and__(self, other: int) -> "ClusterEvent":
+    def __and__(self, other: int) -> ClusterEvent:
         return _event(int.__and__(self, other))
 
 
@@ -269,7 +269,7 @@ def did_you_mean(name: str, known: Iterable[str], similarity: float = 0.8) -> st
 
 def _in_brackets(refusal: Refusal, short: dict[str, str]) -> str:
     found = () if refusal.found is None else (refusal.found_text.format(found=refusal.found),)
-    remarks = "; ".join((*found, *map(short.get, refusal.details, refusal.details)))
+    remarks = "; ".join((*found, *map(short.get, refusal.details, refusal.details, strict=False)))
     return remarks and f" ({remarks})"
 
 

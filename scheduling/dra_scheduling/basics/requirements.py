@@ -58,7 +58,7 @@ class Requirement(msgspec.Struct, frozen=True, kw_only=True):
     may_be_absent: bool = False
 
     @classmethod
-    def of(cls, written: NodeSelectorRequirement | LabelRequirement) -> "Requirement":
+    def of(cls, written: NodeSelectorRequirement | LabelRequirement) -> Requirement:
         """Return the set that a condition of a selector or a NodePool describes.
 
         `Gt`, `Lt`, `Gte` and `Lte` need exactly one whole number (core/v1, karpenter.sh/v1); with anything else the
@@ -83,7 +83,7 @@ class Requirement(msgspec.Struct, frozen=True, kw_only=True):
             return self.may_be_absent
         return (value in self.values) != self.excludes and self.is_within_bounds(value)
 
-    def intersect(self, other: "Requirement") -> "Requirement":
+    def intersect(self, other: Requirement) -> Requirement:
         """Return the values that both allow. Both must be about the same label, else ValueError."""
         if self.key != other.key:
             raise ValueError(f"cannot intersect requirements on {self.key} and {other.key}")
@@ -106,7 +106,7 @@ class Requirement(msgspec.Struct, frozen=True, kw_only=True):
             )
         )
 
-    def complement(self) -> "Requirement | None":
+    def complement(self) -> Requirement | None:
         """Return the values that do not qualify; None where bounds would make that more than one requirement."""
         if self.above is not None or self.below is not None:
             return None
@@ -114,7 +114,7 @@ class Requirement(msgspec.Struct, frozen=True, kw_only=True):
             key=self.key, values=self.values, excludes=not self.excludes, may_be_absent=not self.may_be_absent
         )
 
-    def is_compatible(self, other: "Requirement") -> bool:
+    def is_compatible(self, other: Requirement) -> bool:
         """Whether one object could qualify for both."""
         # Planning asks this more often than anything else, and bounds are rare.
         if self.key != other.key or not self.above is self.below is other.above is other.below is None:
@@ -153,12 +153,12 @@ class Requirements(msgspec.Struct, frozen=True, kw_only=True):
     open_keys: frozenset[str] = frozenset()
 
     @classmethod
-    def of_labels(cls, labels: Mapping[str, str]) -> "Requirements":
+    def of_labels(cls, labels: Mapping[str, str]) -> Requirements:
         """Return what is known of a node that exists: its labels, and that it has no others."""
         return cls(by_key={key: Requirement(key=key, values=frozenset((value,))) for key, value in labels.items()})
 
     @classmethod
-    def of_new_node(cls, *required: Requirement) -> "Requirements":
+    def of_new_node(cls, *required: Requirement) -> Requirements:
         """Return what is known of a node that does not exist yet: it gets the well-known labels and those named."""
         return cls(
             by_key={wanted.key: wanted for wanted in merged(map(under_present_name, required))},
@@ -180,7 +180,7 @@ class Requirements(msgspec.Struct, frozen=True, kw_only=True):
                 return wanted
         return None
 
-    def narrowed(self, term: Iterable[Requirement]) -> "Requirements":
+    def narrowed(self, term: Iterable[Requirement]) -> Requirements:
         """Return what is known of the nodes that meet these requirements too."""
         by_key = dict(self.by_key)
         for wanted in term:

@@ -33,7 +33,7 @@ class Resources(msgspec.Struct, frozen=True):
         """Return the amount of one resource, 0 where none is wanted."""
         return self.amounts.get(name, 0)
 
-    def without(self, names: Collection[str]) -> "Resources":
+    def without(self, names: Collection[str]) -> Resources:
         """Return the same amounts without some resources."""
         return Resources({name: amount for name, amount in self.amounts.items() if name not in names})
 

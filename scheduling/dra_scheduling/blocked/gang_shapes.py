@@ -24,7 +24,7 @@ class ShapeNeeds(NamedTuple):
     constraints: tuple[TopologyConstraint, ...]
 
     @classmethod
-    def of(cls, root: MemberGroup) -> "ShapeNeeds":
+    def of(cls, root: MemberGroup) -> ShapeNeeds:
         """Return the shape of a tree of subgroups."""
         named = (one.constraint for one in root.walk() if one.constraint.topology and one.constraint.is_set)
         return cls(frozenset(one.name for one in root.leaves()), tuple(dict.fromkeys(named)))

@@ -112,12 +112,12 @@ class ChargeRange(OldTuple, frozen=True):
     most: Amounts = NO_AMOUNTS
 
     @classmethod
-    def exactly(cls, amounts: Amounts) -> "ChargeRange":
+    def exactly(cls, amounts: Amounts) -> ChargeRange:
         """Return the demand for a known charge."""
         return cls(amounts, amounts, amounts)
 
     @classmethod
-    def of_all(cls, parts: Sequence["ChargeRange"]) -> "ChargeRange":
+    def of_all(cls, parts: Sequence[ChargeRange]) -> ChargeRange:
         """Return the sum."""
         return parts[0] if len(parts) == 1 else cls(*map(sum_of, zip(*map(astuple, parts), strict=True)))
 

@@ -46,7 +46,7 @@ def selects(expressions: Iterable[str], device: DeviceView) -> bool:
     """Whether all expressions hold for the device. One that fails, as on a missing attribute, does not."""
     try:
         return all(compile_selector(one).evaluate(device) for one in expressions)
-    except (CompileError, EvaluationError):
+    except CompileError, EvaluationError:
         return False
 
 

@@ -46,7 +46,7 @@ class Payer(OldTuple, frozen=True):
         """The models that the pod's node may have."""
         return NO_MODELS
 
-    def with_models(self, scope: ModelScope) -> "Payer":
+    def with_models(self, scope: ModelScope) -> Payer:
         """Return the payer with these models."""
         if not scope.possible:
             return self

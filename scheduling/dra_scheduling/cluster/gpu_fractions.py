@@ -96,7 +96,7 @@ class SharedGpus(NamedTuple):
         slices: Iterable[ResourceSlice],
         instance_types: Iterable[InstanceType],
         gpu: DeviceResource,
-    ) -> "SharedGpus | str":
+    ) -> SharedGpus | str:
         """Return the GPUs that can be shared, or why there are none."""
         # A part of a MIG partition is not that part of a GPU.
         known = {name: one for one in classes if (name := one.metadata.name) in gpu.device_classes}

@@ -65,7 +65,7 @@ class AvailabilitySignature:
 
     def affordable(self, left: tuple[int, ...]) -> int:
         """Return the devices for which there is enough of every counter; those that draw nothing are not asked."""
-        return self.consumers & ~union(map(drawing_more, self.users, left))
+        return self.consumers & ~union(map(drawing_more, self.users, left, strict=False))
 
 
 NO_PROFILE = AvailabilitySignature(())

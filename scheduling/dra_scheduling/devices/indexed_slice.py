@@ -53,7 +53,7 @@ class Reach(msgspec.Struct, frozen=True):
     nodes: frozenset[str] = frozenset()
     is_everywhere: bool = False
 
-    def __or__(self, other: "Reach") -> "Reach":
+    def __or__(self, other: Reach) -> Reach:
         if self.is_everywhere or other.is_everywhere:
             return EVERY_NODE
         return Reach(self.nodes | other.nodes)
@@ -78,7 +78,7 @@ class DevicePlacement(msgspec.Struct, frozen=True, kw_only=True):
     is_closed: bool = False
 
     @classmethod
-    def of(cls, node_name: str, selector: NodeSelector | None) -> "DevicePlacement":
+    def of(cls, node_name: str, selector: NodeSelector | None) -> DevicePlacement:
         """Return the placement that the node fields of a slice or a device describe."""
         if node_name:
             return cls(node=node_name)

@@ -218,7 +218,7 @@ class Ledger(OldLedger):
         """Return the record of a pool, or None where nothing is taken. Masks kept by its stamp stay true."""
         return self._pools.get(pool)
 
-    def with_taken(self, source: Source, more: Held) -> "Ledger":
+    def with_taken(self, source: Source, more: Held) -> Ledger:
         """Return a ledger for one search, in which these devices and shares are taken too. This one stays as it is."""
         copies = {device[:2]: TakenDevices() for device in more.everything}
         for key, copy in copies.items():

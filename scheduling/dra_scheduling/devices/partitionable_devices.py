@@ -177,7 +177,7 @@ class CounterState(msgspec.Struct, eq=False):
     common: Mapping[str, frozenset[str]] = NO_COMMON_GROUPS
 
     @classmethod
-    def of(cls, taken: TakenDevices, book: CounterBook, published: Callable[[str], Device | None]) -> "CounterState":
+    def of(cls, taken: TakenDevices, book: CounterBook, published: Callable[[str], Device | None]) -> CounterState:
         """Return the state that follows from the taken devices, charged once each whether shared or not.
 
         What a device drew when it was first seen taken counts, and what it draws now where that is more. Once nobody

@@ -167,7 +167,7 @@ class Generation:
                     self._drawers.setdefault(consumption.counter_set, []).append(name)
         return self._drawers.get(counter_set, ())
 
-    def view(self, pool: "Pool", place: NodePlace) -> PoolOnNode:
+    def view(self, pool: Pool, place: NodePlace) -> PoolOnNode:
         """Return the pool as the node sees it; nodes that reach the same devices get the same object."""
         seen = [(one, one.visible_on(place)) for one in self.anchored.get(place.name, {}).values()]
         for placements, slices in self.wide.items():

@@ -98,7 +98,7 @@ def needed_nodes(view: DisruptionView, options: WhatIfOptions) -> frozenset[str]
 @contextmanager
 def simulation(
     view: DisruptionView, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS
-) -> Iterator["SchedulingSimulation"]:
+) -> Iterator[SchedulingSimulation]:
     """Yield what would become of the pods on these nodes; it is undone with the end of the block, plan and all."""
     with view.cluster.statement() as statement, view.cluster.clock.starting_at(is_move=True):
         yield SchedulingSimulation(view, statement, nodes, options)

@@ -65,26 +65,26 @@ class JobRank(NamedTuple):
     shares_loss: bool = False
     """Whether it is a service within its part of what missing nodes leave."""
 
-    def is_owed_room_of(self, other: "JobRank") -> bool:
+    def is_owed_room_of(self, other: JobRank) -> bool:
         """Whether the job is within its quota and the other is not, be it of the same queue."""
         has_no_quota = other.gives_way and self.has_devices and not other.guarantors
         return (has_no_quota or other.share is not ShareRank.WITHIN_QUOTA) and self.has_quota_against(other)
 
-    def has_quota_against(self, other: "JobRank") -> bool:
+    def has_quota_against(self, other: JobRank) -> bool:
         """Whether the job is within a quota that the other has to respect."""
         return self.is_guaranteed and not (self.gives_way_to(other) or (self.takes_remainder and other.takes_remainder))
 
-    def is_ahead_of(self, other: "JobRank") -> bool:
+    def is_ahead_of(self, other: JobRank) -> bool:
         """Whether the job passes the other's reservation."""
         if self.gives_way_to(other):
             return False
         return self.share is ShareRank.WITHIN_QUOTA if other.gives_way_to(self) else self.share < other.share
 
-    def gives_way_to(self, other: "JobRank") -> bool:
+    def gives_way_to(self, other: JobRank) -> bool:
         """Whether the job has no quota against the other. That of a common ancestor is the quota of both."""
         return self.gives_way and other.has_devices and self.guarantors.issubset(other.path)
 
-    def yields_to(self, other: "JobRank") -> bool:
+    def yields_to(self, other: JobRank) -> bool:
         """Deprecated: use `gives_way_to`."""
         warn("JobRank", "yields_to", "gives_way_to")
         return self.gives_way_to(other)

@@ -102,7 +102,9 @@ def _selecting(request: ParsedRequest, expression: str) -> ParsedRequest:
     alternatives = []
     for one in request.alternatives:
         old = one.criteria
-        texts = map(SelectorText, old.selection.origins, (program.source for program in old.selection.programs))
+        texts = map(
+            SelectorText, old.selection.origins, (program.source for program in old.selection.programs), strict=False
+        )
         selected = selection((*texts, SelectorText("the queue's limit", expression)))
         alternatives.append(replace(one, criteria=device_criteria(selected, old.tolerations, old.capacity)))
     return replace(request, alternatives=tuple(alternatives))

@@ -173,7 +173,7 @@ class PodClass:
             return OWN_WEIGHT + len(self.ranking) + len(self.ordered) + len(self.by_signature or ()) + shared
         return OWN_WEIGHT + sum(len(check.domains) for check in self.checks)
 
-    def with_domain_rules(self, pod: Pod) -> "PodClass":
+    def with_domain_rules(self, pod: Pod) -> PodClass:
         """Return the class with the rules across nodes as they apply to the pod. It shares the node-local verdicts."""
         local, rules, view = self.local or self, self._rulebook.domain_rules, self._rulebook.view
         found = copy(local)
@@ -198,7 +198,7 @@ class PodClass:
         scores = self.domain_scores.values()
         return DomainRanking(self.ordered, self.view.topology.nodes, self.profile, domains, scores, nodes)
 
-    def apart(self, pod: Pod) -> "PodClass":
+    def apart(self, pod: Pod) -> PodClass:
         """Return the same class without the answers that are kept for it, prepared anew for one of its pods."""
         # Not for `self.pod`, which may be placed by now: rules would find its volumes attached already.
         local = PodClass(pod, self.resolved, self.claims, rulebook=self._rulebook)

@@ -42,10 +42,10 @@ class ExtendedNeed(msgspec.Struct, frozen=True, kw_only=True):
     allowed: tuple[frozenset[str], ...] = ()
     """By unallocated claim, the only alternatives that may be chosen; empty for any."""
 
-    def restricted_to(self, allowed: tuple[frozenset[str], ...]) -> "ExtendedNeed":
+    def restricted_to(self, allowed: tuple[frozenset[str], ...]) -> ExtendedNeed:
         """Return the need with only these alternatives."""
         claims = self.query.claims if self.query else ()
-        query = ClaimQuery((*map(ParsedClaim.restricted_to, claims, allowed), *claims[len(allowed) :]))
+        query = ClaimQuery((*map(ParsedClaim.restricted_to, claims, allowed, strict=False), *claims[len(allowed) :]))
         return msgspec.structs.replace(self, query=query, allowed=allowed)
 
 

@@ -60,7 +60,7 @@ class Shortfall(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     name: str
     levels: Levels | None
     needed: int
-    children: tuple["Shortfall", ...] = ()
+    children: tuple[Shortfall, ...] = ()
     members: tuple[EqualMembers, ...] = ()
     floors: tuple[TaskFloor, ...] = ()
     size: int
@@ -73,13 +73,13 @@ class Shortfall(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         """The kind of which most pods are needed."""
         return max(self.pending, key=lambda kind: (self.demand[kind], self.pending[kind]))
 
-    def with_first(self, kind: MemberKind) -> "Shortfall":
+    def with_first(self, kind: MemberKind) -> Shortfall:
         """Return the same shortfall with the members of one kind, and their subgroups, in front."""
         children = sorted((child.with_first(kind) for child in self.children), key=lambda one: kind not in one.pending)
         members = self.members if self.floors else sorted(self.members, key=lambda one: one.kind is not kind)
         return msgspec.structs.replace(self, children=tuple(children), members=tuple(members))
 
-    def walk(self) -> Iterator["Shortfall"]:
+    def walk(self) -> Iterator[Shortfall]:
         """Yield this group and all below it."""
         yield self
         for child in self.children:

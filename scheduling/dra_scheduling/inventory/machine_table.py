@@ -55,7 +55,7 @@ class MachineRoom:
         amounts, masks = self._steps(name)
         return next((amount for amount, having in zip(amounts[::-1], masks[::-1], strict=True) if having & mask), 0)
 
-    def more_by(self, freed: Iterable[tuple[int, Mapping[str, int]]]) -> "MachineRoom":
+    def more_by(self, freed: Iterable[tuple[int, Mapping[str, int]]]) -> MachineRoom:
         """Return the same machines where these sets of them have so much more of what they have at all."""
         amounts = list(map(dict, self._amounts))
         for mask, more in freed:

@@ -28,7 +28,7 @@ class Nominee(msgspec.Struct, frozen=True, order=True):
     uid: str
 
     @classmethod
-    def of(cls, pod: Pod) -> "Nominee":
+    def of(cls, pod: Pod) -> Nominee:
         """Return the name and uid of the pod."""
         return cls(pod.key, pod.metadata.uid)
 

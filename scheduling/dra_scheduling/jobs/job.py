@@ -71,24 +71,24 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str = ""
     minimum: int = 1
-    children: tuple["MemberGroup", ...] = ()
+    children: tuple[MemberGroup, ...] = ()
     constraint: TopologyConstraint = TopologyConstraint()
     is_whole: bool = False
     """Whether all pods below it are evicted together, in a job whose pods otherwise go singly."""
     total: int = 0
     """The pods that it needs in all. Only a root has it whose children are required leaves without constraints."""
 
-    def walk(self) -> Iterator["MemberGroup"]:
+    def walk(self) -> Iterator[MemberGroup]:
         """Yield this group and all below it, parents first."""
         yield self
         for child in self.children:
             yield from child.walk()
 
-    def leaves(self) -> Iterator["MemberGroup"]:
+    def leaves(self) -> Iterator[MemberGroup]:
         """Yield the groups that pods belong to."""
         return (group for group in self.walk() if not group.children)
 
-    def above(self, leaves: Container[str]) -> list["MemberGroup"]:
+    def above(self, leaves: Container[str]) -> list[MemberGroup]:
         """Return these leaves and the groups above them, parents first."""
         if not self.children:
             return [self] if self.name in leaves else []
@@ -111,7 +111,7 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
     def _below_total(self, counts: Mapping[str, int]) -> int:
         return self.total - sum(counts.get(child.name, 0) for child in self.children)
 
-    def weakened(self, counts: Mapping[str, int], lost: Mapping[str, int]) -> list["MemberGroup"]:
+    def weakened(self, counts: Mapping[str, int], lost: Mapping[str, int]) -> list[MemberGroup]:
         """Return the groups that lack more of their minimum after a loss of pods. Both count by name of leaf."""
         left = {**counts, **{leaf: max(counts.get(leaf, 0) - count, 0) for leaf, count in lost.items()}}
         return [group for group in self.above(lost) if group.lacking(left) > group.lacking(counts)]
@@ -215,7 +215,7 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
             return f"{subgroup}-{(index - segments.first) // segments.size}"
         return replica_leaf(subgroup, replica) if subgroup in self.replicated else subgroup
 
-    def as_guest(self) -> "Job":
+    def as_guest(self) -> Job:
         """Return the job on kube-scheduler's terms: outside the queues, never stale, and ranked by priority alone."""
         return msgspec.structs.replace(
             self,

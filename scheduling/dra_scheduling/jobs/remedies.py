@@ -92,7 +92,7 @@ class MissingQueue(NamedTuple):
     """The namespace whose label names it, if the job does not."""
 
     @staticmethod
-    def of(jobs: JobIndex, pod: Pod) -> "MissingQueue":
+    def of(jobs: JobIndex, pod: Pod) -> MissingQueue:
         """Return the mistake of a pod whose queue is missing."""
         return MissingQueue(jobs.job_of(pod).queue, pod.metadata.namespace if jobs.has_namespace_queue(pod) else "")
 

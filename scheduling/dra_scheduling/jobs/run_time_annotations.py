@@ -35,7 +35,7 @@ class TimeTerms(NamedTuple):
     deadline: float = math.inf
     limit: float = math.inf
 
-    def over(self, other: "TimeTerms") -> "TimeTerms":
+    def over(self, other: TimeTerms) -> TimeTerms:
         """Return this estimate, else the other one, with the later checkpoint and the earlier deadline."""
         if self is NO_TIMES or other is NO_TIMES:
             return other if self is NO_TIMES else self

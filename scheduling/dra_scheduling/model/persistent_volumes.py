@@ -74,7 +74,7 @@ class PersistentVolumeClaim(NamespacedObject, frozen=True):
         """The requested bytes."""
         return _bytes(self.spec.resources.requests)
 
-    def recreated(self) -> "PersistentVolumeClaim":
+    def recreated(self) -> PersistentVolumeClaim:
         """Return a new, unbound claim with the same name, owner and request."""
         metadata = replace(self.metadata, uid=f"{self.metadata.uid} recreated", annotations={})
         spec = replace(self.spec, volume_name="", storage_class_name=self.storage_class)

@@ -49,7 +49,7 @@ class Joined(NamedTuple):
     """The price of a node of its own, if its devices were searched on one."""
 
     @classmethod
-    def of(cls, asked: PendingPod, host: PlannedNode, need: ExtendedNeed, alone: float = inf) -> "Joined":
+    def of(cls, asked: PendingPod, host: PlannedNode, need: ExtendedNeed, alone: float = inf) -> Joined:
         """Return what the last pod of the host took. Of a prioritized list the first alternative counts."""
         claims = need.query.claims if need.query is not None else ()
         devices = sum(request.alternatives[0].wanted or 1 for claim in claims for request in claim.requests)

@@ -53,7 +53,7 @@ class Limits:
         self._without_nodes: frozenset[str] = frozenset()
         self._without_claims: frozenset[str] = frozenset()
 
-    def without(self, nodes: frozenset[str], claims: frozenset[str] = frozenset()) -> "Limits":
+    def without(self, nodes: frozenset[str], claims: frozenset[str] = frozenset()) -> Limits:
         """Return what the pools still may make if these nodes and NodeClaims are gone: others take their place."""
         other = Limits(self._cluster)
         other._counts = self._counts

@@ -54,7 +54,7 @@ class TypeBackoffs(msgspec.Struct, frozen=True):
 
     every: tuple[TypeBackoff, ...] = ()
 
-    def within(self, requirements: Requirements) -> "TypeBackoffs":
+    def within(self, requirements: Requirements) -> TypeBackoffs:
         """Return the back-offs of offerings that a provider could choose under these requirements."""
         if not self.every:
             return self

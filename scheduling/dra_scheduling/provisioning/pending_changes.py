@@ -97,7 +97,7 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
         may_exceed: bool = True,
         unsettled: Collection[NodeClaim] | None = None,
         claims_of: Callable[[frozenset[str]], Iterable[ResourceClaim]] | None = None,
-    ) -> "PendingChanges":
+    ) -> PendingChanges:
         """Return how things stand. Pods that should have been gone before `overdue` (RFC 3339) stay.
 
         So do those that may take more than `wait_seconds` from `now`: a new node or victims are quicker.

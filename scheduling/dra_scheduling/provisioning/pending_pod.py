@@ -118,7 +118,7 @@ class PendingPod:
         """The claims of the pod, those included that it would get for extended resources where it was asked so far."""
         return tuple({claim.key: None for one in self._claims.values() for claim in one.claims})
 
-    def confined(self, term: NodeSelectorTerm) -> "PendingPod":
+    def confined(self, term: NodeSelectorTerm) -> PendingPod:
         """Return the pod with one more term that its node must meet."""
         if not term.match_expressions:
             return self

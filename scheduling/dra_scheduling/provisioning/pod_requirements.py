@@ -53,7 +53,7 @@ class Variant(msgspec.Struct, frozen=True, kw_only=True):
     avoids: bool = True
     preferred: tuple[Domains, ...] = ()
 
-    def within(self, more: Iterable[Requirement]) -> "Variant":
+    def within(self, more: Iterable[Requirement]) -> Variant:
         """Return the variant that demands this, too, of a node without a name."""
         if self.requirements is None:
             return self

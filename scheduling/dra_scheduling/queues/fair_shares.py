@@ -98,7 +98,7 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         most = INFINITE - self.tree.takes_remainder(queue)
         return any(name in written and held.get(name, 0) <= quotas[name] <= most for name in names)
 
-    def moved_since(self, earlier: "ShareTable", queues: Collection[str]) -> set[str]:
+    def moved_since(self, earlier: ShareTable, queues: Collection[str]) -> set[str]:
         """Return those of the queues that had another share in an earlier table of the same tree.
 
         So have all with a share of devices if a shortage of cpu or memory began or ended: that changes what `counts`.

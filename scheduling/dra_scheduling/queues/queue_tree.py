@@ -96,7 +96,7 @@ class _Links:
         self.terms[self.leaves[parent]] = _left_by(upwards, children)
 
 
-def usable_quota(tree: "QueueTree", charges: QueueCharges, queue: str, resource: str) -> int:
+def usable_quota(tree: QueueTree, charges: QueueCharges, queue: str, resource: str) -> int:
     """Return the part of the `guaranteed` amount that a queue uses already, or that its limit lets it reach."""
     terms = tree.terms(queue).allowance(resource)
     return min(guaranteed(terms), max(terms.limit, charges.staying(queue).get(resource, 0)))

@@ -179,7 +179,7 @@ class ReclaimRights:
         """What the job may reclaim for."""
         return self._demand
 
-    def tally(self) -> "VictimTally":
+    def tally(self) -> VictimTally:
         """Return an empty set of victims."""
         return VictimTally(self)
 

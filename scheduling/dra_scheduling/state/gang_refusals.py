@@ -80,7 +80,7 @@ class GangRefusal(Value, frozen=True):
             verdict += f" with the {f'{self.later} pods that are' if self.later > 1 else 'pod that is'} not created yet"
         return f"{verdict}: {dead_end}"
 
-    def without_steps(self) -> "GangRefusal":
+    def without_steps(self) -> GangRefusal:
         """Return the refusal for people, whom the figures of a search that has given up tell nothing."""
         return replace(self, gave_up="reached its limit") if self.gave_up else self
 
@@ -90,7 +90,7 @@ class GangRefusal(Value, frozen=True):
         where = "" if domain is None or domain.subgroup else f" in one {domain.level}"
         return replace(self, domain=None, placed=0).text(where=where)
 
-    def of_equal(self, job: str, members: Mapping[str, str]) -> "GangRefusal":
+    def of_equal(self, job: str, members: Mapping[str, str]) -> GangRefusal:
         """Return the same refusal of an equal job, given its pod for each of this one's."""
         member = self.obstacle.member
         return replace(self, job=job, obstacle=replace(self.obstacle, member=members.get(member, member)))

@@ -19,7 +19,7 @@ class HostPort(NamedTuple):
     protocol: str
     port: int
 
-    def clashes(self, other: "HostPort") -> bool:
+    def clashes(self, other: HostPort) -> bool:
         """Whether both cannot be used at the same time."""
         return (
             self.port == other.port
@@ -28,7 +28,7 @@ class HostPort(NamedTuple):
         )
 
     @property
-    def widened(self) -> "HostPort":
+    def widened(self) -> HostPort:
         """The port as plans count it: `::` stands for all addresses, as in Karpenter, unlike in kube-scheduler."""
         return self._replace(ip=ANY_ADDRESS) if self.ip == "::" else self
 

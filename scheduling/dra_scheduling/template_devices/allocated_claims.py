@@ -30,7 +30,7 @@ class Replanning(msgspec.Struct, frozen=True):
     holders: frozenset[Holder] = frozenset()
 
     @classmethod
-    def of(cls, deleting: Iterable[str], claims: Iterable[ResourceClaim]) -> "Replanning":
+    def of(cls, deleting: Iterable[str], claims: Iterable[ResourceClaim]) -> Replanning:
         """Return what follows from these pods going: `claims` are all claims of the cluster."""
         going = frozenset(deleting)
         return cls(going, frozenset(holder_of(claim) for claim in claims if _is_left(claim, going)))

@@ -51,7 +51,7 @@ class TemplateDevices:
         devices = ((pool.key, pool.device(number)) for pool in self.pools for number in members(pool.everything))
         return {DeviceID(*key, device.name): device for key, device in devices}
 
-    def tainted(self, rules: tuple[DeviceTaintRule, ...]) -> "TemplateDevices":
+    def tainted(self, rules: tuple[DeviceTaintRule, ...]) -> TemplateDevices:
         """Return the same devices with the taints of these rules."""
         return TemplateDevices(self._slices, self._features, rules)
 
@@ -81,13 +81,13 @@ class DeviceHost(msgspec.Struct, frozen=True, kw_only=True):
     node: NodePlace | None = None
 
     @classmethod
-    def of_node(cls, node: NodePlace, instance_type: str = "") -> "DeviceHost":
+    def of_node(cls, node: NodePlace, instance_type: str = "") -> DeviceHost:
         """Return an initialized node: all its devices are published."""
         only = DeviceHostType(name=instance_type)
         return cls(name=node.name, requirements=Requirements.of_labels(node.labels), types=(only,), node=node)
 
     @classmethod
-    def of_node_being_set_up(cls, node: NodePlace, instance_type: DeviceHostType, node_pool: str = "") -> "DeviceHost":
+    def of_node_being_set_up(cls, node: NodePlace, instance_type: DeviceHostType, node_pool: str = "") -> DeviceHost:
         """Return a node whose devices are those of its type until it is initialized."""
         return cls(
             name=node.name,
@@ -100,7 +100,7 @@ class DeviceHost(msgspec.Struct, frozen=True, kw_only=True):
     @classmethod
     def of_node_claim(
         cls, name: str, requirements: Requirements, types: tuple[DeviceHostType, ...], node_pool: str = ""
-    ) -> "DeviceHost":
+    ) -> DeviceHost:
         """Return a NodeClaim, planned before or new, that one of the types is going to serve."""
         return cls(name=name, requirements=requirements, types=types, node_pool=node_pool)
 

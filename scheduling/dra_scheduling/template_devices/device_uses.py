@@ -77,7 +77,7 @@ class ClaimRecord(msgspec.Struct, frozen=True, kw_only=True):
         """What nodes must be like to reach the devices, whichever type comes true."""
         return merged(wanted for served in self.by_type.values() for wanted in served.requirements)
 
-    def without(self, types: Iterable[str]) -> "ClaimRecord | None":
+    def without(self, types: Iterable[str]) -> ClaimRecord | None:
         """Return the record without these types, None where none is left."""
         going = frozenset(types)
         left = {name: served for name, served in self.by_type.items() if name not in going}

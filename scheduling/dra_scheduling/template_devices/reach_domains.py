@@ -38,7 +38,7 @@ class Reached(msgspec.Struct, frozen=True, kw_only=True):
     requirements: Requirements
     device_groups: tuple[ReachableDevices, ...]
 
-    def within(self, requirements: Requirements) -> "Reached":
+    def within(self, requirements: Requirements) -> Reached:
         """Return what is left under narrower requirements."""
         return Reached(requirements=requirements, device_groups=narrowed(self.device_groups, requirements))
 

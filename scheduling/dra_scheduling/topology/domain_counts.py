@@ -32,12 +32,12 @@ class SelectedPods(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
     has_terminating: bool = True
 
     @classmethod
-    def of_affinity(cls, *terms: AffinityTerm) -> "SelectedPods":
+    def of_affinity(cls, *terms: AffinityTerm) -> SelectedPods:
         """Return the pods that match all of the terms."""
         return cls(tuple(term.selector for term in terms))
 
     @classmethod
-    def of_spread(cls, term: SpreadTerm) -> "SelectedPods":
+    def of_spread(cls, term: SpreadTerm) -> SelectedPods:
         """Return the pods that a constraint counts. As in kube-scheduler, the selector `{}` counts none."""
         return cls((term.selector if term.selector.labels else PodSelector(None, ()),), has_terminating=False)
 
@@ -111,7 +111,7 @@ class DomainCounts:
                 toggle(self._levels, len(pods), members[domain])
         return self._levels
 
-    def levels_without(self, part: "DomainCounts") -> Mapping[int, NodeMask]:
+    def levels_without(self, part: DomainCounts) -> Mapping[int, NodeMask]:
         """Return the `levels` without some of the pods, which `part` counts in the same domains."""
         levels, members = dict(self.levels()), self._members()
         for domain, pods in part.pods.items():

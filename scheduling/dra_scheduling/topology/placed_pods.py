@@ -21,11 +21,11 @@ class PlacedPod(msgspec.Struct, frozen=True, gc=False):
     node: str
     is_nominated: bool = False
 
-    def is_at(self, other: "PlacedPod") -> bool:
+    def is_at(self, other: PlacedPod) -> bool:
         """Whether both have the same place."""
         return self.node == other.node and self.is_nominated == other.is_nominated
 
-    def counts_like(self, other: "PlacedPod") -> bool:
+    def counts_like(self, other: PlacedPod) -> bool:
         """Whether they are equal in everything that rules read."""
         ours, theirs = self.pod.metadata, other.pod.metadata
         return (

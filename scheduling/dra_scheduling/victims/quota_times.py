@@ -86,7 +86,7 @@ class QuotaTimes:
             found |= dict.fromkeys(needed)
         return [*found, *self.ending_by(max((one.time for one in found if one.time < inf), default=-inf), found)]
 
-    def without_staying(self) -> "QuotaTimes":
+    def without_staying(self) -> QuotaTimes:
         """Return the answers that do not count on borrowers which would leave only if the job evicted them."""
         other = copy(self)
         other._ends = [one for one in self._ends if not self._times.stays(one.occupant)]  # noqa: SLF001 - its own copy

@@ -254,7 +254,8 @@ class Preempt(Rights):
 
     def _shared(self, question: str, answer: Callable[[], Answer]) -> Answer:
         terms = job_terms(self._job, is_preemptible=False), self._preemptor.outranks_equals, bool(self._cluster.queues)
-        key, known = (type(self), question, terms, self._job.is_placeholder), self._present.answers
+        key: tuple[object, ...] = type(self), question, terms, self._job.is_placeholder
+        known = self._present.answers
         found: Answer = known[key] if key in known else known.setdefault(key, answer())
         return found
 

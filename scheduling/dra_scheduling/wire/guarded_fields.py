@@ -71,7 +71,7 @@ def without_guard(request: BindRequest) -> BindRequest:
         written = annotations.pop(GUARDED_ANNOTATION, "")
         text = _unpacked(entries[-1].allocation) or written
         fields = _NOTHING if json_problem(text) else msgspec.json.decode(text, type=_Guarded)
-    except (msgspec.DecodeError, ValueError, zlib.error):
+    except msgspec.DecodeError, ValueError, zlib.error:
         fields = _fields(request)
     if fields == _NOTHING:
         return request

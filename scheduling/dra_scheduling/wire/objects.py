@@ -115,7 +115,7 @@ def read_list(kind: type[T], text: bytes) -> ListPage[T] | None:
         struct: type[msgspec.Struct] = kind
         if (outline := outline_of(struct, msgspec.Raw)) is not None:
             _list_decoder(outline).decode(text)
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         return None
     if not all(one.metadata.name for one in page.items):
         return None
@@ -200,7 +200,7 @@ def _as_decided(request: BindRequest) -> BindRequest:
         return refused(request)
     try:
         carried = read_as(BindRequestSpec, msgspec.json.decode(text))
-    except (msgspec.DecodeError, InvalidObjectError):
+    except msgspec.DecodeError, InvalidObjectError:
         carried = None
     return without_guard(restored_decision(request, carried))
 

@@ -33,7 +33,7 @@ class EntrySizes(Struct, frozen=True):
     key: Span
     value: Span
 
-    def union(self, other: "EntrySizes | None") -> "EntrySizes | None":
+    def union(self, other: EntrySizes | None) -> EntrySizes | None:
         """Return sizes that cover both, if both are known."""
         if other is None:
             return None
@@ -50,9 +50,9 @@ class _Declared(Struct, frozen=True):
     """The largest size that the API admits for a part of a device."""
 
     size: int
-    fields: dict[str, "_Declared"] = {}
-    key: "_Declared | None" = None
-    value: "_Declared | None" = None
+    fields: dict[str, _Declared] = {}
+    key: _Declared | None = None
+    value: _Declared | None = None
 
 
 _ATTRIBUTE = _Declared(64)

@@ -13,19 +13,19 @@ class Span(NamedTuple):
     low: int
     high: int
 
-    def plus(self, other: "Span") -> "Span":
+    def plus(self, other: Span) -> Span:
         """Return the range of the sum."""
         return Span(min(self.low + other.low, UNBOUNDED), min(self.high + other.high, UNBOUNDED))
 
-    def times(self, other: "Span") -> "Span":
+    def times(self, other: Span) -> Span:
         """Return the range of the product."""
         return Span(min(self.low * other.low, UNBOUNDED), min(self.high * other.high, UNBOUNDED))
 
-    def scaled(self, factor: float) -> "Span":
+    def scaled(self, factor: float) -> Span:
         """Return the range multiplied by a factor and rounded up."""
         return Span(_scaled(self.low, factor), _scaled(self.high, factor))
 
-    def union(self, other: "Span") -> "Span":
+    def union(self, other: Span) -> Span:
         """Return the smallest range that holds both."""
         return Span(min(self.low, other.low), max(self.high, other.high))
 

@@ -83,7 +83,7 @@ def test_doctor_names_what_leaves_pods_without_nodes(mode, world, said):
     found = findings(mode, world)
 
     assert len(found) == len(said), found
-    assert all(map(re.match, said, found)), found
+    assert all(map(re.match, said, found, strict=False)), found
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,9 @@
 module dra-scheduler.dev/controlplane
 
-go 1.26.0
+go 1.27.0
+
+// The run-time defaults with which these programs are released.
+godebug default=go1.26
 
 tool (
 	go.etcd.io/etcd/server/v3

@@ -2,8 +2,6 @@ module dra-scheduler.dev/controlplane
 
 go 1.27.0
 
-toolchain go1.27.3
-
 tool (
 	go.etcd.io/etcd/server/v3
 	k8s.io/kubernetes/cmd/kube-apiserver

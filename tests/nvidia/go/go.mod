@@ -1,6 +1,9 @@
 module dra-scheduler.dev/nvidia
 
-go 1.26.0
+go 1.27.0
+
+// The run-time defaults with which these programs are released.
+godebug default=go1.26
 
 tool (
 	sigs.k8s.io/dra-driver-nvidia-gpu/cmd/compute-domain-controller

@@ -214,7 +214,7 @@ class Neighbour(NamedTuple):
     term: str
     of: str
 
-    def admits(self, zone: str, placed: Sequence[tuple["Neighbour", str]], zones: set[str]) -> bool:
+    def admits(self, zone: str, placed: Sequence[tuple[Neighbour, str]], zones: set[str]) -> bool:
         counts = Counter(at for other, at in placed if other.role == self.of)
         is_own = self.role == self.of
         if any(other.term == "anti" and other.of == self.role and at == zone for other, at in placed):

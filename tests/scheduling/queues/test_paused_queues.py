@@ -22,16 +22,16 @@ class Site(VictimWorld):
     """A node with 8 GPUs. The queue `team` is below `lab`, which gets paused."""
 
     @classmethod
-    def of(cls, pods: dict, mode: EvictionMode = EvictionMode.ON, **more) -> "Site":
+    def of(cls, pods: dict, mode: EvictionMode = EvictionMode.ON, **more) -> Site:
         quotas = {"lab": 4, "team": {"quota": 4, "parent": "lab"}, "rival": 4}
         world = {"nodes": {"n": {"cpu": 64, "gpus": 8}}, "groups": {"g": {"min": 2, "queue": "team"}}}
         settings = replace(DEFAULT_SETTINGS, eviction=EvictionSettings(mode=mode, reclaim_delay_seconds=0))
         return cls(objects_of(world | {"quotas": quotas, "pods": pods} | more), settings)
 
-    def stop(self, policy: str) -> "Site":
+    def stop(self, policy: str) -> Site:
         return self.add(quotas={"lab": {"quota": 4, "spec": {"stopPolicy": policy}}})
 
-    def add(self, **world) -> "Site":
+    def add(self, **world) -> Site:
         self.put(*objects(world))
         self.run()
         self.run(5)

@@ -105,7 +105,7 @@ class Conversation:
 
         self._wait(is_so)
 
-    def differences(self, real: "Conversation") -> Iterator[str]:
+    def differences(self, real: Conversation) -> Iterator[str]:
         """Yield a line for each field that the real server has answered otherwise."""
         for number, (ours, theirs) in enumerate(zip(self.said, real.said, strict=True)):
             yield from _differences(ours[2], theirs[2], f"request {number}, {ours[0]} {ours[1]}: ")

@@ -46,7 +46,7 @@ class Owners:
 class GarbageCollector:
     """As in kube-controller-manager. An owner of a kind that is not served cannot be looked up, so it counts."""
 
-    def __init__(self, writes: "ObjectWrites", served: dict[tuple[str, str], ServedKind]) -> None:
+    def __init__(self, writes: ObjectWrites, served: dict[tuple[str, str], ServedKind]) -> None:
         self._writes = writes
         self._owners = writes.owners
         self._served = served

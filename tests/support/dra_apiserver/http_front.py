@@ -126,7 +126,7 @@ class HttpFront:
             return code, {"resources": [one for one in body["resources"] if self.refusals.get(one["name"]) != 404]}
         return None if "watch" in query and "items" in body else (code, body)
 
-    def serve(self, handler: "_Handler") -> None:
+    def serve(self, handler: _Handler) -> None:
         """Answer a request."""
         self.asked.append((handler.command, handler.path))
         cuts, body = self._cuts, handler.rfile.read(int(handler.headers.get("Content-Length", 0)))
@@ -141,7 +141,7 @@ class HttpFront:
         else:
             self._watch(handler, cuts)
 
-    def _watch(self, handler: "_Handler", cuts: int) -> None:
+    def _watch(self, handler: _Handler, cuts: int) -> None:
         handler.close_connection = True
         handler.send_response(200)
         handler.send_header("Transfer-Encoding", "chunked")

@@ -30,7 +30,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 @pytest.fixture(scope="module")
-def chromium() -> Iterator["Browser"]:
+def chromium() -> Iterator[Browser]:
     """A browser for one file, which must have no async test.
 
     It cannot last for the session: Playwright's event loop would be in the way of pytest-asyncio's in later files.
@@ -42,7 +42,7 @@ def chromium() -> Iterator["Browser"]:
 
 
 @pytest.fixture
-def open_tab(chromium: "Browser") -> Iterator[Callable[..., "BrowserTab"]]:
+def open_tab(chromium: Browser) -> Iterator[Callable[..., BrowserTab]]:
     """Makes a `BrowserTab` on the address of a view. The test fails if one of them has problems left in the end."""
     from dra_browser.chromium import BrowserTab  # noqa: PLC0415
 

@@ -55,7 +55,7 @@ class Backlog(VictimWorld):
             for pause in (0, 2, 2):
                 self._carry_out(pause)
 
-    def wide_awake(self) -> "Backlog":
+    def wide_awake(self) -> Backlog:
         """Return an heir in which every pending pod is about to have a turn."""
         state = self.scheduler.state
         entries = tuple(

@@ -32,7 +32,7 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     steps: int = 0
 
     @staticmethod
-    def of_result(result: Plain) -> "Decisions":
+    def of_result(result: Plain) -> Decisions:
         """Return the decisions in the JSON that `dra simulate -o json` prints."""
         pod_class = msgspec.convert(result, _Result)
         requests = (read_as(BindRequest, request) for request in pod_class.bind_requests)

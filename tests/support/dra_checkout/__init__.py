@@ -13,6 +13,7 @@ TOP_FILES = (
     ".editorconfig",
     ".gitignore",
     ".pre-commit-config.yaml",
+    ".python-version",
     "CHANGELOG.md",
     "CONTRIBUTING.md",
     "Dockerfile",
@@ -60,5 +61,5 @@ def git(root: Path, *words: str) -> str:
         return ""
     try:
         return subprocess.run(["git", *words], cwd=root, capture_output=True, text=True, check=True).stdout.strip()
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return ""

@@ -124,7 +124,7 @@ class Mirror:
                 while not self._is_over:
                     version = self._watch(kind, version)
             # Half a line is what a server leaves that is killed.
-            except (ApiError, OSError, http.client.HTTPException, ValueError):
+            except ApiError, OSError, http.client.HTTPException, ValueError:
                 time.sleep(RECONNECT_SECONDS)
 
     def _start(self, kind: str) -> str:

@@ -221,7 +221,7 @@ class Operators:
     With `tls` they start as in a cluster. Otherwise they take `Proxy.plain_url`, which is cheaper.
     """
 
-    OPEN: ClassVar[list["Operators"]] = []
+    OPEN: ClassVar[list[Operators]] = []
     """Those of every cluster of this process."""
 
     def __init__(self, plane: ControlPlane, proxy: Proxy, *, tls: bool = False) -> None:

@@ -136,13 +136,13 @@ class Proxy(Disturbances):
                 self._record(exchange, path, 0 if response is None or exchange.is_reset else response.status)
         return response
 
-    def _record(self, exchange: "_Passage", path: str, status: int) -> None:
+    def _record(self, exchange: _Passage, path: str, status: int) -> None:
         recorded = Recorded(
             moment=time.monotonic(), method=exchange.request.method, path=path, body=exchange.body, status=status
         )
         self.record(recorded)
 
-    async def _stream(self, exchange: "_Passage", path: str) -> web.StreamResponse:
+    async def _stream(self, exchange: _Passage, path: str) -> web.StreamResponse:
         stream = Stream(path)
         self._streams.add(stream)
         try:
@@ -190,7 +190,7 @@ class _Passage:
                 response.enable_chunked_encoding()
                 await response.prepare(self.request)
                 await self._pump(answer, response, stream)
-        except (aiohttp.ClientError, ConnectionError):
+        except aiohttp.ClientError, ConnectionError:
             return self.reset()
         return response
 
@@ -212,7 +212,7 @@ class _Passage:
         finally:
             reading.cancel()
 
-    def _ask(self) -> "aiohttp.client._RequestContextManager":
+    def _ask(self) -> aiohttp.client._RequestContextManager:
         headers = {key: value for key, value in self.request.headers.items() if key.lower() not in DROPPED}
         return self._session.request(self.request.method, self._url, headers=headers, data=self.body or None)
 

@@ -20,11 +20,10 @@ from dra_controlplane.process import guarded
 from dra_controlplane.toolchain import find_or_install_go
 
 PROGRESS_SECONDS = 15.0
-# No C compiler on a bare machine, and no other tool chain than the one that was found or that go.mod names.
+# No C compiler on a bare machine, and no other tool chain than the one that was found.
 GO_ENVIRONMENT = {"CGO_ENABLED": "0", "GOTOOLCHAIN": "local", "GOWORK": "off"}
 # The linker strips debug information, so the compiler need not make it.
 GO_ENVIRONMENT["GOFLAGS"] = "-gcflags=all=-dwarf=false"
-FETCHES_TOOLCHAINS = (1, 21)
 
 Say = Callable[[str], None]
 
@@ -122,12 +121,10 @@ def download_sources(module: Path, dependency: str) -> Path:
 
 
 def _go_for(module: Path) -> tuple[Path, dict[str, str]]:
-    """The program go and its environment. It fetches the tool chain that a module names, like any other module."""
+    """The program go and its environment."""
     text, environment = (module / "go.mod").read_text(), os.environ | GO_ENVIRONMENT
-    if named := re.search(r"^toolchain (\S+)", text, re.MULTILINE):
-        return find_or_install_go(FETCHES_TOOLCHAINS, cache_root()), environment | {"GOTOOLCHAIN": named[1]}
     line = re.search(r"^go (\d+)\.(\d+)", text, re.MULTILINE)
-    return find_or_install_go((int(line[1]), int(line[2])) if line else (1, 26), cache_root()), environment
+    return find_or_install_go((int(line[1]), int(line[2])) if line else (1, 27), cache_root()), environment
 
 
 def _build(program: GoProgram, title: str, say: Say) -> None:

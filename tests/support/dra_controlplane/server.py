@@ -271,7 +271,7 @@ class ControlPlane:
 def _is_ready(api: ApiClient) -> bool:
     try:
         api.request("GET", "/readyz")
-    except (ApiError, ConnectionError, TimeoutError, HTTPException):
+    except ApiError, ConnectionError, TimeoutError, HTTPException:
         return False
     return True
 

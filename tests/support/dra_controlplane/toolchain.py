@@ -34,7 +34,7 @@ def version_of(go: Path) -> tuple[int, ...] | None:
     """The version that the program claims, such as ``(1, 26)``; None where it does not run."""
     try:
         answer = subprocess.run([str(go), "version"], capture_output=True, text=True, check=True, timeout=30)
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         return None
     found = re.search(r"\bgo(\d+)\.(\d+)", answer.stdout)
     return (int(found[1]), int(found[2])) if found else None

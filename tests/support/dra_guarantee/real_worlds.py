@@ -192,7 +192,7 @@ class _Draft:
         nodes = [one for one in nodes if one.rack == rack or not wish.in_one_rack]
         free, places = {one.name: self.free[one.name] for one in nodes}, []
         for _ in range(wish.size):
-            fitting = [one for one in nodes if all(map(int.__ge__, free[one.name], need))]
+            fitting = [one for one in nodes if all(map(int.__ge__, free[one.name], need, strict=False))]
             if not fitting:
                 return False
             # Whole nodes would run out first otherwise, and large pods with them.

@@ -90,7 +90,7 @@ def _place(node: str, charge) -> Place:
 class WatchedApi(SimulatedApi):
     """Shows each change to the stage as well."""
 
-    def __init__(self, scheduler, time: float, stage: "Stage") -> None:
+    def __init__(self, scheduler, time: float, stage: Stage) -> None:
         super().__init__(scheduler, time)
         self._stage = stage
 

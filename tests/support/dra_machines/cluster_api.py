@@ -44,7 +44,7 @@ CLAIM_ANNOTATION = "dra-scheduler.dev/nodeclaim"
 
 
 @contextmanager
-def running_cluster_api(workload: ControlPlane, logs: Path) -> Iterator["ClusterApi"]:
+def running_cluster_api(workload: ControlPlane, logs: Path) -> Iterator[ClusterApi]:
     """A management cluster for this one. The logs of its programs are left in a folder below `logs`."""
     with ExitStack() as stack:
         management = stack.enter_context(ControlPlane(profile=MANAGEMENT))

@@ -33,7 +33,7 @@ class ContainerReport:
     beside: Sequence[str] = ()
 
     @classmethod
-    def read(cls, path: Path) -> "ContainerReport":
+    def read(cls, path: Path) -> ContainerReport:
         """The report in a file of the probe."""
         return cls(id=path.stem, **json.loads(path.read_text()))
 

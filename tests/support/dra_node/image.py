@@ -16,10 +16,12 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
+from dra_controlplane.conda import install_package
 from dra_controlplane.go_build import BuildError, cache_root, only_one_builder, run_build_step
 from dra_controlplane.installation import ROOT
 from dra_node.programs import require_tools, say, unpack_debian_packages
 from dra_node.supervisor import FILES
+from dra_tools.image_python import image_version
 
 IMAGE = "localhost/dra-scheduler:e2e"
 DEPENDENCIES = "localhost/dra-scheduler-dependencies"
@@ -42,6 +44,7 @@ def build() -> Path:
 
     Raises:
         UnsupportedMachineError: buildah or debootstrap cannot be had.
+        NotInstalledError: the stand-in for the base image is needed, and its Python cannot be had.
         BuildError: a step failed.
     """
     folder = cache_root() / "image"
@@ -116,7 +119,8 @@ def _build_archive(buildah: Buildah, scratch: Path) -> Path:
 def _base_image(buildah: Buildah) -> str:
     """The name of the Dockerfile's base image or of its stand-in, which is in the storage afterwards."""
     default: str = re.findall(r"^ARG BASE_IMAGE=(\S+)", (ROOT / "Dockerfile").read_text(), re.MULTILINE)[0]
-    stand_in = f"localhost/debootstrap-python:{hashlib.sha256(BASE_SCRIPT.read_bytes()).hexdigest()[:16]}"
+    version = image_version()
+    stand_in = f"localhost/debootstrap-python:{version}-{hashlib.sha256(BASE_SCRIPT.read_bytes()).hexdigest()[:16]}"
     for name in (default, stand_in):
         if buildah.attempt("inspect", "--type=image", name):
             return name
@@ -124,7 +128,8 @@ def _base_image(buildah: Buildah) -> str:
         buildah.step("image: base", "buildah", "pull", buildah.policy, "--retry=0", default)
     except BuildError:
         say(f"{default} cannot be pulled: a base made by debootstrap stands in")
-        buildah.step("image: base", "/bin/sh", str(BASE_SCRIPT), stand_in)
+        prefix = install_package(f"python={version}").parent
+        buildah.step("image: base", "/bin/sh", str(BASE_SCRIPT), stand_in, str(prefix))
         return stand_in
     return default
 

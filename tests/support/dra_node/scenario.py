@@ -61,7 +61,7 @@ def contains(found: object, wanted: object) -> bool:
     if isinstance(wanted, dict):
         return isinstance(found, dict) and all(contains(found.get(key), one) for key, one in wanted.items())
     if isinstance(wanted, list):
-        return isinstance(found, list) and len(found) == len(wanted) and all(map(contains, found, wanted))
+        return isinstance(found, list) and len(found) == len(wanted) and all(map(contains, found, wanted, strict=False))
     return found == wanted
 
 
@@ -102,7 +102,7 @@ class Steps:
         self._cluster.wait_ledger_agrees()
         found = self._cluster.violations(self.namespace)
         assert len(found) == len(known), found
-        assert all(map(re.search, known, found)), found
+        assert all(map(re.search, known, found, strict=False)), found
 
     def pod(self, name: str) -> Json:
         """A pod as last seen, empty if there is none."""

@@ -25,7 +25,7 @@ def recorded(config: pytest.Config) -> dict[str, float]:
     """The seconds that each file took when it last ran in this half of the tests."""
     try:
         return json.loads(_record(config).read_text())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
 
 

@@ -40,7 +40,7 @@ def play_seed(seed: int, plant: str | None = None, on_change=None) -> Outcome:
     try:
         with PLANTED[plant].patched() if plant else nullcontext():
             outcome = play(soak_plan(seed), on_change)
-    except (Exception, _HungError):  # noqa: BLE001  one seed is not to end a long run
+    except Exception, _HungError:  # noqa: BLE001  one seed is not to end a long run
         outcome = Outcome(
             seed, ev.Violation("crash", 0, traceback.format_exc(limit=-6).strip()), Counter(), 0, 0, [], [], Counter()
         )

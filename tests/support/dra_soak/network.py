@@ -124,7 +124,7 @@ class Network:
         server.store.listeners.append(self._changed)
         self._compact(0)
 
-    def serve(self, request: "Request") -> HttpAnswer:
+    def serve(self, request: Request) -> HttpAnswer:
         """Return what the server answers."""
         method, path, payload, headers, _ = request
         if self.on_arrival is not None:
@@ -261,7 +261,7 @@ class Link:
 
     def open_watch(
         self, path: str, version: str, seconds: float, accept: str = JSON, renewed: Callable[[], None] | None = None
-    ) -> "OpenWatch":
+    ) -> OpenWatch:
         """Return a watch that the server ends after so many seconds. Raises `ApiError` and `OSError`.
 
         Where one has brought nothing, `renewed` may be called in place of its end and the start of the next.

@@ -81,7 +81,7 @@ class Reflector:
             self._watch.attempted()
             try:
                 return self._link.open_watch(self._path, self._version, WATCH_SECONDS, renewed=self._watch.spoke)
-            except (ApiError, OSError):
+            except ApiError, OSError:
                 await asyncio.sleep(next(pauses))
 
     async def _follow(self) -> bool:

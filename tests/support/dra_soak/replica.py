@@ -90,7 +90,7 @@ class Replica(Weather):
             self.note("started")
             self._life = self.new_life(Settings.from_environment(environment), Random(self._dice.getrandbits(64)))
 
-    def new_life(self, settings: Settings, dice: Random) -> "Life":
+    def new_life(self, settings: Settings, dice: Random) -> Life:
         """Return a process that has just been started."""
         return Life(self, settings, dice)
 

@@ -37,7 +37,7 @@ class _Call:
 
     __slots__ = ("arguments", "context", "due", "function", "loop")
 
-    def __init__(self, loop: "_Loop", function: Any, arguments: tuple[Any, ...], context: Context | None) -> None:
+    def __init__(self, loop: _Loop, function: Any, arguments: tuple[Any, ...], context: Context | None) -> None:
         self.loop, self.function, self.arguments, self.context = loop, function, arguments, context
 
     def cancel(self) -> None:
@@ -66,7 +66,7 @@ class _Task(asyncio.Task[Any]):
 class _Loop(asyncio.AbstractEventLoop):
     """What all loops have in common. A callback without a context of its own runs in that of its loop."""
 
-    def __init__(self, world: "VirtualLoop") -> None:
+    def __init__(self, world: VirtualLoop) -> None:
         self.world = world
         self.context = copy_context()
         self.held: list[_Call] | None = None

@@ -16,7 +16,7 @@ _ASK = "import sys, sysconfig; print(*sys.version_info[:2], sep='.'); print(sysc
 
 
 def image_version() -> str:
-    """The version of the Dockerfile's Python, such as `3.13`."""
+    """The version of the Dockerfile's Python, such as `3.14`."""
     return str(re.findall(r"BASE_IMAGE=\S*python:(\d+\.\d+)", DOCKERFILE.read_text())[0])
 
 

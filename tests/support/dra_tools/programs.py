@@ -13,8 +13,7 @@ PACKAGES = {
     "helm": "kubernetes-helm=4.2",
     "kubectl": "kubernetes-client=1.34",
     "kustomize": "kustomize=5",
-    "python3.11": "python=3.11",
-    "python3.13": "python=3.13",
+    "python3.15": "python=3.15",
     "syft": "syft=1",
     "uv": "uv=0.12",
 }
@@ -23,8 +22,7 @@ OLDEST = {
     "helm": ("version --short", (4, 0)),
     "kubectl": ("version --client", (1, 32)),
     "kustomize": ("version", (5, 0)),
-    "python3.11": ("--version", (3, 11)),
-    "python3.13": ("--version", (3, 13)),
+    "python3.15": ("--version", (3, 15)),
     "syft": ("--version", (1, 0)),
     "uv": ("--version", (0, 12)),
 }

@@ -21,10 +21,10 @@ class Took(msgspec.Struct, frozen=True):
     wall: float
     cpu: float
 
-    def __add__(self, other: "Took") -> "Took":
+    def __add__(self, other: Took) -> Took:
         return Took(self.wall + other.wall, self.cpu + other.cpu)
 
-    def __sub__(self, other: "Took") -> "Took":
+    def __sub__(self, other: Took) -> Took:
         return Took(self.wall - other.wall, self.cpu - other.cpu)
 
 

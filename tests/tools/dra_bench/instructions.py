@@ -1,4 +1,4 @@
-"""Counts the bytecode instructions that Python executes inside chosen functions. It needs Python 3.12 or newer.
+"""Counts the bytecode instructions that Python executes inside chosen functions.
 
 Unlike calls, instructions also show a loop that calls nothing. What a built-in such as `sorted` does counts as one.
 """

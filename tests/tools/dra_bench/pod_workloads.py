@@ -112,7 +112,7 @@ class Workload(msgspec.Struct, frozen=True):
     """How many namespaces the running pods are in."""
     extras: Callable[[Iterable[str]], Iterable[Json]] | None = None
 
-    def scaled(self, size: int) -> "Workload":
+    def scaled(self, size: int) -> Workload:
         """Return the workload for `size` nodes in the place of `FULL_SIZE`."""
         nodes, pods, running = (max(1, count * size // FULL_SIZE) for count in (self.nodes, self.pods, self.running))
         return msgspec.structs.replace(self, nodes=nodes, pods=pods, running=running)

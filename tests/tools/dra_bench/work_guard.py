@@ -47,8 +47,6 @@ class Work(msgspec.Struct, frozen=True):
 
 def count(rows: Sequence[str], say: Say, tree: Path = ROOT) -> Counts:
     """Return the work of a tree's product. A row that fails is left out of another tree's, and an error in this one."""
-    if not hasattr(sys, "monitoring"):
-        raise RuntimeError(f"Python {PYTHON} cannot count instructions; 3.12 or newer is needed")
     ended = subprocess.run(
         [sys.executable, "-m", work.__name__, str(os.cpu_count() or 1), *rows],
         env=environment(tree, *(ROOT / folder for folder in against.TOOLS)) | {"PYTHONHASHSEED": "0"},

@@ -62,8 +62,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m dra_coverage", description=__doc__)
     parser.add_argument("command", nargs=argparse.REMAINDER, help="by default: make test-all FULL=1")
     command = parser.parse_args().command or ["make", "test-all", "FULL=1"]
-    if not hasattr(CodeType, "co_branches") or sys.prefix == sys.base_prefix:
-        parser.error("this needs an environment with Python 3.14: make coverage PYTHON=python3.14 VENV=.venv-3.14")
+    if sys.prefix == sys.base_prefix:
+        parser.error("this needs a virtual environment: make coverage")
     log = ROOT / "build/coverage.log"
     log.parent.mkdir(exist_ok=True)
     status = record(command, log)

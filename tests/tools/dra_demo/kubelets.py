@@ -74,7 +74,7 @@ def _is_done(pod: Json, now: dt.datetime) -> bool:
     try:
         seconds = seconds_in(pod["metadata"]["annotations"][RUNS_FOR])
         return (now - dt.datetime.fromisoformat(pod["status"]["startTime"])).total_seconds() >= seconds
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return False
 
 

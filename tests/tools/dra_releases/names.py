@@ -53,7 +53,7 @@ def signature(value):
     """Parameters in one line, as `a b= * c= **`: `=` marks those with a default."""
     try:
         parameters = inspect.signature(value).parameters.values()
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None
     words = []
     for one in parameters:
@@ -138,7 +138,7 @@ def public_names():
     for module, name in sorted({*_exported(), *_documented(), *_for_tests(), *(tuple(one.split(":")) for one in ALSO)}):
         try:
             found[f"{module}:{name}"] = describe(resolve(module, name))
-        except (ImportError, AttributeError):
+        except ImportError, AttributeError:
             continue
     return found
 
@@ -170,7 +170,7 @@ def breaks(released):
     for key, old in released.items():
         try:
             value = resolve(*key.split(":"))
-        except (ImportError, AttributeError):
+        except ImportError, AttributeError:
             yield f"{key} is gone"
             continue
         if not isinstance(old, dict):

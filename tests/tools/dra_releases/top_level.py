@@ -33,7 +33,7 @@ def has(module, name):
     """Whether the name resolves. A submodule that has taken its place does not count."""
     try:
         return not inspect.ismodule(getattr(module, name))
-    except (AttributeError, ImportError):
+    except AttributeError, ImportError:
         return False
 
 

@@ -80,5 +80,5 @@ def _kill_orphans() -> None:
 def _is_our_child(stat: Path) -> bool:
     try:
         return int(stat.read_bytes().rpartition(b")")[2].split()[1]) == os.getpid()
-    except (OSError, IndexError):
+    except OSError, IndexError:
         return False

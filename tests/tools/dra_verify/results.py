@@ -46,7 +46,7 @@ def read_result(folder: Path, suite: str) -> Result | None:
     """What is stored, if that can be read."""
     try:
         return msgspec.json.decode((folder / f"{suite}.json").read_bytes(), type=Result)
-    except (OSError, msgspec.DecodeError):
+    except OSError, msgspec.DecodeError:
         return None
 
 

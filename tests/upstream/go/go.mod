@@ -2,7 +2,10 @@
 // integration tests, which are added at build time: `go mod tidy` in this folder would drop them.
 module dra-scheduler.dev/upstream
 
-go 1.26.0
+go 1.27.0
+
+// The run-time defaults with which these programs are released.
+godebug default=go1.26
 
 require k8s.io/kubernetes v1.37.2
 

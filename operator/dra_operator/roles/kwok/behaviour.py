@@ -34,7 +34,7 @@ class Behaviour(msgspec.Struct, frozen=True, kw_only=True):
     restarts: dict[str, str] = {}
     withdrawals: dict[str, str] = {}
 
-    def pool(self, driver: str) -> "PoolFaults":
+    def pool(self, driver: str) -> PoolFaults:
         """Return what of it is about one driver's pool."""
         return PoolFaults(
             is_unpublished=_has(self.unpublished, driver),

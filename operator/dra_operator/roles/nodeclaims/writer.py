@@ -185,7 +185,7 @@ class StepWriter:
             return before
         try:
             await KubeEvictions(self._api).evict(pod)
-        except (MissingError, ConflictError):
+        except MissingError, ConflictError:
             # Gone, or another one of that name.
             pass
         except (ThrottledError, UnclearError) as error:

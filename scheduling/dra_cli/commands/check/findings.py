@@ -35,7 +35,7 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True, order=True):
     message: str
 
     @staticmethod
-    def of_problem(problem: InputProblem, severity: Severity = Severity.ERROR) -> "Finding":
+    def of_problem(problem: InputProblem, severity: Severity = Severity.ERROR) -> Finding:
         """Return the finding that a problem of the input is."""
         return Finding(**problem._asdict(), severity=severity)
 

@@ -22,7 +22,7 @@ class DeviceSelection(msgspec.Struct, frozen=True, eq=False):
     count: int
 
     @classmethod
-    def of(cls, masks: Iterable[int]) -> "DeviceSelection":
+    def of(cls, masks: Iterable[int]) -> DeviceSelection:
         """Return the selection of these devices."""
         chosen = tuple(masks)
         return cls(chosen, sum(mask.bit_count() for mask in chosen))

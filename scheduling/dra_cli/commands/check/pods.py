@@ -39,7 +39,7 @@ class PodContext(NamedTuple):
 
     @classmethod
     @old_arguments(world="manifests")
-    def of(cls, manifests: LoadedManifests, classes: ClassIndex, to_be: frozenset[frozenset[str]]) -> "PodContext":
+    def of(cls, manifests: LoadedManifests, classes: ClassIndex, to_be: frozenset[frozenset[str]]) -> PodContext:
         """Return what the pods of the input find there; `to_be` is what nodes offer that could be made."""
         claims: tuple[KubernetesObject, ...] = (*manifests.of(ResourceClaim), *manifests.of(ResourceClaimTemplate))
         fractions = FractionAdmission(manifests.objects, manifests.settings.gpu, manifests.settings.scheduler_names)

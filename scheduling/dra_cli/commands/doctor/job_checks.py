@@ -37,7 +37,7 @@ from dra_scheduling.queues.queue_warnings import parent_warning, queue_warnings
 from dra_scheduling.queues.quota_waits import QuotaWaitCause, stored_wait
 from dra_scheduling.wire import KubernetesObject
 
-JOB_KINDS = (Pod, Namespace, *get_args(JobObject | OwnerObject))
+JOB_KINDS: tuple[type[KubernetesObject], ...] = (Pod, Namespace, *get_args(JobObject | OwnerObject))
 
 
 async def check_queues(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:

@@ -47,7 +47,7 @@ class RunningKarpenter(msgspec.Struct, frozen=True):
     origin: str = f"its settings cannot be seen, {IGNORE_DRA} is true by default"
 
     @classmethod
-    def of(cls, sign: str, variables: Mapping[str, str], words: Sequence[str]) -> "RunningKarpenter":
+    def of(cls, sign: str, variables: Mapping[str, str], words: Sequence[str]) -> RunningKarpenter:
         """Return the Karpenter with these variables and arguments; the last flag wins over the variable."""
         for word in reversed(words):
             name, _, value = word.lstrip("-").partition("=")

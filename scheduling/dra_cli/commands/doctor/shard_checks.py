@@ -25,7 +25,15 @@ from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.wire import KubernetesObject
 
 K = TypeVar("K", bound=KubernetesObject)
-KINDS = (Node, Pod, Namespace, Queue, NodeClaim, BindRequest, *get_args(SpeakingObject | JobObject))
+KINDS: tuple[type[KubernetesObject], ...] = (
+    Node,
+    Pod,
+    Namespace,
+    Queue,
+    NodeClaim,
+    BindRequest,
+    *get_args(SpeakingObject | JobObject),
+)
 
 
 class _Division(NamedTuple):

@@ -183,7 +183,7 @@ def _selectors(trial: ChangeTrial) -> Iterator[str]:
     for place in _places(trial.claims):
         looks_for, chosen = place.alternative.criteria, place.alternative.criteria.selection
         of_class = len(chosen.programs) - len(place.alternative.selectors)
-        texts = list(map(SelectorText, chosen.origins, (program.source for program in chosen.programs)))
+        texts = list(map(SelectorText, chosen.origins, (program.source for program in chosen.programs), strict=False))
         for number in range(of_class, len(texts)):
             rest = selection((*texts[:number], *texts[number + 1 :]))
             if trial.serves(place.changed(criteria=device_criteria(rest, looks_for.tolerations, looks_for.capacity))):

@@ -129,7 +129,7 @@ class JobReplay:
         """Return the PodGroups of the jobs that wait, by their places in `rows` and in the result."""
         return self._jobs.groups()
 
-    def run(self, watch: Callable[["JobReplay"], None] | None = None) -> ReplayResult:
+    def run(self, watch: Callable[[JobReplay], None] | None = None) -> ReplayResult:
         """Return what comes of the jobs. `watch` is called at each moment of the replay, once nothing more happens."""
         jobs, nodes, played, failures = self._jobs, self._nodes, self._played, self._failures
         while True:

@@ -36,7 +36,7 @@ class Fork(Generic[T]):
         """Return the next value. Raises `ForkEndedError` once there is none."""
         try:
             value: T = self.pipe.recv()
-        except (EOFError, OSError):
+        except EOFError, OSError:
             raise ForkEndedError(self.wait()) from None
         return value
 

@@ -67,7 +67,7 @@ class _Worker:
         self._answerer = answerer
         self._question: Fork[bytes] | None = None
 
-    def serve(self, requests: "Connection[None, WorkerRequest]") -> None:
+    def serve(self, requests: Connection[None, WorkerRequest]) -> None:
         try:
             while True:
                 if self._question and self._question.pipe in wait((requests, self._question.pipe)):

@@ -65,7 +65,7 @@ class QueueHistory:
                 self.periods.setdefault(old // 2, Period()).add(period.sums, period.count)
         self.periods.setdefault(number, Period()).add(sample, 1)
 
-    def learn(self, other: "QueueHistory", part: Callable[[Sample], Sample]) -> None:
+    def learn(self, other: QueueHistory, part: Callable[[Sample], Sample]) -> None:
         """Take over a part of another history."""
         self.start, self.end, self.seconds, self.latest = other.start, other.end, other.seconds, part(other.latest)
         self.periods = {number: Period(one.count, part(one.sums)) for number, one in other.periods.items()}

@@ -98,7 +98,7 @@ class ClaimQuery:
 
     def alternatives(self, choice: tuple[int, ...]) -> list[Alternative]:
         """Return one alternative a request, given by position."""
-        return list(map(_alternative_of, map(getitem, self.asks, choice)))
+        return list(map(_alternative_of, map(getitem, self.asks, choice, strict=False)))
 
     def learn(self, pools: Iterable[PoolOnNode], is_late: IsLate) -> bool:
         """Put all selectors to the devices of the pools; return whether there was time for it."""

@@ -114,7 +114,7 @@ class ParsedClaim(msgspec.Struct, frozen=True, kw_only=True):
         """What tables and messages call the claim."""
         return self.title.name
 
-    def restricted_to(self, allowed: frozenset[str]) -> "ParsedClaim":
+    def restricted_to(self, allowed: frozenset[str]) -> ParsedClaim:
         """Return the claim with only the alternatives of these names, which keep their ranks. Empty allows all."""
         if not allowed:
             return self

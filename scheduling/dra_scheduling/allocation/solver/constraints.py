@@ -132,7 +132,7 @@ class AdminOrNormal:
         self._history: list[int] = []
 
     @classmethod
-    def sides(cls, exclusive: int) -> "tuple[AdminOrNormal, AdminOrNormal]":
+    def sides(cls, exclusive: int) -> tuple[AdminOrNormal, AdminOrNormal]:
         """Return the rule for requests for admin access, and the one for normal requests of the same claim."""
         admin, normal = cls(exclusive), cls(exclusive)
         admin.opposite, normal.opposite = normal, admin

@@ -39,7 +39,7 @@ class Tried(Struct, frozen=True):
     """The outcomes that a new node or victims might change."""
     is_placed: bool = False
 
-    def updated(self, outcomes: Sequence[Outcome], steps: int = 0) -> "Tried":
+    def updated(self, outcomes: Sequence[Outcome], steps: int = 0) -> Tried:
         """Return the result of a later step, whose outcomes replace those of the same pods."""
         if len(self.outcomes) == len(outcomes) == 1:
             return Tried(outcomes, self.steps + steps)

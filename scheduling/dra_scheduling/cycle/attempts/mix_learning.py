@@ -125,7 +125,7 @@ def _wants_devices(pod: Pod) -> bool:
 
 def are_alike(one: PodMix, other: PodMix) -> bool:
     """Whether two mixes differ too little to be worth a change."""
-    return [use.source for use in one] == [use.source for use in other] and all(map(_is_like, one, other))
+    return [use.source for use in one] == [use.source for use in other] and all(map(_is_like, one, other, strict=False))
 
 
 def _is_like(one: UsualNeed, other: UsualNeed) -> bool:

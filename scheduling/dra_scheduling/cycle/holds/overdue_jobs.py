@@ -217,7 +217,7 @@ class _Head(NamedTuple):
     rank: JobRank
     since: float
 
-    def overtakes(self, other: "_Head") -> bool:
+    def overtakes(self, other: _Head) -> bool:
         """Whether this job with devices is reviewed before one without.
 
         Jobs without devices are nearly always within their quota. By rank alone, a backlog of them would always reserve

@@ -160,7 +160,7 @@ def holds_for(
         old = old if room.pods[node] else ReservedRoom(is_emptied=True)
         taken = _taken_by(placed[node], terms) if node in placed or old is None else old
         if drained := room.draining.get(node):
-            devices = taken.devices | {name: {} for name in drained.names}
+            devices = {**taken.devices, **{name: {} for name in drained.names}}
             taken = replace(taken, devices=devices, amounts={**taken.amounts, **drained.amounts})
         reserved = replace(taken, terms=terms, awaited=awaited, passers=(), backfills=None)
         reserved = replace(reserved, passers=passers, backfills=backfills) if node == first else reserved

@@ -27,7 +27,7 @@ class ReservationState(Enum):
     """Its search has found no victims. The next review finds out whether another pod had passed it just before."""
     NOT_LENDING = "NotLending"
 
-    def after_review(self, *, must_evict: bool) -> "ReservationState":
+    def after_review(self, *, must_evict: bool) -> ReservationState:
         """Return the next state, given whether only victims are in the job's way."""
         if self is ReservationState.NOT_LENDING or (must_evict and self is ReservationState.REFUSED):
             return ReservationState.NOT_LENDING

@@ -68,8 +68,8 @@ class _Line:
     """A request needs room for the least, and then counts as expected."""
     since: float
     """When it began to wait, or its last turn began or ended."""
-    asking: dict["_Request", None] = field(default_factory=dict)
-    waiting: OrderedDict["_Request", None] = field(default_factory=OrderedDict)
+    asking: dict[_Request, None] = field(default_factory=dict)
+    waiting: OrderedDict[_Request, None] = field(default_factory=OrderedDict)
 
 
 @dataclass(eq=False)

@@ -81,7 +81,7 @@ class SetTerms(msgspec.Struct, kw_only=True):
     has_net: bool = True
     """Whether `due` includes the safety net, which only a change after the last attempt starts."""
 
-    def copy(self) -> "SetTerms":
+    def copy(self) -> SetTerms:
         """Return terms that do not follow these."""
         return copy(self)
 
@@ -99,7 +99,7 @@ class IdleNode(NamedTuple):
         """Whether any job may find new room there: it is not reserved, or no count shows what has come free."""
         return not self.reservation or self.devices is None
 
-    def has_more_than(self, other: "IdleNode") -> bool:
+    def has_more_than(self, other: IdleNode) -> bool:
         """Whether it has more of anything."""
         return (self.devices or 0) > (other.devices or 0) or self.cpu > other.cpu or self.memory > other.memory
 
@@ -110,7 +110,7 @@ class IdleRoomState(msgspec.Struct):
     nodes: dict[str, IdleNode] = {}
     fresh: set[str] = set()
 
-    def copy(self) -> "IdleRoomState":
+    def copy(self) -> IdleRoomState:
         """Return a state that does not follow this one."""
         return IdleRoomState(dict(self.nodes), set(self.fresh))
 

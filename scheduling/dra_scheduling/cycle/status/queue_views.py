@@ -128,7 +128,7 @@ def is_line_outdated(shown: NamespaceLine, line: NamespaceLine, now: float, *, h
         # A start that has passed reads as "now", and stays right while the job is about to start.
         return (has_changed or before < now) and abs(max(start, now) - max(before, now)) > LEAST_SHIFT
 
-    return any(map(differs, shown.jobs, line.jobs))
+    return any(map(differs, shown.jobs, line.jobs, strict=False))
 
 
 def viewed_queue(cluster: Cluster, name: str) -> ViewedQueue:

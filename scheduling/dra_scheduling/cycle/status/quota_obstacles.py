@@ -281,8 +281,8 @@ class _Trial:
         refused = [one for one in placement.refusals if isinstance(one, Refused)]
         if not refused or (job := preemptor_of(self._cluster, refused)) is None:
             return None
-        changes = {"job": replace(job.job, preemption_delay=0.0), "gain_factor": gain_factor}
-        job, attempt, gave_up = _Permitted(**asdict(job) | changes), SearchAttempt(), False
+        job = replace(job, job=replace(job.job, preemption_delay=0.0), gain_factor=gain_factor)
+        job, attempt, gave_up = _Permitted(**asdict(job)), SearchAttempt(), False
         for _ in range(SEARCH_ATTEMPTS):
             result = find_victims(self._occupants, job, self._settings, self._now, attempt)
             self._finder.steps += result.steps + len(self._cluster.nodes)

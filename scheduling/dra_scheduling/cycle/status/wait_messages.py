@@ -368,7 +368,7 @@ def _of_victims(part: RemarkPart) -> Clause:
         return Clause([Form(Keep.OTHER_CAUSE, part.forms[0])])
     if part.topic is Topic.REPORTED_VICTIMS:
         # Nothing else names them.
-        return Clause(list(map(Form, (Keep.ESSENTIAL, Keep.CAUSE, Keep.DETAIL), part.forms)))
+        return Clause(list(map(Form, (Keep.ESSENTIAL, Keep.CAUSE, Keep.DETAIL), part.forms, strict=False)))
     # What protects the pods may end in a long error. With the verdict before it, too little would be left.
     shorter = (Form(Keep.EVICTIONS, one, may_cut=place == 1) for place, one in enumerate(part.forms[:-1] or part.forms))
     return Clause([*shorter, Form(Keep.REST, part.forms[-1])])

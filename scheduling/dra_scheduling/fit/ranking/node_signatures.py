@@ -82,7 +82,7 @@ class SignatureIndex:
         self._free: dict[str, BitPlanes] = {}
 
     @cached_property
-    def apart(self) -> "SignatureIndex":
+    def apart(self) -> SignatureIndex:
         """Another index, in which each node is a group of its own. Room and devices are still judged by masks."""
         found = SignatureIndex(self.nodes, self.devices, self.changes, self._holds, self.waste)
         found._is_by_node = True

@@ -100,7 +100,7 @@ class Profile(Protocol):
     def order(self) -> ScoreOrder:
         """Return a new order for the nodes of one class of pods."""
 
-    def with_scores(self, scores: Mapping[str, RuleScore]) -> "Profile":
+    def with_scores(self, scores: Mapping[str, RuleScore]) -> Profile:
         """Return the profile with the scores of rules added, given by rule name in the order of the rulebook."""
 
     def with_points(self, key: Score, points: DomainPoints) -> Score:
@@ -146,7 +146,7 @@ class Tiers(msgspec.Struct, frozen=True):
     weights: Mapping[str, int] = {}
     storage_fit: StorageFit = StorageFit.EMPTIEST
 
-    def with_scores(self, scores: Mapping[str, RuleScore]) -> "Tiers":
+    def with_scores(self, scores: Mapping[str, RuleScore]) -> Tiers:
         """Return the profile with one more tier for each score."""
         spread = [(name, score.as_tier()) for name, score in scores.items() if score.precedes_spread]
         scores = {name: score for name, score in scores.items() if not score.precedes_spread}
@@ -197,7 +197,7 @@ class Weights(msgspec.Struct, frozen=True):
     weights: Mapping[str, int] = {}
     storage_fit: StorageFit = StorageFit.EMPTIEST
 
-    def with_scores(self, scores: Mapping[str, RuleScore]) -> "Weights":
+    def with_scores(self, scores: Mapping[str, RuleScore]) -> Weights:
         """Return the profile with one more normalized term for each score."""
         added = (
             WeightedTerm(plugin=name, weight=score.weight, term=score.count, normalization=score.normalization)

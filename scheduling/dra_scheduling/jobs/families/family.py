@@ -122,7 +122,7 @@ class Run(NamedTuple):
     size: int = 0
     """How many pods the gang had to have when the pod was created; 0 if not known."""
 
-    def is_before(self, current: "Run") -> bool:
+    def is_before(self, current: Run) -> bool:
         """Whether its pods are left over, and about to be deleted."""
         if current.is_leader and self.revision and current.revision:
             return self.revision != current.revision

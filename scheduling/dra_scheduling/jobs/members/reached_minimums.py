@@ -40,7 +40,7 @@ class ReachedMinimums(Value, frozen=True):
         return Condition(REACHED, "True", REACHED, message)
 
     @staticmethod
-    def read(stored: Condition) -> "ReachedMinimums":
+    def read(stored: Condition) -> ReachedMinimums:
         """Return the minimums in a `condition`. What cannot be read is left out."""
         words = (word.rpartition("=") for word in stored.message.split())
         values = {"" if name == _ROOT else name: value for name, _, value in words if name}

@@ -73,19 +73,19 @@ class OwnerTerms(msgspec.Struct, frozen=True):
     safe_to_disrupt: str = ""
 
     @staticmethod
-    def of(meta: ObjectMeta) -> "OwnerTerms":
+    def of(meta: ObjectMeta) -> OwnerTerms:
         """Return the terms of one object; `NO_TERMS` itself if it has none."""
         if _LABELS.isdisjoint(meta.labels) and _ANNOTATIONS.isdisjoint(meta.annotations):
             return NO_TERMS
         return _terms_of(*map(meta.labels.get, LABEL_FIELDS), *map(meta.annotations.get, ANNOTATION_FIELDS))
 
-    def over(self, other: "OwnerTerms") -> "OwnerTerms":
+    def over(self, other: OwnerTerms) -> OwnerTerms:
         """Return these terms, with the other ones for what is unset here."""
         if self is NO_TERMS or other is NO_TERMS:
             return other if self is NO_TERMS else self
         return _merged(self, other)
 
-    def below(self, parent: "OwnerTerms") -> "OwnerTerms":
+    def below(self, parent: OwnerTerms) -> OwnerTerms:
         """Return an owner's terms together with its own owner's: the upper one's queue wins, else the lower one."""
         merged = self.over(parent)
         return replace(merged, queue=parent.queue) if parent.queue else merged

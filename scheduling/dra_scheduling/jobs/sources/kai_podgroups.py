@@ -107,7 +107,7 @@ def _description(text: str | None) -> Description | str | None:
         return None if text is None else json_problem(text) or read_as(Description, json.loads(text))
     except InvalidObjectError as error:
         return f"{error.path}: {error.problem}"
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return "expected JSON"
 
 

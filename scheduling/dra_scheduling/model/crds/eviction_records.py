@@ -161,7 +161,7 @@ class EvictionRecord(NamespacedObject, frozen=True):
         return self.spec != EvictionRecordSpec(job=self.spec.job)
 
     @property
-    def of_job(self) -> "EvictionRecord":
+    def of_job(self) -> EvictionRecord:
         """The record as decisions know it: if the spec is another job's, under the name of that one's record."""
         match self.metadata.annotations.get(SPEC_OF_ANNOTATION, "").split(" "):
             case name, api_version, kind, job, uid:
@@ -170,12 +170,12 @@ class EvictionRecord(NamespacedObject, frozen=True):
             case _:
                 return self
 
-    def with_spec(self, spec: EvictionRecordSpec) -> "EvictionRecord":
+    def with_spec(self, spec: EvictionRecordSpec) -> EvictionRecord:
         """Return the record with a spec of its own."""
         others = {name: text for name, text in self.metadata.annotations.items() if name != SPEC_OF_ANNOTATION}
         return replace(self, metadata=replace(self.metadata, annotations=others), spec=spec)
 
-    def with_spec_of(self, other: "EvictionRecord") -> "EvictionRecord":
+    def with_spec_of(self, other: EvictionRecord) -> EvictionRecord:
         """Return the record of a workload with the spec of a job that it owns."""
         job = other.spec.job
         named = {SPEC_OF_ANNOTATION: f"{other.key.name} {job.api_version} {job.kind} {job.name} {job.uid}"}

@@ -204,7 +204,7 @@ class InstanceType(ClusterScopedObject, frozen=True):
         observed = self.status.observed
         return observed.allocatable if observed.generation == self.metadata.generation else {}
 
-    def shares_class_with(self, other: "InstanceType") -> bool:
+    def shares_class_with(self, other: InstanceType) -> bool:
         """Whether node pools of some node class may use both."""
         own, others = self.metadata.labels.get(NODE_CLASS_LABEL), other.metadata.labels.get(NODE_CLASS_LABEL)
         return own is None or others is None or own == others

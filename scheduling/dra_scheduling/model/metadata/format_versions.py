@@ -41,7 +41,7 @@ def json_problem(text: str | bytes) -> str:
         return ""
     try:
         return version_problem(msgspec.json.decode(text, type=_Versioned).version)
-    except (msgspec.DecodeError, UnicodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeError, RecursionError:
         return ""
 
 

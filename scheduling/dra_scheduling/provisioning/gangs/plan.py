@@ -74,7 +74,7 @@ class Confinement(NamedTuple):
         )
         return NodeSelectorTerm(tuple(others))
 
-    def within(self, labels: tuple[str, ...], path: DomainPath) -> "Confinement | None":
+    def within(self, labels: tuple[str, ...], path: DomainPath) -> Confinement | None:
         """Return the confinement to a domain as well, None if the two exclude each other.
 
         A node belongs to a topology only if it has all of its labels, those below the domain too.

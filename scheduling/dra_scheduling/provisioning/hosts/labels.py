@@ -49,7 +49,7 @@ class HostLabels(NamedTuple):
         models = measure.models.values()
         return frozenset(one.name for one in models if all(text in self.values(key) for key, text in one.node_selector))
 
-    def within(self, more: Iterable[Requirement]) -> "HostLabels | None":
+    def within(self, more: Iterable[Requirement]) -> HostLabels | None:
         """Return the host under further requirements, None if no offering meets them."""
         if self.requirements.conflict(more := tuple(more)) is not None:
             return None

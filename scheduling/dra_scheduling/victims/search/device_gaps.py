@@ -55,7 +55,7 @@ class DeviceGaps:
         self._gains: dict[Occupant, Amounts] = {}
 
     @classmethod
-    def on(cls, cluster: Cluster, node: str, need: LeastNeed) -> "DeviceGaps | None":
+    def on(cls, cluster: Cluster, node: str, need: LeastNeed) -> DeviceGaps | None:
         """Return the gaps; None if pods of other nodes may use such devices."""
         gaps: list[Gap] = []
         all_criteria = dict.fromkeys(ask.alternative.criteria for one in need.requests for ask in one)

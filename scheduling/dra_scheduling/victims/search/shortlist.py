@@ -54,7 +54,9 @@ class Shortlist:
         while 2 * len(self._listed) < len(self._nodes):
             units = [unit for unit in self.units if with_substitutes or not unit.is_substitute]
             paid = search.fill(units, self._listed)
-            if not (search.is_met and len(units) > FEW_UNITS and all(map(self._is_below, paid, self._heads))):
+            if not (
+                search.is_met and len(units) > FEW_UNITS and all(map(self._is_below, paid, self._heads, strict=False))
+            ):
                 if not any(self._heads):
                     break
                 self._add(self._next_nodes())

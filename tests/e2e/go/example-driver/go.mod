@@ -1,6 +1,9 @@
 module dra-scheduler.dev/e2e/example-driver
 
-go 1.26.0
+go 1.27.0
+
+// The run-time defaults with which these programs are released.
+godebug default=go1.26
 
 require sigs.k8s.io/dra-example-driver v0.4.0
 

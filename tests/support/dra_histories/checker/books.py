@@ -19,7 +19,7 @@ EDIT_SECONDS = 1.0
 @dataclass(eq=False)
 class Member:
     made: ev.Created
-    gang: "Gang"
+    gang: Gang
     node: str = ""
     devices: tuple[str, ...] = ()
     bound_at: float = inf
@@ -38,9 +38,9 @@ class Member:
     """When its gang started, and the maximum run time then."""
     idle: tuple[float, float] = (inf, inf)
     """From when until when its GPUs are known to be idle."""
-    lost_to: "Member | None" = None
+    lost_to: Member | None = None
     """The last pod that the other scheduler bound on the node that was promised to it."""
-    went_before: set["Gang"] = field(default_factory=set)
+    went_before: set[Gang] = field(default_factory=set)
     """The gangs that had reserved its node, or room in one of its queues, when it was bound."""
 
     @property

@@ -212,7 +212,7 @@ class GroupWriter(Writer):
             if version is None or not self._evictions.may_write():
                 return
             await KubeEvictions(self._api).evict(pod, version)
-        except (MissingError, ConflictError):
+        except MissingError, ConflictError:
             return
         except ApiError as error:
             reason, message = "EvictionFailed", f"{gang.message}; {error}"

@@ -142,7 +142,7 @@ class QueueViewWriter(Writer):
                 method, target = ("PUT", path) if known else ("POST", QUEUE_VIEWS.collection_path(namespace))
                 answer = await self._api.request(method, target, write(QueueView(meta, wanted)))
                 stored[namespace] = QueueView(decoded(QueueView, answer, method).metadata, wanted)
-        except (ConflictError, MissingError):
+        except ConflictError, MissingError:
             # An answer was lost, or somebody else has written or deleted it.
             stored.pop(namespace, None)
             if answer := await get_or_none(self._api, path) or {}:

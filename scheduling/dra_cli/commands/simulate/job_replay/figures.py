@@ -24,7 +24,7 @@ class RunFigure(NamedTuple):
         """The value as a cell."""
         return self.unknown if self.value is None else f"{self.value:,.{self.digits}f}"
 
-    def difference_from(self, other: "RunFigure") -> tuple[str, str]:
+    def difference_from(self, other: RunFigure) -> tuple[str, str]:
         """Return the cells for this value minus the other, and for that in percent of the other."""
         if self.value is None or other.value is None:
             return "-", "-"

@@ -39,7 +39,7 @@ def progress_bar(
         yield draw
 
 
-def _bar(stream: TextIO) -> "Progress":
+def _bar(stream: TextIO) -> Progress:
     from rich import console, progress  # noqa: PLC0415 - short runs need not wait for this import
 
     return progress.Progress(

@@ -18,7 +18,7 @@ def run(*waits, cost=None, hours=10, unpriced=0, observed=(), gpus=1):
         return JobOutcome(row=row, group="a", queue="a", submit=0, wait=start or 0, start=start, end=end)
 
     return ReplayResult(
-        jobs=tuple(map(job, waits, observed or [None] * len(waits))),
+        jobs=tuple(map(job, waits, observed or [None] * len(waits), strict=False)),
         evictions=(),
         seconds=3_600,
         gpus=GpuUse(present=100, allocated=80, stranded=0, most_gpus=8, while_waiting=None),

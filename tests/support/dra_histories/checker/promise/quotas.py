@@ -41,7 +41,7 @@ class Quotas:
         self._fit = self.add_up and promised <= usable
 
     @cached_property
-    def by_model(self) -> list["Quotas"]:
+    def by_model(self) -> list[Quotas]:
         """The quotas by which reclaim goes: those of each model, or else these."""
         books = self._books
         return [Quotas(books, one) for one in books.accounts()] if has_models(books) and not self.model else [self]

@@ -79,7 +79,7 @@ class Wrongs:
             yield from decision.faults()
 
     @cached_property
-    def decisions(self) -> list["Decision"]:
+    def decisions(self) -> list[Decision]:
         """A gang that starts decides as one, and any other pod by itself."""
         found: dict[Gang | Member, list[Member]] = {}
         for pod, by in self.taken_by.items():
