@@ -4,6 +4,7 @@ import os
 import signal
 import subprocess
 import sys
+import urllib.error
 import urllib.request
 from collections.abc import Mapping
 from enum import Enum, auto
@@ -120,5 +121,9 @@ class Operator:
         try:
             with urllib.request.urlopen(f"http://{self.address}/readyz", timeout=1.0) as answer:
                 return bool(answer.status == 200)
+        except urllib.error.HTTPError as refusal:
+            # It holds the connection.
+            refusal.close()
+            return False
         except OSError:
             return False
