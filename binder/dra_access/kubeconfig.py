@@ -78,7 +78,7 @@ def find_context(kubeconfig: str | None, context: str | None, *, prefer_pod: boo
     """
     listed = [path for path in os.environ.get("KUBECONFIG", "").split(os.pathsep) if path]
     named = [kubeconfig] if kubeconfig else listed
-    in_pod = not named and not context and os.path.isfile(ACCOUNT / "token")  # noqa: PTH113  Path raises on EACCES
+    in_pod = not named and not context and (ACCOUNT / "token").is_file()
     if in_pod and prefer_pod:
         return service_account()
     paths = [os.path.abspath(os.path.expanduser(path)) for path in named or [DEFAULT_FILE]]  # noqa: PTH100, PTH111  no links

@@ -4,6 +4,7 @@ import asyncio
 import base64
 import inspect
 import ssl
+from annotationlib import Format
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Protocol
@@ -105,7 +106,9 @@ class Access:
         if self._logins and not await self.refused():
             return None
         self._logins += 1
-        takes_it = "tolerates_refusal" in inspect.signature(self._open_session).parameters
+        # Its annotations may name what is imported only for type checks.
+        signature = inspect.signature(self._open_session, annotation_format=Format.STRING)
+        takes_it = "tolerates_refusal" in signature.parameters
         optional = {"tolerates_refusal": self.tolerates_refusal} if takes_it else {}
         session = self._open_session({}, None, self.accepted, connection=self.connection, **optional)
         return kopf.AiohttpSession(server=self.connection.origin, aiohttp_session=session)

@@ -167,6 +167,8 @@ def _mapping(value: object) -> Mapping[str, object] | None:
 
 
 def _moment(text: str) -> datetime | None:
+    if "T24" in text:  # Python reads 24:00, and the API server does not
+        return None
     try:
         moment = datetime.fromisoformat(text)
         return moment.astimezone(UTC) if moment.tzinfo and moment.year < MAXYEAR else None

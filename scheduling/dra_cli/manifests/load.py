@@ -96,7 +96,7 @@ def _everything_in(path: str, warnings: list[InputProblem]) -> Iterator[_Found]:
     """Yield objects, problems, times and versions of dumps, and None for a document that nobody meant."""
     is_empty = True
     # A folder holds files that nobody meant, such as the values of a Helm chart.
-    is_folder = path != STANDARD_INPUT and os.path.isdir(path)  # noqa: PTH112  never raises
+    is_folder = path != STANDARD_INPUT and os.path.isdir(path)  # noqa: PTH112  Path("") is "."
     for file in _files(path) if is_folder else (path,):
         if isinstance(file, InputProblem):
             is_empty = False

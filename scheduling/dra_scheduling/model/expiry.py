@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Protocol, TypeVar
 
 YOUNG_OBJECTS = 50_000
-"""Garbage is looked for after so many new objects. With Python's 700, that takes half of the time of the first list."""
+"""Garbage is looked for after so many new objects. Python's own threshold slows the first list down."""
 
 
 class _Cached(Protocol):

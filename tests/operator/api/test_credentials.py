@@ -116,3 +116,13 @@ async def test_an_opener_need_not_know_of_tolerated_refusals():
     access.find()
 
     assert (await access.log_in()).aiohttp_session is access.connection
+
+
+async def test_an_opener_may_be_annotated_with_names_that_only_type_checks_import():
+    def open_session(_headers, _tls, _accepted, *, connection: NotImported):  # noqa: F821
+        return connection
+
+    access = Access(open_session, clock=ManualClock(), read=lambda: kopf.ConnectionInfo(server="http://127.0.0.1:1"))
+    access.find()
+
+    assert (await access.log_in()).aiohttp_session is access.connection

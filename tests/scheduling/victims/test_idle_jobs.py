@@ -14,7 +14,13 @@ from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.queues import Queue
-from dra_scheduling.model.metadata.gpu_idle import IdleSpell, pod_idle_since, with_idle_spell
+from dra_scheduling.model.metadata.gpu_idle import (
+    IdleSpell,
+    idle_condition,
+    idle_spell,
+    pod_idle_since,
+    with_idle_spell,
+)
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.eviction_backoff import was_idle
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
@@ -376,3 +382,15 @@ def test_a_former_leaders_warnings_do_not_hide_the_record_of_the_next():
     former.put(record)
 
     assert former.cluster.eviction_records[record.key].spec == record.spec
+
+
+@pytest.mark.parametrize(("proved", "counts"), [("2999-01-02T00:00:00Z", True), ("2999-01-01T24:00:00Z", False)])
+def test_a_proof_counts_only_at_a_time_that_the_api_server_reads(proved, counts):
+    world = world_of({"old": RUNS})
+    idle(world, "old")
+    pod = world.find(Pod, "old")
+    said = replace(idle_condition(pod), last_probe_time=proved)
+
+    spell = idle_spell(replace(pod, status=replace(pod.status, conditions=(said,))))
+
+    assert (spell is not None) == counts

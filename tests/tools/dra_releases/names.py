@@ -13,6 +13,7 @@ import pkgutil
 import re
 import sys
 import warnings
+from annotationlib import Format
 from pathlib import Path
 
 PACKAGES = (
@@ -52,7 +53,7 @@ FOR_TESTS = (
 def signature(value):
     """Parameters in one line, as `a b= * c= **`: `=` marks those with a default."""
     try:
-        parameters = inspect.signature(value).parameters.values()
+        parameters = inspect.signature(value, annotation_format=Format.STRING).parameters.values()
     except TypeError, ValueError:
         return None
     words = []

@@ -113,7 +113,7 @@ def _notes(rows: Sequence[JobRow]) -> Iterator[str]:
 def _table_of(
     file: str, date_order: str, decimal: str, gpu: DeviceResource | None, columns: GivenColumns, *, shares: SharesPerGpu
 ) -> JobTable:
-    if os.path.isdir(file):  # noqa: PTH112  never raises
+    if os.path.isdir(file):  # noqa: PTH112  Path("") is "."
         _refuse_columns(columns)
         return finished_jobs(file, load([file]), gpu)
     if file.lower().endswith(WORKBOOKS):

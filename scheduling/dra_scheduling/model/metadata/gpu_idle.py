@@ -88,4 +88,4 @@ def _seconds(time: str) -> float:
         parsed = datetime.fromisoformat(time)
     except ValueError:
         return 0.0
-    return parsed.timestamp() if parsed.tzinfo else 0.0
+    return parsed.timestamp() if parsed.tzinfo and "T24" not in time else 0.0  # Python reads 24:00, and Go does not

@@ -147,7 +147,7 @@ class _ChangeParser(argparse.ArgumentParser):
         """Return the arguments with the changes of the text. Its files are added to `overlays`."""
         run = copy(arguments)
         try:
-            words = [text] if exists(text) else list(self._words(text))  # noqa: PTH110  never raises
+            words = [text] if exists(text) else list(self._words(text))  # noqa: PTH110  Path("") is "."
             if not words:
                 self.error("expected a change, such as nodes=+8")
             while words:
@@ -170,13 +170,13 @@ class _ChangeParser(argparse.ArgumentParser):
 
     def _is_change(self, word: str) -> bool:
         name = _name_and_value(word)[0]
-        return name in self._flags or f"no-{name}" in self._flags or exists(word)  # noqa: PTH110  never raises
+        return name in self._flags or f"no-{name}" in self._flags or exists(word)  # noqa: PTH110  Path("") is "."
 
     def _change(self, run: argparse.Namespace, words: list[str]) -> None:
         word, flags = words.pop(0), self._flags
         name, value = _name_and_value(word)
         action = flags.get(name) or flags.get(f"no-{name}")
-        if action is None and exists(word):  # noqa: PTH110  never raises
+        if action is None and exists(word):  # noqa: PTH110  Path("") is "."
             run.overlays = [*run.overlays, word]
         elif action is None:
             near = "".join(f"; did you mean {one}?" for one in get_close_matches(name, flags, 1))
