@@ -717,7 +717,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.31.0
+          image: dra-scheduler:0.32.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -817,7 +817,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.31.0
+          image: dra-scheduler:0.32.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -917,7 +917,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.31.0
+          image: dra-scheduler:0.32.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -1017,7 +1017,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.31.0
+          image: dra-scheduler:0.32.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
