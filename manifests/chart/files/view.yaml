@@ -33,6 +33,7 @@ flags:
   DRA_SCHEDULER_NAME: --scheduler-name=
   DRA_SCORING: --scoring=
   DRA_SHARD_LABEL: --shard-label=
+  DRA_SHARED_QUEUES: --shared-queues=
   DRA_STALENESS_SECONDS: --staleness-seconds=
 reads:
   ? ''

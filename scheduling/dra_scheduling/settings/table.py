@@ -169,6 +169,14 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
             "borrow the rest. false: they are never reclaimed, and default-queue has to exist."
         ),
     ] = True
+    shared_queues: Annotated[
+        frozenset[Annotated[str, Meta(pattern=r"^(\*|[a-z0-9]([-a-z0-9.]*[a-z0-9])?)$")]],
+        described(
+            "Queues that take pods from every namespace, although the label dra-scheduler.dev/queue of some namespace "
+            "names them. *: all. The chart sets it from tenants.sharedQueues.",
+            "a comma list of Queues, or *",
+        ),
+    ] = frozenset()
     reclaim_delay_seconds: Annotated[
         float,
         duration(
