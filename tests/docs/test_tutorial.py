@@ -126,8 +126,10 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
             logged = map(json.loads, operator.log.read_text().splitlines())
             assert [one for one in logged if one["level"] not in FINE] == []
 
-        pods, crds = steps("Clean up")
+        pods, crds, hours = steps("Clean up")
         shell(pods)
-        shell(crds)
+        # It warns if the scheduler has sampled the GPUs in use by now.
+        shell(f"({crds}) 2>&1")
+        shell(hours)
         assert json.loads(shell(f"kubectl get {INSTALLED} -o json"))["items"] == []
         assert api.find("v1/namespaces", OPERATOR_NAMESPACE) is None

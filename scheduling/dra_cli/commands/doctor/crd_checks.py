@@ -7,6 +7,7 @@ from dra_cli.commands.install.run import documents_of
 from dra_cli.commands.install.target_cluster import DEFINITIONS
 from dra_cli.manifests.shipped_files import OWNER_NAMES, crd_files, other_owner
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.helm_releases import TAKE_OWNERSHIP, release_of
 from dra_cli.sources.installation import Installation
 from dra_cli.terminal.output import SHOWN, some_of
 from dra_kube.api import Json
@@ -29,6 +30,8 @@ from dra_scheduling.wire import key_of
 _OF_DEVICES = (DeviceClass, ResourceSlice, DeviceTaintRule, ResourceClaimTemplate, ResourceClaim)
 _GROUPS = (PodGroup, KubernetesPodGroup, CompositePodGroup, VolcanoPodGroup, CoschedulingPodGroup)
 WITH_UNWATCHED = WatchedKinds(optional=(*OPTIONAL, DAILY_USAGES, QUEUE_VIEWS))
+BY_THE_INSTALLER = "install or upgrade: the chart and `dra install` bring the CRDs of this release"
+"""The remedy before an installation. CRDs that are created ahead of it may be in the way of the installer."""
 
 
 async def check_crds(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
@@ -40,7 +43,9 @@ async def check_crds(cluster: ExaminedCluster, installation: Installation) -> li
         installed = {name: one for name in shipped if (one := await cluster.find(f"{DEFINITIONS}/{name}"))}
     except ApiError as error:
         found.append(Diagnosis(Health.UNKNOWN, f"fields are not checked: {error}", "ask for the right to get CRDs"))
-    apply = f"run `dra install --crds{without_flags(installed)} | kubectl apply -f -`"
+    apply = BY_THE_INSTALLER
+    if installation.is_expected:
+        apply = f"run `dra install --crds{without_flags(installed)} | kubectl apply -f -`"
     for kind in await missing_kinds(cluster):
         if kind.resource is not BIND_REQUESTS:
             advice = kind.advice or "check --runtime-config of kube-apiserver"
@@ -55,12 +60,20 @@ async def check_crds(cluster: ExaminedCluster, installation: Installation) -> li
     found += [_unknown(kind, versions) for kind, versions in unknown if f"{kind.plural}.{kind.group}" not in installed]
     for name, one in installed.items():
         found += _differences(one, shipped[name], apply, is_expected=installation.is_expected)
+    if not (installation.is_expected or installation.deployments):
+        found += _in_the_way_of_helm(installed)
     return found or [Diagnosis(Health.OK, f"all {len(shipped)} CRDs are installed, with the fields of this release")]
 
 
 def without_flags(installed: Mapping[str, Json]) -> str:
     """Return the flags by which `dra install` leaves other programs' CRDs alone."""
     return "".join(f" --without {owner}" for owner in sorted({other_owner(one) for one in installed.values()} - {""}))
+
+
+def _in_the_way_of_helm(installed: Mapping[str, Json]) -> Iterator[Diagnosis]:
+    if names := tuple(sorted(name for name, one in installed.items() if not (other_owner(one) or release_of(one)))):
+        message = f"these CRDs were installed without the marks by which Helm adopts them: {some_of(names)}"
+        yield Diagnosis(Health.NOTE, message, f"if you install the chart, {TAKE_OWNERSHIP}", names)
 
 
 def _unknown(kind: ApiKind, versions: Sequence[str]) -> Diagnosis:
@@ -87,7 +100,10 @@ def _differences(installed: Json, shipped: Json, apply: str, *, is_expected: boo
         if lost and name == f"{BIND_REQUESTS.plural}.{BIND_REQUESTS.group}":
             yield Diagnosis(Health.NOTE, f"{message}; annotations carry these", remedy, lost)
         elif lost:
-            replace = f"to use these fields, upgrade it, or replace it by `dra install --crds --replace {owner}`"
+            how = f"by `dra install --crds --replace {owner}`"
+            if not is_expected:
+                how = f"as you install, with `--replace {owner}` or crds.replace={{{owner}}}"
+            replace = f"to use these fields, upgrade it, or replace it {how}"
             yield Diagnosis(Health.WARNING, message, f"{remedy}; {replace}", lost)
         else:
             yield Diagnosis(Health.NOTE, message, remedy)

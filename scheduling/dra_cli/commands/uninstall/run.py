@@ -4,7 +4,6 @@ import argparse
 import asyncio
 import sys
 from collections.abc import Iterable, Iterator, Sequence
-from datetime import timedelta
 from functools import partial
 from http import HTTPStatus
 from urllib.parse import quote
@@ -15,6 +14,7 @@ from dra_cli.commands.install.run import KubectlDumper
 from dra_cli.commands.uninstall.dependent_workloads import WORKLOAD_PATHS, PodSource, pod_sources
 from dra_cli.manifests.shipped_files import DEFINITION, INSTALLED, other_owner, owner_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.helm_releases import TAKE_OWNERSHIP, HelmRelease, is_offered_to_helm, release_of
 from dra_cli.sources.installation import installation_in
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.terminal.output import some_of
@@ -45,7 +45,8 @@ BESIDE_KARPENTER = (
 UNMARK = "Once the operator is gone, run `dra-operator --unmark-nodes`"
 RECREATE = "Once the admission policy is gone, make them anew: docs/start/trial.md#6-go-back"
 RENAME = "Remove their schedulerName, or their next pods will wait for ever"
-EXPORT = "Before you delete the CRDs, save them with"
+HOURS = frozenset({"DeviceUsage", "DailyUsage"})
+"""The kinds that hold the GPU hours. Their objects have neither a namespace nor an owner that they would go with."""
 FINALIZERS = "deleting the CRDs would wait for these finalizers. Delete the objects while their controller runs"
 
 
@@ -80,7 +81,7 @@ async def _removable(cluster: ExaminedCluster, without: frozenset[str]) -> list[
     problems = _problems(contents, set(map(_name, machines)), advice)
     raise_if_any((*problems, *await _helm_problems(cluster, installed)))
     await _warn_of_marks(cluster)
-    _warn_of_hours(contents)
+    installed = _without_hours(installed, contents)
     try:
         workloads = [
             one | {"kind": kind} for kind, path in WORKLOAD_PATHS.items() for one in await _items(cluster, path)
@@ -114,16 +115,18 @@ async def _warn_of_workloads(cluster: ExaminedCluster, sources: Sequence[PodSour
         sys.stderr.writelines(f"  {one}\n" for one in naming)
 
 
-def _warn_of_hours(contents: Sequence[Json]) -> None:
-    def has_an_hour(kind: str) -> bool:
-        statuses = (one.get("status") or {} for one in contents if one["kind"] == kind)
-        entries = (entry for one in statuses for entry in one.get("entries") or ())
-        return bool(sum(one.get("deviceSeconds", 0) for one in entries) >= timedelta(hours=1).total_seconds())
-
-    if has_an_hour("DeviceUsage"):
-        _warn(f"the recorded GPU hours are deleted too. {EXPORT} `dra queues --usage -o csv`")
-    if has_an_hour("DailyUsage"):
-        _warn(f"the daily totals are deleted too. {EXPORT} `dra usage --since DATE -o csv`")
+def _without_hours(installed: list[Json], contents: Iterable[Json]) -> list[Json]:
+    """Leave out the CRDs of the GPU hours once any are counted: a bill cannot be made again."""
+    statuses = (one.get("status") or {} for one in contents if one["kind"] in HOURS)
+    entries = (entry for one in statuses for entry in one.get("entries") or ())
+    # An operator that still runs adds the time of the devices in use when it stops.
+    if not any(one.get("deviceSeconds") or one.get("devices") for one in entries):
+        return installed
+    kept = [one for one in installed if one["kind"] == DEFINITION and one["spec"]["names"]["kind"] in HOURS]
+    how = "" if all(map(release_of, kept)) else f" (for the chart, {TAKE_OWNERSHIP})"
+    names = " ".join(one["metadata"]["name"] for one in kept)
+    _warn(f"the GPU hours are kept, and a new installation counts on{how}. To remove them: kubectl delete crd {names}")
+    return [one for one in installed if one not in kept]
 
 
 def _warn(message: str) -> None:
@@ -154,12 +157,11 @@ def _problems(contents: Iterable[Json], machines: set[str], advice: str) -> Iter
 
 async def _helm_problems(cluster: ExaminedCluster, installed: Iterable[Json]) -> list[InputProblem]:
     """Return a problem for each release that Helm still has. What an uninstalled one has left is removed here."""
-    releases: dict[tuple[str, str], list[str]] = {}
+    releases: dict[HelmRelease, list[str]] = {}
     for one in installed:
-        notes = one["metadata"].get("annotations") or {}
-        # Helm keeps the CRDs.
-        if one["kind"] != DEFINITION and (release := notes.get("meta.helm.sh/release-name")):
-            releases.setdefault((release, notes.get("meta.helm.sh/release-namespace", "")), []).append(_name(one))
+        # Helm keeps the CRDs, and the marks that `dra install` sets are no sign of a release.
+        if not is_offered_to_helm(one["kind"]) and (marked := release_of(one)):
+            releases.setdefault(marked, []).append(_name(one))
     problems = []
     for (release, namespace), names in releases.items():
         message = f"Helm has installed it: run `helm uninstall {release} -n {namespace}` first"
