@@ -3,7 +3,6 @@
 import http.client
 import json
 import shutil
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -12,11 +11,12 @@ import pytest
 from dra_builders import manifests
 from dra_cases.command import dra
 from dra_controlplane.client import ApiClient, Json, path_of
-from dra_controlplane.installation import CRDS, DEFINITIONS, OPERATOR_NAMESPACE, ROOT, await_crds
+from dra_controlplane.installation import CRDS, DEFINITIONS, OPERATOR_NAMESPACE, await_crds
 from dra_controlplane.server import ControlPlane, service_account_token
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import REGISTRY, Administrator, documented
 from dra_manifests.chart import CHART
+from dra_releases.checkouts import unpacked
 from dra_scheduling import __version__
 
 pytestmark = pytest.mark.controlplane
@@ -44,15 +44,6 @@ def admin() -> Iterator[Administrator]:
 def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The code and manifests of the last release."""
     return unpacked(RELEASE, tmp_path_factory.mktemp("release"))
-
-
-def unpacked(commit: str, folder: Path) -> Path:
-    command = ["git", "archive", commit, "crds", "manifests", "scheduling", "binder", "operator"]
-    packed = subprocess.run(command, cwd=ROOT, capture_output=True, check=False) if shutil.which("git") else None
-    if packed is None or packed.returncode != 0:
-        pytest.skip(f"the commit {commit} is not in the history of this checkout")
-    subprocess.run(["tar", "-x", "-C", folder], input=packed.stdout, check=True)
-    return folder
 
 
 def add_gpus(api: ApiClient, count: int) -> None:
@@ -314,7 +305,7 @@ def test_kubectl_warns_of_a_queue_without_quota_and_limit_and_the_sample_is_whol
         assert json.loads(stored)["spec"]["resources"] == {"gpu": terms}
 
 
-def test_uninstalling_keeps_the_classes_in_use_and_names_what_is_lost(admin: Administrator) -> None:
+def test_uninstalling_keeps_the_classes_in_use_and_names_what_is_left(admin: Administrator) -> None:
     api = admin.api
     admin.run(f"helm install dra {CHART} -n dra --create-namespace --set priorityClasses.enabled=true")
     await_crds(api)
@@ -341,4 +332,4 @@ def test_uninstalling_keeps_the_classes_in_use_and_names_what_is_lost(admin: Adm
     assert admin.run(f"kubectl get priorityclasses {OURS} -o name") == "priorityclass.scheduling.k8s.io/inference\n"
     assert "PriorityClass inference is kept for Deployment default/web\n" in said
     assert "for ever:\n  CronJob default/rare\n  RayCluster default/ray\nwarning" in said
-    assert "GPU hours are deleted" in said
+    assert "GPU hours are kept" in said
