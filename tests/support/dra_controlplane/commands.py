@@ -26,6 +26,8 @@ class Profile:
 
     controllers: str
     apiserver_flags: tuple[str, ...]
+    has_controller_accounts: bool = False
+    """Each controller has its own account, as in a cluster. Otherwise all are administrators, whom policies exempt."""
 
 
 WITHOUT_KUBELETS = Profile(
@@ -115,7 +117,7 @@ def controller_manager_command(
         f"--kubeconfig={kubeconfig}",
         f"--controllers={profile.controllers}",
         "--leader-elect=false",
-        "--use-service-account-credentials=false",
+        f"--use-service-account-credentials={str(profile.has_controller_accounts).lower()}",
         "--kube-api-qps=2000",
         "--kube-api-burst=4000",
         # After a conflict the PV controller retries only at its next resync, by default 15 s later.
