@@ -4,7 +4,6 @@ from collections.abc import Collection, Iterable, Sequence
 
 from dra_scheduling.jobs.job import VOLCANO_GROUP
 from dra_scheduling.jobs.members.membership import named_membership
-from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import OwnerIndex
 from dra_scheduling.jobs.owners.owner_kinds import owner_kind
 from dra_scheduling.jobs.owners.unnamed_queues import offered_queue
@@ -44,6 +43,6 @@ def _bound(pod: Pod, owners: OwnerIndex) -> Pod:
     lineage, member = owners.lineage(pod), named_membership(pod.metadata)
     # A kept queue would win over the one that these may name.
     may_name = (lineage.top and owner_kind(lineage.top).is_relayed) or (member and member.job.kind == VOLCANO_GROUP)
-    if may_name or lineage.terms.over(OwnerTerms.of(pod.metadata)).queue_name:
+    if may_name or lineage.queue_named(pod.metadata):
         return pod
     return pod if (queue := offered_queue(pod, lineage)) == DEFAULT_QUEUE else with_kept_queue(pod, queue)

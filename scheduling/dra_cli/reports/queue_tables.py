@@ -60,10 +60,10 @@ def first_of(pods: Sequence[Pod]) -> str:
 
 
 def waiting_jobs(cluster: Cluster, namespace: str | None) -> dict[str, Jobs]:
-    """Return the pending pods by queue and job."""
+    """Return the pending pods by queue and job, without those that their queue does not take from their namespace."""
     found: dict[str, Jobs] = {}
     for pod in cluster.pending():
-        if namespace in {None, pod.metadata.namespace}:
+        if namespace in {None, pod.metadata.namespace} and not cluster.jobs.access_refusal(pod):
             job = cluster.jobs.job_of(pod)
             found.setdefault(job.queue, {}).setdefault(job.key, []).append(pod)
     return found

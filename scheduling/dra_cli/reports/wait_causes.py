@@ -49,6 +49,7 @@ _OTHERS = (
     PendingCause(OVER_LIMIT, "Queue at its limit"),
     PendingCause(OVER_QUOTA, "Queue at its quota"),
     PendingCause("QueuePaused", "Its queue is paused"),
+    PendingCause("QueueNotAllowed", "Its queue is another team's", "bad"),
     PendingCause(INCOMPLETE, "Members are missing"),
     PendingCause("RunTimeTooLong", "Run time too long"),
     PendingCause(PENDING, "Not decided yet", "plain"),

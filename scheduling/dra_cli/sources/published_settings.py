@@ -10,6 +10,7 @@ from dra_scheduling.model.crds.device_usage import RECORD_NAME, DeviceUsage
 from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
+from dra_scheduling.queues.queue_access import ALL_QUEUES
 from dra_scheduling.settings.published import (
     PUBLISHED_SETTINGS,
     SHARD_LABEL_VARIABLE,
@@ -83,7 +84,8 @@ def _variables(name: str, text: str, warnings: list[str]) -> dict[str, str]:
 def _values(variables: Mapping[str, str], warnings: list[str]) -> Iterator[tuple[str, object]]:
     """Yield the values that are not the operator's defaults, for a few of which a simulation has its own."""
     known = {one.variable: one for one in SCHEDULING_SETTINGS}
-    for variable, text in variables.items():
+    # A scheduler that does not know the setting lets every namespace use every queue.
+    for variable, text in ({"DRA_SHARED_QUEUES": ALL_QUEUES, **variables} if variables else {}).items():
         if variable in known and text != known[variable].default:
             try:
                 yield known[variable].field, known[variable].parsed(text)

@@ -30,8 +30,10 @@ from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
+from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
+from dra_scheduling.queues.queue_access import ALL_QUEUES
 from dra_scheduling.wire import KubernetesObject, key_of
 
 if TYPE_CHECKING:
@@ -169,6 +171,9 @@ class Snapshot:
         """The objects as scheduling sees them, by the settings among the arguments. Changes are applied to it."""
         cluster = self.settings.new_cluster()
         cluster.set_time(seconds_of(self.now))
+        if self.is_partial or Namespace in self.unseen:
+            # Who may use a queue follows from all namespaces. The scheduler's verdict is on the pod.
+            cluster.queue_gate.share({ALL_QUEUES})
         if self.shard is not None:
             cluster.queues.elsewhere = self.shard.scope.queue_elsewhere
         for value in self._objects.values():

@@ -54,11 +54,11 @@ class BlockChecks:
 
     def __init__(self, sources: BlockSources) -> None:
         self.sources, self._jobs, self._claims, self._tree = sources, sources.jobs, sources.claims, sources.tree
-        self._shapes = IdentityCache[ShapeNeeds]()
+        self._shapes, self._access = IdentityCache[ShapeNeeds](), sources.jobs.access
 
     def of_policy(self, pod: Pod) -> Refusal | None:
         """Return why a policy of its queue keeps the pod from starting."""
-        return self.sources.pause_refusal(pod) or too_long_refusal(self._jobs, pod)
+        return self._jobs.access_refusal(pod) or self.sources.pause_refusal(pod) or too_long_refusal(self._jobs, pod)
 
     def before_claims(self, pod: Pod, job: Job | None) -> list[Refusal]:
         """Return what an attempt reports before it looks at claims, the most urgent first."""
@@ -68,7 +68,7 @@ class BlockChecks:
             found += (job.fault, self.sources.failed_starts.refusal(job))
         if spec.scheduling_gates:
             found.append(gate_refusal(pod))
-        elif self._tree.paused or self._tree.run_times:
+        elif self._tree.paused or self._tree.run_times or self._access.is_on:
             found.append(self.of_policy(pod))
         if leftovers := self._claims.special_claims_of(pod):
             found.append(leftover_refusal(pod, leftovers))

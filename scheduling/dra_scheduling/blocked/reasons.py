@@ -13,6 +13,7 @@ from dra_scheduling.jobs.ready_backoff import READY_BACKOFF
 from dra_scheduling.jobs.run_times import TOO_LONG
 from dra_scheduling.jobs.sources.kai_podgroups import INVALID_GROUP
 from dra_scheduling.jobs.sources.kueue_workloads import NOT_ADMITTED
+from dra_scheduling.queues.queue_access import QUEUE_NOT_ALLOWED
 from dra_scheduling.volumes.pod_volumes import CLAIM_NOT_FOUND
 
 GATED, QUEUE_PAUSED = "SchedulingGated", "QueuePaused"
@@ -76,6 +77,9 @@ REASONS: dict[str, Consequences] = {
     "InvalidPodRule": _LASTS,
     # Its queue.
     QUEUE_PAUSED: _LASTS._replace(share=BlockedShare.NO_REQUEST, nodes=BlockedNodes.FORBIDDEN),
+    QUEUE_NOT_ALLOWED: Consequences(
+        BlockedShare.NO_REQUEST, keeps_promise=False, nodes=BlockedNodes.FORBIDDEN, stale=Stale.NEVER
+    ),
     TOO_LONG: _LASTS._replace(nodes=BlockedNodes.FORBIDDEN),
     # Its group.
     NOT_CREATED: _PASSES._replace(stale=Stale.NEVER),

@@ -431,6 +431,11 @@ class ClusterCharges:
         """Note that pending pods may pass other barriers than before."""
         self._touch_pods(self.sources.placements.unbound.values())
 
+    def touch_claims(self) -> None:
+        """Note that the labels of claims may name other queues than before."""
+        if self._followed is not None:
+            self._followed.touched_claims.update(self._followed.claims)
+
     def observed(self, kind: type, value: object = None) -> ClusterEvent:
         """Follow an object that was applied, or without a value removed; return whom that could help."""
         if isinstance(value, ResourceSlice) and self._followed is not None:

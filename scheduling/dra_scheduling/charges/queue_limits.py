@@ -456,7 +456,7 @@ class QueueLimits:
         for key, claim in self._claims_of(book, pod):
             if claim.payer.queue == own or claim.payer.queue in OUTSIDE_QUEUES:
                 continue
-            if claim.payer.stage is not Stage.PENDING or labelled_queue(self._sources.claims.get(key)):
+            if claim.payer.stage is not Stage.PENDING or book.reader.labelled_queue(self._sources.claims.get(key)):
                 message = f"ResourceClaim {key} is charged to queue {claim.payer.queue}, but the pod is in queue {own}"
                 wake = ClusterEvent.CHARGES | ClusterEvent.CLAIMS
                 return Refusal(reason=CLAIM_OF_ANOTHER_QUEUE, message=message, wake=wake)

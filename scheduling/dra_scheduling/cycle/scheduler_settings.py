@@ -72,6 +72,9 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     yield_seconds: float = 0.0
     """How long a pod of another scheduler may be on its way without a sign of progress; 0 where none is at work."""
     quota_remainder: bool = DEFAULT_SCHEDULING.quota_remainder
+    shared_queues: frozenset[str] = DEFAULT_SCHEDULING.shared_queues
+    project_wins: bool = False
+    """Whether the label `project` overrules the queue of a namespace. Only recordings of earlier releases have that."""
 
     def new_cluster(self, cooldown: Cooldown | None = None, rules: tuple[Rule[Any], ...] = RULES) -> Cluster:
         """Return an empty cluster with these settings."""
@@ -105,6 +108,9 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
         cluster.driver_admission.to_come = room = LaunchableRoom(cluster) if launches else None
         cluster.limits.can_be_launched = room.cover if room else None
         cluster.use_remainder(is_on=self.quota_remainder)
+        cluster.queue_gate.share(self.shared_queues)
+        if self.project_wins:
+            cluster.jobs.let_project_win()
 
 
 DEFAULT_SETTINGS = SchedulerSettings()
@@ -147,6 +153,7 @@ def scheduler_settings(
         ready_seconds=options.ready_seconds,
         autoscaler=options.autoscaler,
         quota_remainder=options.quota_remainder,
+        shared_queues=options.shared_queues,
         eviction=EvictionSettings(
             mode=options.eviction,
             prefer=options.prefer,

@@ -362,9 +362,10 @@ class PodGrouper:
             owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
         if not (terms.staleness_grace or is_model) and is_never_stale(wanted.top or owner, terms.serves):
             terms = replace(terms, staleness_grace=NEVER_STALE)
-        if not terms.queue_name:
-            bound = filter(holds_group, wanted.pods.values())
-            terms = replace(terms, queue=unnamed_queue(min(bound, key=lambda pod: pod.rank, default=first), lineage))
+        if not (queue := terms.queue_name(reads_project=lineage.reads_project)):
+            bound = (pod for pod in wanted.pods.values() if holds_group(pod, self._owners.reads_project))
+            queue = unnamed_queue(min(bound, key=lambda pod: pod.rank, default=first), lineage)
+        terms = replace(terms, queue=queue)
         named = class_name(first, terms, default) or first.spec.priority_class_name
         return self.in_shard(_pod_group(key, owner, shape, terms, _times_of(chain), named))
 
@@ -457,7 +458,7 @@ def _pod_group(
     )
     spec = replace(
         spec_of(shape, terms.constraint),
-        queue=terms.queue_name,
+        queue=terms.queue,
         priority_class_name=priority_class,
         preemptibility=terms.preemptibility,
         preemption_delay=terms.preemption_delay,

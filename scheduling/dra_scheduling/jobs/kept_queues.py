@@ -1,7 +1,6 @@
 """The queues that bound pods keep when their owners are deleted, orphan them or get another label."""
 
 from dra_scheduling.jobs.members.membership import GroupSource, Membership, group_key
-from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.jobs.owners.unnamed_queues import offered_queue
 from dra_scheduling.model.metadata.guest_pods import is_guest
@@ -30,9 +29,7 @@ class KeptQueues:
     def regrouped(self, pod: Pod, lineage: Lineage, membership: Membership) -> Membership:
         """Return the pod's membership, which parts the pods of a relabelled owner or namespace from its new ones."""
         kept = self.of(pod) if is_loose(membership) else ""
-        if not kept or kept == (
-            lineage.terms.over(OwnerTerms.of(pod.metadata)).queue_name or offered_queue(pod, lineage)
-        ):
+        if not kept or kept == (lineage.queue_named(pod.metadata) or offered_queue(pod, lineage)):
             return membership
         return membership._replace(job=group_key(pod.metadata.namespace, membership.owner, kept))
 

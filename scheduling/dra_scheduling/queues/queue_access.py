@@ -25,8 +25,8 @@ class QueueAccess:
     """The labels of namespaces and the parents of Queues. After a change of either, call `revise`."""
 
     def __init__(self, tenant_label: str = NAMESPACE_QUEUE_LABEL, shared: Collection[str] = ()) -> None:
-        """The policy for tenants allows the queue in `tenant_label`, so that label names one too."""
-        self.shared, self._labels = shared, {NAMESPACE_QUEUE_LABEL, tenant_label}
+        self.shared, self.tenant_label = shared, tenant_label
+        """The policy for tenants allows the queue in this label, so it names one too. Set it before any namespace."""
         self.is_on = False
         """While this is false, all queues are open."""
         self._named: dict[str, set[str]] = {}
@@ -39,7 +39,7 @@ class QueueAccess:
     def set_namespace(self, name: str, namespace: Namespace | None) -> bool:
         """Take over a namespace, or with None forget it; return whether it names other queues than before."""
         labels = namespace.metadata.labels if namespace else {}
-        now = {labels.get(key, "") for key in self._labels} - {"", DEFAULT_QUEUE}
+        now = {labels.get(key, "") for key in (NAMESPACE_QUEUE_LABEL, self.tenant_label)} - {"", DEFAULT_QUEUE}
         before = exchange(self._named, name, now or None) or set()
         for queue in before - now:
             move_member(self._naming, name, queue, None)

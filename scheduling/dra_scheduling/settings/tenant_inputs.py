@@ -31,7 +31,7 @@ class Guard(Enum):
     ADMISSION = auto()
     """The policy for opting in, which never writes it for a tenant. The policy for tenants refuses it likewise."""
     QUEUE = auto()
-    """A tenant, on a new object. The policy refuses other teams' queues, and any update."""
+    """A tenant, on a new object. Policy and scheduler refuse other teams' queues, and the policy any update."""
     FIXED = auto()
     """A tenant, on a new object. The policy refuses an update, and the scheduler protects only within the quota."""
     FIXED_ONCE_BOUND = auto()
@@ -65,7 +65,8 @@ TENANT_INPUTS = (
     TenantInput(_A, Guard.OWN, "dra-scheduler.dev/labelled-elsewhere dra-scheduler.dev/node-elsewhere",
                 "a broken gang that is never evicted"),
     TenantInput(_A, Guard.ADMISSION, "dra-scheduler.dev/guest", "no queue"),
-    TenantInput(_L, Guard.QUEUE, "kai.scheduler/queue project", "another team's quota"),
+    TenantInput(_L, Guard.QUEUE, "kai.scheduler/queue", "another team's quota"),
+    TenantInput(_L, Guard.SCHEDULER, "project", "another team's quota, as in a namespace without a queue"),
     TenantInput(_L, Guard.FIXED,
                 "kai.scheduler/preemptibility priorityClassName ray.io/priority-class-name dra-scheduler.dev/serves",
                 "protection for what began as borrowed"),

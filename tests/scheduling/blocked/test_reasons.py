@@ -29,6 +29,7 @@ CHECKS = (
     "allocation/claims/pod_claims.py",
     "volumes/pod_volumes.py",
     "charges/paused_queues.py",
+    "queues/queue_access.py",
     "cluster/*.py",
     "gangs/shortfall.py",
     "gangs/topology_domains.py",

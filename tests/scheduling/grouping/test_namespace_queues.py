@@ -115,7 +115,7 @@ def test_a_group_follows_the_label_once_none_of_it_runs():
     assert queues_of(site, "b") == ["other"]
 
 
-def test_any_other_label_wins_and_a_guest_stays_one():
+def test_the_queue_label_wins_but_project_does_not_and_a_guest_stays_one():
     site = ForeignSite(0, queues=QUEUES)
     site.save(manifest("batch/v1", "Job", "j", OTHER))
     site.pods("own", OTHER)
@@ -125,7 +125,7 @@ def test_any_other_label_wins_and_a_guest_stays_one():
 
     label(site, "team")
 
-    assert queues_of(site, "own owned project guest") == ["other", "other", "other", "~guests"]
+    assert queues_of(site, "own owned project guest") == ["other", "other", "team", "~guests"]
 
 
 @pytest.mark.parametrize(("node", "kept", "queue"), [("", "", "team"), ("n0", "", "default-queue"), ("n0", "x", "x")])

@@ -60,6 +60,11 @@ def _too_long(it: Scene) -> None:
     it.annotate("dra-scheduler.dev/expected-run-time", "200h")
 
 
+def _of_another_namespace(it: Scene) -> None:
+    it.add("v1", "Namespace", {"name": "owner", "labels": {"dra-scheduler.dev/queue": it.queue["metadata"]["name"]}})
+    del it.others[-1]["metadata"]["namespace"]
+
+
 def _no_group(it: Scene) -> None:
     it.group["metadata"]["name"] = "misspelt"
 
@@ -153,6 +158,7 @@ OBSTACLES: dict[str, Callable[[Scene], object]] = {
     "UnknownField": lambda it: it.spec.update(affinity={"model": "future"}),
     "FractionNotSupported": lambda it: it.annotate("gpu-fraction", "0.5"),
     "QueuePaused": lambda it: it.queue["spec"].update(stopPolicy="Hold"),
+    "QueueNotAllowed": _of_another_namespace,
     "RunTimeTooLong": _too_long,
     "PodGroupNotCreated": _no_group,
     "PodGroupInvalid": lambda it: it.group["spec"]["subGroups"].append({"name": "orphan", "parent": "misspelt"}),

@@ -10,8 +10,8 @@ from dra_scheduling.basics.times import time_of
 
 BLOCK, BLOCKED = "block", "blocked"
 """The verb, and the name of the pod and of a queue of its own."""
-DRAWN = [one for one in OBSTACLES if one != "HostPortTaken"]
-"""That one needs a further pod on every node, also on those that come later."""
+DRAWN = [one for one in OBSTACLES if one not in {"HostPortTaken", "QueueNotAllowed"}]
+"""The first needs a further pod on every node, also on those that come later. `namespace_plans` plays the second."""
 
 
 def with_obstacle(plan: Plan, seed: int, chance: float = 0.3) -> Plan:

@@ -9,7 +9,7 @@ from dra_cli.sources.scheduler_flags import add_setting_flags
 
 def _add_check(check: argparse.ArgumentParser) -> None:
     add_input(check)
-    add_setting_flags(check, {"feature_gates", "gpu", "scheduler_name", "opt_in"})
+    add_setting_flags(check, {"feature_gates", "gpu", "scheduler_name", "opt_in", "shared_queues"})
 
 
 CHECK = Command(

@@ -20,6 +20,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.gpu_fractions import NVIDIA_CLASS
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
 from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.jobs.remedies import MissingQueue, UnservedResource, unserved_resource
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.instancetypes import InstanceType
@@ -47,7 +48,12 @@ async def check_queues(cluster: ExaminedCluster, installation: Installation) -> 
     shards = await shards_of(cluster, installation)
     names, shard = _names(installation), next(iter(shards), None)
     state = cluster.derived(live_state, names)
-    state.use_remainder(is_on=installation.settings_of(Role.SCHEDULER).quota_remainder)
+    settings = installation.settings_of(Role.SCHEDULER)
+    state.use_remainder(is_on=settings.quota_remainder)
+    state.jobs.access.tenant_label = opt_in_terms_of(settings.opt_in).tenant_label
+    for namespace in state.namespaces.values():
+        state.queue_gate.set_namespace(namespace.name, namespace)
+    state.queue_gate.share(settings.shared_queues)
     return queue_findings(cluster.objects(Queue, DeviceClass, *JOB_KINDS), names, shard, state)
 
 
@@ -72,6 +78,10 @@ def queue_findings(
         for error in tree.errors(name)
     ]
     found += _suspicious_queues(objects, shard, has_remainder=tree.has_remainder)
+    for refusal, some in grouped_by(pending, state.jobs.access_refusal).items():
+        if refusal is not None:
+            cause, _, remedy = refusal.message.partition(": ")
+            found.append(_of_pods(cause, remedy, some))
     for name in sorted({DEFAULT_QUEUE, *waiting} - {""}):
         pods = waiting.get(name, ())
         if name not in tree.objects and tree.refusal(name):

@@ -20,7 +20,7 @@ def _add_explain(explain: argparse.ArgumentParser) -> None:
     add_setting_flags(
         explain.add_argument_group("settings of the scheduler"),
         {"gpu", *EVICTION_SETTINGS, "scoring", "scheduler_name", "opt_in", "kueue_fractions", *TOPOLOGY_SETTINGS}
-        | {"maintenance_lead_seconds"},
+        | {"maintenance_lead_seconds", "shared_queues"},
     )
 
 

@@ -12,7 +12,9 @@ def _add_gangs(gangs: argparse.ArgumentParser) -> None:
         "name", metavar="NAME", nargs="?", help="show subgroups and nodes of this group or owner, also as TYPE/NAME"
     )
     add_view(gangs, "list only the groups of this namespace", "groups of a workload, pod or PodGroup")
-    add_setting_flags(gangs, {"gpu", "scheduler_name", "opt_in", "maintenance_lead_seconds", *FAULT_SETTINGS})
+    add_setting_flags(
+        gangs, {"gpu", "scheduler_name", "opt_in", "shared_queues", "maintenance_lead_seconds", *FAULT_SETTINGS}
+    )
     add_shard(gangs)
 
 

@@ -17,7 +17,7 @@ def _add_jobs(jobs: argparse.ArgumentParser) -> None:
         help="only the jobs in this state (may be repeated; default: all but finished and empty)",
     )
     add_view(jobs, "list only the jobs of this namespace", "jobs of a workload, pod or PodGroup")
-    add_setting_flags(jobs, {"gpu", "scheduler_name", "opt_in", "quota_remainder", *FAULT_SETTINGS})
+    add_setting_flags(jobs, {"gpu", "scheduler_name", "opt_in", "quota_remainder", "shared_queues", *FAULT_SETTINGS})
     add_shard(jobs)
 
 

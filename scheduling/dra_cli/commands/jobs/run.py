@@ -34,6 +34,7 @@ from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE
+from dra_scheduling.queues.queue_access import QUEUE_NOT_ALLOWED
 from dra_scheduling.queues.queue_tree import NO_QUEUE
 
 HEADERS = ("NAMESPACE", "JOB", "STATE", "QUEUE", "PODS", "GPUS", "AGE", "POSITION", "START", "REASON")
@@ -81,7 +82,7 @@ def _listing(snapshot: Snapshot) -> Listing:
 
 def _lacks_queue(snapshot: Snapshot, key: JobKey) -> bool:
     written = written_reason(job_summaries(snapshot).pods_of(key))
-    return written is not None and written.reason == NO_QUEUE
+    return written is not None and written.reason in {NO_QUEUE, QUEUE_NOT_ALLOWED}
 
 
 def _wanted(snapshot: Snapshot) -> list[WorkloadRow]:

@@ -13,7 +13,16 @@ def _add_queues(queues: argparse.ArgumentParser) -> None:
     queues.add_argument("--usage", action="store_true", help="show device hours by queue and namespace, also as -o csv")
     queues.add_argument("--by", choices=["queue", "namespace"], help="with --usage: sum up by only one of the two")
     add_setting_flags(
-        queues, {"gpu", "scheduler_name", "opt_in", "maintenance_lead_seconds", "quota_remainder", *FAULT_SETTINGS}
+        queues,
+        {
+            "gpu",
+            "scheduler_name",
+            "opt_in",
+            "maintenance_lead_seconds",
+            "quota_remainder",
+            "shared_queues",
+            *FAULT_SETTINGS,
+        },
     )
     add_shard(queues)
 

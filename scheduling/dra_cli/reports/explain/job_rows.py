@@ -68,7 +68,8 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
     pods = (pod, *other_members(cluster, pod)) if cluster.is_pending(pod) else ()
     tried = _tried(cluster, pods) if pods else JobPlacement()
     awaited = promise_text(cluster, pod)
-    has_no_queue = not job.manager and cluster.queues.refusal(job.queue) is not None
+    is_kept_out = bool(pods) and cluster.jobs.access_refusal(pod) is not None
+    has_no_queue = is_kept_out or (not job.manager and cluster.queues.refusal(job.queue) is not None)
     search = SearchResult(message=awaited) if awaited or has_no_queue else _search(kept, tried, settings, now)
     victims = None if search.victims is None else choice_of(cluster, search.victims)
     return JobExplanation(

@@ -78,7 +78,7 @@ def quota_wait_of(snapshot: Snapshot, pod: Pod, *, may_search: bool) -> QuotaWai
 def above_quota_text(cluster: Cluster, pod: Pod) -> str:
     """Return how far a pending pod's job is above its queue's quota, if another queue borrows that resource."""
     job, tree = cluster.jobs.job_of(pod), cluster.queues
-    if job.charged_queue not in tree.objects or tree.refusal(job.queue):
+    if job.charged_queue not in tree.objects or tree.refusal(job.queue) or cluster.jobs.access_refusal(pod):
         return ""
     if (waiting := waiting_preemptor(cluster, (pod, *other_members(cluster, pod)))) is None:
         return ""

@@ -98,7 +98,7 @@ MISTAKES = frozenset(
         "RunTimeTooLong",
         *("ClaimMissing", "ClaimUnnamed", "ClaimOfAnotherQueue", "DeviceClassMissing", "AdminAccessNotAllowed"),
         *("QueueInvalid", "PodGroupInvalid", "InvalidPodRule", "FractionNotSupported", "UnknownField"),
-        *("VolumeClaimNotFound", "VolumeClaimUnusable", "QueuePaused"),
+        *("VolumeClaimNotFound", "VolumeClaimUnusable", "QueuePaused", "QueueNotAllowed"),
     }
 )
 """The reasons that hold on every node until somebody changes an object."""

@@ -8,7 +8,7 @@ from dra_cli.simulation.job_tables.job_parts import AnyPodGroup, JobParts, Whole
 from dra_cli.simulation.job_tables.rows import HIGHEST_PRIORITY
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.membership import gang_by_owners, lone_job
-from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
+from dra_scheduling.jobs.owners.job_labels import NO_TERMS
 from dra_scheduling.jobs.owners.unnamed_queues import unnamed_queue
 from dra_scheduling.jobs.priority_classes import with_priority
 from dra_scheduling.jobs.run_time_annotations import time_terms
@@ -40,8 +40,8 @@ def observed_terms(parts: JobParts, namespace: str, pod: Pod, owner: WholeJob | 
     lineage, group = parts.owners.lineage(pod), parts.group_of(namespace, pod)
     if group is None and (gang := gang_by_owners(pod, lineage)):
         group = parts.find(PodGroup, namespace, gang.job.name)
-    described = _job_of(group) if group else None
-    ours = (described.queue if described else "") or lineage.terms.over(OwnerTerms.of(pod.metadata)).queue_name
+    described = _job_of(group, reads_project=lineage.reads_project) if group else None
+    ours = (described.queue if described else "") or lineage.queue_named(pod.metadata)
     theirs = group.spec.queue if isinstance(group, VolcanoPodGroup) else ""
     theirs = theirs or parts.cluster_queue(namespace, (owner or pod).metadata.labels.get(QUEUE_NAME_LABEL, ""))
     names_scheduler = pod.spec.scheduler_name not in {"", KUBE_SCHEDULER_NAME}
@@ -74,7 +74,9 @@ def _as_created(parts: JobParts, namespace: str, pod: Pod, owner: WholeJob | Non
     return Pod(meta, replace(pod.spec, priority=named.value) if named else pod.spec)
 
 
-def _job_of(group: AnyPodGroup) -> Job:
+def _job_of(group: AnyPodGroup, *, reads_project: bool) -> Job:
     if isinstance(group, KubernetesPodGroup):
-        return job_of_kubernetes_group(group, NO_TERMS)
-    return job_of_group(group) if isinstance(group, PodGroup) else job_of_other_group(group)
+        return job_of_kubernetes_group(group, NO_TERMS, reads_project=reads_project)
+    return (
+        job_of_group(group) if isinstance(group, PodGroup) else job_of_other_group(group, reads_project=reads_project)
+    )

@@ -16,7 +16,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.cycle.status.queue_positions import IN_LINE, position_condition
-from dra_scheduling.cycle.status.waiting_jobs import lacks_queue
+from dra_scheduling.cycle.status.waiting_jobs import is_in_no_line
 from dra_scheduling.gangs.topology_domains import levels_of
 from dra_scheduling.jobs import staleness
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, Job, JobKey
@@ -124,7 +124,7 @@ def _report(
         delay=why.delay if isinstance(why, Refused) else None,
         fault=fault and _named(cluster, job, fault),
         never_ready=never_ready and _named(cluster, job, never_ready),
-        lacks_queue=bool(pending) and lacks_queue(cluster, pending[0]),
+        lacks_queue=bool(pending) and is_in_no_line(cluster, pending[0]),
     )
 
 

@@ -1,5 +1,6 @@
 """The jobs that wait in each queue, in the order in which the scheduler tries them."""
 
+from itertools import filterfalse
 from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
@@ -26,10 +27,18 @@ class WaitingJob(NamedTuple):
 
 
 def jobs_in_queue_order(cluster: Cluster) -> dict[JobKey, WaitingJob]:
-    """Return the jobs that have pending pods; those of one queue are in the order of their positions."""
+    """Return the jobs that have pending pods; those of one queue are in the order of their positions.
+
+    A job whose queue is closed to its namespace is in nobody's way, and has the position 0.
+    """
     positions, lengths = JobPositions(cluster), dict[str, int]()
-    pending = (pod for pod in cluster.placements.unbound.values() if cluster.is_pending(pod) and not is_stand_in(pod))
+    pending = [pod for pod in cluster.placements.unbound.values() if cluster.is_pending(pod) and not is_stand_in(pod)]
     found: dict[JobKey, WaitingJob] = {}
+    if cluster.jobs.access.is_on:
+        for pod in sorted(filter(cluster.jobs.access_refusal, pending), key=lambda pod: pod.rank):
+            job = cluster.jobs.job_of(pod)
+            found.setdefault(job.key, WaitingJob(job, 0, [])).pods.append(pod)
+        pending = list(filterfalse(cluster.jobs.access_refusal, pending))
     keyed = sorted(((positions.sort_key(pod, 0.0), pod) for pod in pending), key=lambda one: _within_its_queue(one[0]))
     reserving = cluster.reservations.terms.items()
     holders = {JobKey(*key) for key, terms in reserving if gathers_room(whole_amounts(terms.demand))}
@@ -50,10 +59,15 @@ def ordering_queue(cluster: Cluster, job: Job) -> str:
 
 
 def lacks_queue(cluster: Cluster, pod: Pod) -> bool:
-    """Whether the pod waits for a queue that does not exist here, so that there is no line to have a position in."""
+    """Whether the pod waits for a queue that does not exist here."""
     job, queues = cluster.jobs.job_of(pod), cluster.queues
     is_missing = job.queue not in queues.objects and queues.refusal(job.queue) is not None
     return is_missing and not (job.manager or is_system_pod(pod))
+
+
+def is_in_no_line(cluster: Cluster, pod: Pod) -> bool:
+    """Whether the pod has no position, because its queue is missing or closed to its namespace."""
+    return lacks_queue(cluster, pod) or cluster.jobs.access_refusal(pod) is not None
 
 
 def _within_its_queue(key: JobSortKey) -> tuple[object, ...]:

@@ -135,7 +135,8 @@ class GroupDefinitions(ServiceReplicas, JobMembers, ABC):
 
     def _set_other_group(self, key: JobKey, group: OtherPodGroup | None) -> None:
         before = self._exchange_group(key, group)
-        self.set_job(key, job_of_other_group(group) if group else None)
+        reads_project = self._owners.reads_project(key.namespace)
+        self.set_job(key, job_of_other_group(group, reads_project=reads_project) if group else None)
         if not (before and group):
             self._regroup(self._pods(self._leftovers.pods_of(key)))
 
@@ -152,6 +153,13 @@ class GroupDefinitions(ServiceReplicas, JobMembers, ABC):
             self._describe((key, before))
             moved = self._members.get(before, ()) if key.kind == COMPOSITE_GROUP else ()
             self._regroup(self._pods({*moved, *self.kubernetes.pods.get(key, ())}))
+
+    def _describe_again(self, key: JobKey) -> None:
+        """Read the labels of another system's group again."""
+        if isinstance(group := self.groups.get(key), OtherPodGroup):
+            self._set_other_group(key, group)
+        elif isinstance(group, KubernetesGroup):
+            self._set_kubernetes_group(key, group)
 
     def _set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> None:
         if self.replacement_watchers and not replaces_alike(self._lifecycles.batch_jobs.get(key), job):

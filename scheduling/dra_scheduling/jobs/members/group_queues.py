@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import count_member, exchange
 from dra_scheduling.jobs.job import POD_GROUP, JobKey
-from dra_scheduling.jobs.owners.owner_index import NO_LINEAGE
+from dra_scheduling.jobs.owners.owner_index import NO_LINEAGE, OwnerIndex
 from dra_scheduling.jobs.owners.unnamed_queues import holds_group, unnamed_queue
 from dra_scheduling.model.crds.podgroups import FORMER_QUEUE_ANNOTATION, NAMED_QUEUE_ANNOTATION, GroupObject, PodGroup
 from dra_scheduling.model.ids import ObjectKey
@@ -26,11 +26,11 @@ class GroupQueues:
     def __init__(
         self,
         groups: Mapping[JobKey, GroupObject],
-        namespace_queue: Callable[[str], str],
+        owners: OwnerIndex,
         ran_before: Callable[[Pod], bool],
     ) -> None:
         """`ran_before` tells the pods of earlier releases, whose groups had the default queue whatever their labels."""
-        self._groups, self._namespace_queue, self._ran_before = groups, namespace_queue, ran_before
+        self._groups, self._owners, self._ran_before = groups, owners, ran_before
         self._members: dict[ObjectKey, tuple[JobKey, _BoundIn]] = {}
         self._counts: dict[JobKey, dict[_BoundIn, int]] = {}
 
@@ -40,7 +40,7 @@ class GroupQueues:
             return ""
         running, notes = self._counts.get(key, {}), group.metadata.annotations
         if not group.spec.queue:
-            return min(running).queue if running else self._namespace_queue(key.namespace)
+            return min(running).queue if running else self._owners.namespace_queue(key.namespace)
         # The role `podgroups` has followed the label while a member was being bound.
         former = notes.get(FORMER_QUEUE_ANNOTATION, "")
         has_followed = group.is_managed and notes.get(NAMED_QUEUE_ANNOTATION) == group.spec.queue
@@ -49,7 +49,12 @@ class GroupQueues:
     def set_pod(self, key: ObjectKey, pod: Pod | None, group: JobKey | None) -> list[JobKey]:
         """Take over a member, or with None forget it; return the groups for which `of` may have changed."""
         now = None
-        if pod and group and group.kind == POD_GROUP and (holds_group(pod) or self._ran_before(pod)):
+        if (
+            pod
+            and group
+            and group.kind == POD_GROUP
+            and (holds_group(pod, self._owners.reads_project) or self._ran_before(pod))
+        ):
             bound_in = _BoundIn(not kept_queue(pod), unnamed_queue(pod, NO_LINEAGE))
             now = None if pod.is_finished or pod.metadata.is_deleting else (group, bound_in)
         if not (now or key in self._members) or (before := exchange(self._members, key, now)) == now:

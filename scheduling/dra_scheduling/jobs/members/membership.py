@@ -224,7 +224,9 @@ def _without_gang(pod: Pod, lineage: Lineage, terms: OwnerTerms) -> Membership |
     # Such a group only orders attempts and victims within a queue. Pods without a queue stay as cheap as they were.
     if owner is None or lineage.kind.grouped_by is not GroupedBy.OWNER:
         return None
-    if not terms.queue and (terms.project or unnamed_queue(pod, lineage) == podgroups.DEFAULT_QUEUE):
+    if not terms.queue and (
+        (terms.project and lineage.reads_project) or unnamed_queue(pod, lineage) == podgroups.DEFAULT_QUEUE
+    ):
         return None
     return Membership(group_key(meta.namespace, owner), GroupSource.MEMORY, owner)
 
@@ -238,7 +240,7 @@ def lone_job(pod: Pod, lineage: Lineage, classes: Mapping[str, PriorityClass]) -
         key=JobKey(meta.namespace, meta.name, LONE_POD),
         uid=meta.uid,
         created=meta.creation_timestamp,
-        queue=terms.queue_name or unnamed_queue(pod, lineage),
+        queue=terms.queue_name(reads_project=lineage.reads_project) or unnamed_queue(pod, lineage),
         priority=pod.spec.priority if named is None else named.value,
         names_priority=names_priority(pod, terms, classes),
         preemptibility=terms.preemptibility,

@@ -16,13 +16,14 @@ from dra_scheduling.model.metadata.grant import grant_of
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, is_guest
 from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.queue_access import QueueAccess
 
 
 class RemainderTerms:
     """The answers. The `JobIndex` sets the fields, and reads its pods again when one changes."""
 
-    def __init__(self, lineage: Callable[[Pod], Lineage]) -> None:
-        self._lineage = lineage
+    def __init__(self, lineage: Callable[[Pod], Lineage], access: QueueAccess) -> None:
+        self._lineage, self._access = lineage, access
         self.is_on = True
         self.since = 0.0
         """Pods that were bound before this time keep the terms that they started on."""
@@ -54,11 +55,16 @@ class RemainderTerms:
         return [one for one, step in steps if one and add_count(self._old_counts, one, step) == max(step, 0)]
 
     def is_guest(self, pod: Pod) -> bool:
-        """Whether the pod has the mark and names no Queue. Admission cannot see the label of an owner."""
+        """Whether the pod has the mark and names no Queue. Admission cannot see the label of an owner.
+
+        A running guest stays one if an edit names a Queue that is closed to it.
+        """
         # Asked a dozen times for each pod, so it makes no call for most.
         if pod.metadata.annotations.get(GUEST_ANNOTATION) != "true" or (pod.spec.node_name and kept_queue(pod)):
             return False
-        return not self.is_on or self.ran_before(pod) or self._terms_of(pod).queue not in self.queues
+        if not self.is_on or self.ran_before(pod) or (queue := self._terms_of(pod).queue) not in self.queues:
+            return True
+        return bool(pod.spec.node_name) and self._access.is_closed(queue, pod.metadata.namespace)
 
     def is_lone_guest(self, pod: Pod) -> bool:
         """Whether it is a guest and a job by itself."""
@@ -66,7 +72,7 @@ class RemainderTerms:
 
     def may_name_queue_later(self, pod: Pod) -> bool:
         """Whether the pod is to wait for an unseen owner. Once bound, it would stay in the default queue."""
-        return self.is_on and not (pod.spec.node_name or self._terms_of(pod).queue_name)
+        return self.is_on and not (pod.spec.node_name or self._lineage(pod).queue_named(pod.metadata))
 
     def ran_before(self, pod: Pod) -> bool:
         """Whether the pod was bound before the remainder came into force."""

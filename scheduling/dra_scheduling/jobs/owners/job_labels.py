@@ -90,10 +90,9 @@ class OwnerTerms(msgspec.Struct, frozen=True):
         merged = self.over(parent)
         return replace(merged, queue=parent.queue) if parent.queue else merged
 
-    @property
-    def queue_name(self) -> str:
-        """The queue, empty if none is named."""
-        return self.queue or self.project
+    def queue_name(self, *, reads_project: bool) -> str:
+        """Return the queue, empty if none is named."""
+        return self.queue or (self.project if reads_project else "")
 
     @property
     def relayed_labels(self) -> dict[str, str]:

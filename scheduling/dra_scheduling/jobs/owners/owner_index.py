@@ -71,9 +71,15 @@ class Lineage(msgspec.Struct, frozen=True, kw_only=True):
     is_top_unseen: bool = False
     """Whether `top` is a Deployment or CronJob that is not known, and might name a queue."""
     namespace_queue: str = ""
+    reads_project: bool = True
+    """Whether the label `project` names a queue. It is too common to overrule that of a namespace."""
     model: MultiNodeModel | None = None
     main_revision: str = ""
     """Of a `top` that `routes_traffic`."""
+
+    def queue_named(self, pod: ObjectMeta) -> str:
+        """Return the queue that a pod or its owners name, empty if none does."""
+        return self.terms.over(OwnerTerms.of(pod)).queue_name(reads_project=self.reads_project)
 
 
 NO_LINEAGE = Lineage()
@@ -130,6 +136,8 @@ class OwnerIndex:
         self._readers: dict[OwnerKey, set[OwnerReference]] = {}
         self._of_namespaces: dict[str, Lineage] = {}
         """For each namespace that has a queue, the lineage of its pods without an owner."""
+        self.project_wins = False
+        """Whether `project` overrules the queue of a namespace, as in old recordings. Set it before any of these."""
         self._by_namespace: dict[str, set[ObjectKey]] | None = None
         """The pods. It is built when first asked for, so only where a namespace has a queue."""
 
@@ -246,14 +254,19 @@ class OwnerIndex:
         """Return the queue of a namespace, empty if it has none."""
         return self._of_namespaces.get(namespace, NO_LINEAGE).namespace_queue
 
+    def reads_project(self, namespace: str) -> bool:
+        """Whether the label `project` names a queue in this namespace."""
+        return self.project_wins or namespace not in self._of_namespaces
+
     def set_namespace_queue(self, namespace: str, queue: str) -> bool:
         """Take over the queue of a namespace; return whether that changes the lineage of its pods."""
         if queue == self.namespace_queue(namespace):
             return False
-        exchange(self._of_namespaces, namespace, Lineage(namespace_queue=queue) if queue else None)
+        reads = self.project_wins or not queue
+        exchange(self._of_namespaces, namespace, Lineage(namespace_queue=queue, reads_project=reads) if queue else None)
         for family in filter(None, map(self._family_of.get, self.pods_in(namespace))):
             if family.lineage.namespace_queue != queue:
-                family.lineage = replace(family.lineage, namespace_queue=queue)
+                family.lineage = replace(family.lineage, namespace_queue=queue, reads_project=reads)
         self.revision += 1
         return True
 
@@ -325,6 +338,7 @@ class OwnerIndex:
         if workers := worker_deployment(subject, owners[-1]):
             chain[key := OwnerKey(DEPLOYMENT.group, DEPLOYMENT.kind, namespace, workers)] = subject
             model = _model(MODEL_WORKER if subject.name == workers else MODEL_HEAD, self._owners.get(key))
+        of_namespace = self._of_namespaces.get(namespace, NO_LINEAGE)
         lineage = Lineage(
             subject=subject,
             kind=owner_kind(subject),
@@ -334,7 +348,8 @@ class OwnerIndex:
             top=owners[-1],
             created=created,
             is_top_unseen=is_top_unseen,
-            namespace_queue=self.namespace_queue(namespace),
+            namespace_queue=of_namespace.namespace_queue,
+            reads_project=of_namespace.reads_project,
             model=model,
             main_revision=main,
         )

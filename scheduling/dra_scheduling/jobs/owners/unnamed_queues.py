@@ -4,6 +4,8 @@ Only a waiting pod reads its namespace's label, so no edit of the label reaches 
 Nor does a guest read it: admission has set its terms, and marks no new pod of such a namespace as a guest.
 """
 
+from collections.abc import Callable
+
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
@@ -17,12 +19,14 @@ def unnamed_queue(pod: Pod, lineage: Lineage) -> str:
     return (kept_queue(pod) or DEFAULT_QUEUE) if pod.spec.node_name else offered_queue(pod, lineage)
 
 
-def holds_group(pod: Pod) -> bool:
+def holds_group(pod: Pod, reads_project: Callable[[str], bool]) -> bool:
     """Whether a group that names no queue has the `unnamed_queue` of this member, since it runs there.
 
     A pod that was created on a node with a queue label was never in the default queue, so it takes no group there.
     """
-    return bool(pod.spec.node_name and (kept_queue(pod) or not OwnerTerms.of(pod.metadata).queue_name))
+    if not pod.spec.node_name or kept_queue(pod):
+        return bool(pod.spec.node_name)
+    return not OwnerTerms.of(pod.metadata).queue_name(reads_project=reads_project(pod.metadata.namespace))
 
 
 def offered_queue(pod: Pod, lineage: Lineage) -> str:

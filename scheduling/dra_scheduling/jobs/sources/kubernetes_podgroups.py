@@ -1,7 +1,7 @@
 """Reads Kubernetes' own groups into jobs. A tree of CompositePodGroups is one job, and its PodGroups are the leaves."""
 
 from bisect import bisect_left, insort
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from itertools import filterfalse
 
 from msgspec.structs import replace
@@ -43,7 +43,8 @@ def object_of(job: Job, subgroup: str) -> JobKey:
 class KubernetesTrees:
     """The groups and Workloads of Kubernetes, which may arrive in any order."""
 
-    def __init__(self) -> None:
+    def __init__(self, reads_project: Callable[[str], bool]) -> None:
+        self._reads_project = reads_project
         self._groups: dict[JobKey, KubernetesGroup] = {}
         self._alone: dict[JobKey, Job] = {}
         # A tree is built again for each group that joins it, so that must take little more than copying a list.
@@ -114,7 +115,8 @@ class KubernetesTrees:
         move_member(self._made_from, key, _workload(before) if before else None, _workload(group) if group else None)
         if group is None:
             return before is not None
-        self._alone[key] = job_of_kubernetes_group(group, self._workloads.get(_workload(group), NO_TERMS))
+        workload = self._workloads.get(_workload(group), NO_TERMS)
+        self._alone[key] = job_of_kubernetes_group(group, workload, reads_project=self._reads_project(key.namespace))
         if key.kind == KUBERNETES_GROUP and self._alone[key].fault is None:
             self._leaves[key] = replace(self._alone[key].root, name=key.name)
         return before is None or (before.spec, job) != (group.spec, self._alone[key])
@@ -157,7 +159,7 @@ def _workload(group: KubernetesGroup) -> ObjectKey:
     return ObjectKey(group.metadata.namespace, group.spec.workload_name)
 
 
-def job_of_kubernetes_group(group: KubernetesGroup, workload: OwnerTerms) -> Job:
+def job_of_kubernetes_group(group: KubernetesGroup, workload: OwnerTerms, *, reads_project: bool) -> Job:
     """Return the job that the group is without its relatives. Its queue is empty unless a label names it."""
     meta, spec = group.metadata, group.spec
     key, terms = JobKey(meta.namespace, meta.name, KIND_NAMES[type(group)]), OwnerTerms.of(meta).below(workload)
@@ -168,7 +170,7 @@ def job_of_kubernetes_group(group: KubernetesGroup, workload: OwnerTerms) -> Job
         key=key,
         uid=meta.uid,
         created=meta.creation_timestamp,
-        queue=terms.queue_name,
+        queue=terms.queue_name(reads_project=reads_project),
         priority=spec.priority or 0,
         priority_class=spec.priority_class_name if spec.priority is None or spec.priority >= SYSTEM_PRIORITY else None,
         names_priority=True,

@@ -17,14 +17,14 @@ VOLCANO_DEFAULT_QUEUE = "default"
 """Volcano fills it in, so it does not show that anybody has chosen a queue."""
 
 
-def job_of_other_group(group: OtherPodGroup) -> Job:
+def job_of_other_group(group: OtherPodGroup, *, reads_project: bool) -> Job:
     """Return the job that the group describes. Its queue is empty unless the group names one."""
     meta, terms = group.metadata, OwnerTerms.of(group.metadata)
     job = Job(
         key=JobKey(meta.namespace, meta.name, KIND_NAMES[type(group)]),
         uid=meta.uid,
         created=meta.creation_timestamp,
-        queue=terms.queue_name,
+        queue=terms.queue_name(reads_project=reads_project),
         priority_class=terms.priority_class,
         names_priority=True,
         preemptibility=terms.preemptibility,
