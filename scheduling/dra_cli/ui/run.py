@@ -21,6 +21,7 @@ from dra_cli.commands.command import DONE
 from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
 from dra_cli.sources.snapshots import Snapshot, snapshots
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.ui.browser_ticket import BrowserTicket
 from dra_cli.ui.cluster_feed import ClusterFeed
 from dra_cli.ui.page_contract import PageRequest
 from dra_cli.ui.request_guard import LOOPBACK, RequestGuard
@@ -61,8 +62,8 @@ def run_ui(arguments: argparse.Namespace) -> int:
         gc.set_threshold(YOUNG_OBJECTS)
         gc.enable()
         first = PageUrls(guard.root, PageRequest(""))("overview", namespace=arguments.namespace)
-        url = f"http://{f'[{name}]' if ':' in name else name}:{listener.getsockname()[1]}{first}"
-        asyncio.run(_serve(thread, guard, listener, url, arguments))
+        origin = f"http://{f'[{name}]' if ':' in name else name}:{listener.getsockname()[1]}"
+        asyncio.run(_serve(thread, guard, listener, (origin, first), arguments))
     return DONE
 
 
@@ -91,9 +92,15 @@ def _of_files(arguments: argparse.Namespace, root: str) -> SiteThread:
 
 
 async def _serve(
-    thread: SiteThread, guard: RequestGuard, listener: socket.socket, url: str, arguments: argparse.Namespace
+    thread: SiteThread,
+    guard: RequestGuard,
+    listener: socket.socket,
+    address: tuple[str, str],
+    arguments: argparse.Namespace,
 ) -> None:
-    server = WebServer(thread, guard)
+    origin, first = address
+    ticket = BrowserTicket(first) if _opens_browser(arguments) else None
+    server = WebServer(thread, guard, ticket)
     logging.getLogger("aiohttp.server").addFilter(_is_our_fault)
     runner = web.ServerRunner(
         web.Server(server.handle, access_log=None, handler_cancellation=True, max_field_size=LONGEST_HEADER),
@@ -105,7 +112,9 @@ async def _serve(
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, ended.set)
     try:
         await web.SockSite(runner, listener).start()
-        _announce(url, arguments)
+        _announce(origin + first, arguments)
+        if ticket is not None:
+            threading.Thread(target=webbrowser.open, args=(origin + ticket.path,), daemon=True).start()
         await ended.wait()
     finally:
         await server.close()
@@ -130,7 +139,9 @@ def _announce(url: str, arguments: argparse.Namespace) -> None:
         )
     if sys.stderr.isatty() or sys.stdout.isatty():
         sys.stderr.write("The view is read-only. Ctrl-C ends it.\n")
+
+
+def _opens_browser(arguments: argparse.Namespace) -> bool:
     # Without a screen, Python would start a text browser in this terminal.
     has_screen = sys.platform != "linux" or any(map(os.environ.get, ("BROWSER", "DISPLAY", "WAYLAND_DISPLAY")))
-    if has_screen and not arguments.no_browser:
-        threading.Thread(target=webbrowser.open, args=(url,), daemon=True).start()
+    return has_screen and not (arguments.no_browser or arguments.login)

@@ -14,6 +14,7 @@ from playwright.sync_api import expect
 import dra_cli.ui
 from dra_apiserver.http_front import READ_KINDS, HttpFront
 from dra_browser.chromium import NARROW
+from dra_browser.noting_browser import noting_browser
 from dra_browser.served_view import ServedView
 from dra_builders import manifests
 from dra_cases.waiting_pods import waiting_pod
@@ -290,3 +291,15 @@ def test_a_tab_notes_console_errors_exceptions_and_other_origins(view, open_tab)
 
     assert {one.partition(":")[0] for one in tab.problems} == {"console", "uncaught", "request to another origin"}
     tab.problems.clear()
+
+
+def test_the_address_for_the_browser_opens_a_view_that_can_be_reloaded(chromium, tmp_path, monkeypatch) -> None:
+    opened = noting_browser(tmp_path, monkeypatch)
+    with ServedView("--example", opens_browser=True) as example, chromium.new_page() as page:
+        example.wait_loaded()
+
+        assert (page.goto(opened()).status, page.url) == (200, example.url)
+        assert page.reload().status == 200
+        expect(page.locator("#evictions")).to_be_visible()
+        assert page.goto(opened()).status == 403
+        expect(page.locator("body")).to_contain_text("works only once")

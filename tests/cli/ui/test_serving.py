@@ -7,15 +7,18 @@ import socket
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import closing
 from http.client import HTTPConnection, HTTPResponse
 from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
 
+from dra_browser.noting_browser import noting_browser
 from dra_browser.served_view import ServedView
 from dra_cases.command import dra
 from dra_cases.waiting_pods import waiting_pod
+from dra_cli.ui.browser_ticket import VALID_SECONDS, BrowserTicket
 from dra_cli.ui.request_guard import RequestGuard
 from dra_controlplane.waiting import PATIENCE, wait_until
 
@@ -156,13 +159,38 @@ def test_a_file_that_is_missing_is_one_line(tmp_path: Path) -> None:
 
 
 def test_it_opens_the_browser_warns_of_another_address_and_ends_quietly(tmp_path: Path, monkeypatch) -> None:
-    browser, opened, file = tmp_path / "browser", tmp_path / "opened", tmp_path / "pod.json"
-    browser.write_text(f"#!{sys.executable}\nimport sys\nopen({str(opened)!r}, 'w').write(sys.argv[1])\n")
-    browser.chmod(0o700)
+    opened, file = noting_browser(tmp_path, monkeypatch), tmp_path / "pod.json"
     file.write_text(json.dumps(waiting_pod("first")))
-    monkeypatch.setenv("BROWSER", str(browser))
 
     with ServedView("-f", file, "--expose-to-network", "127.0.0.1", opens_browser=True) as view:
-        assert wait_until(lambda: opened.exists() and opened.read_text(), "the browser") == view.url
+        assert urlsplit(opened()).netloc == urlsplit(view.url).netloc
         assert view.interrupt() == 130
         assert [line.partition(" ")[0] for line in view.output.splitlines()] == [view.url, "warning:"]
+
+
+def test_the_address_for_the_browser_lacks_the_token_and_works_once(tmp_path: Path, monkeypatch) -> None:
+    opened, file = noting_browser(tmp_path, monkeypatch), tmp_path / "pod.json"
+    file.write_text(json.dumps(waiting_pod("first")))
+
+    def answer(path: str, method: str = "GET", **headers: str) -> tuple[int, str | None]:
+        with closing(HTTPConnection(printed.netloc, timeout=PATIENCE)) as connection:
+            connection.request(method, path, headers=headers)
+            response = connection.getresponse()
+            assert printed.path.strip("/").encode() not in response.read()
+            return response.status, response.getheader("Location")
+
+    with ServedView("-f", file, "-n", "lab", opens_browser=True) as view:
+        printed, once = urlsplit(view.output.split()[0]), urlsplit(opened()).path
+        assert printed.path.strip("/") not in opened()
+        # None of these uses it up.
+        refused = answer(once[:-1]), answer(f"{once}/jobs"), answer(once, "HEAD"), answer(once, Host="other.example")
+        assert {*refused, answer(once, Origin="http://other.example")} == {(403, None)}
+
+        assert answer(once) == (303, f"{printed.path}?namespace=lab")
+        assert answer(once) == (403, None)
+        assert [view.ask("").status_code for _ in range(2)] == [200, 200]
+
+
+@pytest.mark.parametrize(("seconds", "is_valid"), [(VALID_SECONDS - 1, True), (VALID_SECONDS, False)])
+def test_an_address_that_no_browser_opens_expires(seconds, is_valid) -> None:
+    assert BrowserTicket("/token/", iter((0.0, seconds)).__next__).redeem() == is_valid
