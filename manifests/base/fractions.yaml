@@ -21,12 +21,14 @@ spec:
         object.spec.schedulerName in ["dra-scheduler"] || object.spec.schedulerName == 'default-scheduler'
     - name: annotated
       expression: >-
-        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
-        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'
+        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
   variables:
     - name: ours
       expression: >-
         object.spec.schedulerName in ["dra-scheduler"] || object.spec.schedulerName != 'default-scheduler'
+    - name: isGuest
+      expression: >-
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true'
     - name: container
       expression: string(object.metadata.?annotations['gpu-fraction-container-name'].orValue(''))
     - name: count
@@ -91,7 +93,7 @@ spec:
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
-          !variables.ours || variables.problem != '' || size(object.spec.?containers.orValue([])) == 0 ||
+          !variables.ours || variables.isGuest || variables.problem != '' || size(object.spec.?containers.orValue([])) == 0 ||
           object.spec.?resourceClaims.orValue([]).exists(one, one.?name.orValue('') == 'gpu-fraction') ? [] :
           (has(object.spec.resourceClaims) ? [] : [JSONPatch{op: 'add', path: '/spec/resourceClaims', value: []}]) +
           [JSONPatch{op: 'add', path: '/spec/resourceClaims/-',
@@ -130,12 +132,17 @@ spec:
   matchConditions:
     - name: scheduler-name
       expression: >-
-        object.spec.schedulerName in ["dra-scheduler"]
+        object.spec.schedulerName in ["dra-scheduler"] || object.spec.schedulerName == 'default-scheduler'
     - name: annotated
       expression: >-
-        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
-        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'
+        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
   variables:
+    - name: ours
+      expression: >-
+        object.spec.schedulerName in ["dra-scheduler"] || object.spec.schedulerName != 'default-scheduler'
+    - name: isGuest
+      expression: >-
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true'
     - name: container
       expression: string(object.metadata.?annotations['gpu-fraction-container-name'].orValue(''))
     - name: count
@@ -168,10 +175,41 @@ spec:
         'expected the annotation ' + (variables.memory == '' ? 'gpu-fraction' : 'gpu-memory') + ' or a request for nvidia.com/gpu, got both' :
         variables.container != '' && !variables.containers.exists(one, one.?name.orValue('') == variables.container) ?
         'annotation gpu-fraction-container-name: expected a container of the pod, got ' + variables.shown[3] : ''
+    - name: tenantLabel
+      expression: >-
+        "dra-scheduler.dev/queue"
+    - name: resourceNames
+      expression: >-
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
+        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+    # Beside a request for a GPU, such an annotation may be just a note.
+    - name: needsFraction
+      expression: >-
+        ['gpu-fraction', 'gpu-memory'].exists(key, object.?metadata.?annotations[?key].orValue('') != '') &&
+        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+    - name: isTenant
+      expression: >-
+        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
+    # Only HAMi serves these resources, and its webhook skips a pod that has a scheduler. A tenant cannot leave its quota
+    # by a label or a resource of its own.
+    - name: exempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
+        (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
+        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
   validations:
-    - expression: variables.problem == ''
+    - expression: >-
+        !variables.ours || variables.isGuest || variables.problem == ''
       messageExpression: variables.problem
       message: the annotations that ask for a fraction of a GPU are malformed
+    - expression: >-
+        !variables.needsFraction || !variables.ours && variables.exempt ||
+        object.spec.?resourceClaims.orValue([]).exists(one, one.name == 'gpu-fraction')
+      message: >-
+        this pod would get no GPU for its annotation gpu-fraction or gpu-memory, which needs Kubernetes 1.36 and a pod that
+        dra-scheduler places. Ask for the GPU by a ResourceClaimTemplate instead. If another program serves the annotation,
+        label the namespace with dra-scheduler.dev/exempt=true
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -10,6 +10,10 @@ resources:
   - podgroups.yaml
   - flow-schema.yaml
   - fractions.yaml
+  - guests.yaml
+  - jobs.yaml
+  - network-policy.yaml
   - opt-in.yaml
   - queue-warnings.yaml
   - service.yaml
+  - tenants.yaml

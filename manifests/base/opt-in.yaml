@@ -12,7 +12,6 @@ spec:
   matchConstraints:
     namespaceSelector:
       matchExpressions:
-        - {key: dra-scheduler.dev/opt-in, operator: In, values: ["true"]}
         - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}
     resourceRules:
       - apiGroups: [""]
@@ -31,10 +30,12 @@ spec:
     - name: scheduler
       expression: >-
         "dra-scheduler"
-    # The options, which `dra install` writes and `dra doctor` reads.
     - name: allDevices
       expression: >-
-        false
+        true
+    - name: fractions
+      expression: >-
+        true
     - name: nodeSelector
       expression: >-
         {}
@@ -44,17 +45,12 @@ spec:
     - name: tenantLabel
       expression: >-
         "dra-scheduler.dev/queue"
+    - name: tenants
+      expression: >-
+        true
     - name: tolerations
       expression: >-
         []
-    # allDevices waits until a scheduler has marked the binding. The binding of a release before 0.21.0 needs no mark:
-    # it has no params, and a later generation once it has got them.
-    - name: ready
-      expression: >-
-        false
-    - name: named
-      expression: >-
-        object.spec.schedulerName in ["dra-scheduler"]
     - name: devices
       expression: >-
         '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
@@ -64,6 +60,26 @@ spec:
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
         asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    - name: resourceNames
+      expression: >-
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
+        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+    # Beside a request for a GPU, such an annotation may be just a note.
+    - name: needsFraction
+      expression: >-
+        ['gpu-fraction', 'gpu-memory'].exists(key, object.?metadata.?annotations[?key].orValue('') != '') &&
+        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+    - name: isTenant
+      expression: >-
+        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
+    # Only HAMi serves these resources, and its webhook skips a pod that has a scheduler. A tenant cannot leave its quota
+    # by a label or a resource of its own.
+    - name: exempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
+        (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
+        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
     # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
     - name: asks
       expression: >-
@@ -71,35 +87,28 @@ spec:
     # The operator cannot schedule itself. Anybody can write its label, but none of its pods has devices.
     - name: isOperator
       expression: >-
-        object.metadata.?labels['app.kubernetes.io/part-of'].orValue('') == 'dra-scheduler' && !variables.hasDevices
-    # Only HAMi serves these, and its webhook skips a pod that has a scheduler.
-    - name: needsHami
-      expression: >-
-        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
-        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
-        ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'].exists(name,
-        name in asked && string(asked[name]) != '0')))
-    # A tenant cannot leave its quota by a label or a resource of its own.
-    - name: exempt
-      expression: >-
-        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' ||
-        (object.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.needsHami) &&
-        !namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
-    # The server fills in default-scheduler before admission. Pods of a tenant or a queue stay under its quota.
+        object.?metadata.?labels[?'app.kubernetes.io/part-of'].orValue('') == 'dra-scheduler' && !variables.hasDevices
+    # Pods of a tenant or a queue stay under its quota.
     - name: mark
       expression: >-
-        object.spec.schedulerName != 'default-scheduler' || variables.exempt ? '' :
-        namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ? 'opted-in' :
-        !variables.allDevices || !variables.ready || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
-        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue() ||
-        object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
+        object.spec.?schedulerName.orValue('default-scheduler') != 'default-scheduler' || request.namespace == 'kube-system' ||
+        variables.isOperator || variables.exempt ? '' :
+        namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ||
+        variables.fractions && variables.needsFraction ||
+        (variables.tenants || variables.allDevices) && variables.isTenant && variables.asks ? 'opted-in' :
+        !variables.allDevices || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
+        object.?metadata.?labels[?'kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
+    - name: named
+      expression: >-
+        object.spec.schedulerName in ["dra-scheduler"]
+    # A guest has our name when this policy is invoked again, after dra-scheduler-guests.
     - name: ours
       expression: >-
-        !variables.isOperator && (variables.mark != '' || variables.named && object.spec.schedulerName != 'default-scheduler')
+        variables.mark == 'opted-in' || variables.named && !variables.isOperator && object.spec.schedulerName != 'default-scheduler'
     # A guest keeps all nodes that it had with kube-scheduler.
     - name: missingLabels
       expression: >-
-        variables.mark == 'guest' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true' ? [] :
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true' ? [] :
         dyn(variables.nodeSelector).filter(key, !object.spec.?nodeSelector[key].hasValue())
     - name: missingTolerations
       expression: >-
@@ -130,5 +139,3 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
 spec:
   policyName: dra-scheduler-opt-in
-  # The same with all options: a change of this spec would count as the scheduler's mark.
-  paramRef: {name: dra-scheduler-opt-in, parameterNotFoundAction: Allow}

@@ -75,6 +75,8 @@ spec:
               value: ""
             - name: DRA_LOG_FORMAT
               value: "json"
+            - name: DRA_OPT_IN
+              value: "{\"allDevices\":true}"
             - name: DRA_SCHEDULER_NAME
               value: "dra-scheduler"
           ports:

@@ -145,32 +145,37 @@ soleScheduler:
   # The replica's own port, in the node's network.
   httpPort: 10269
 
-# Admission policies that give a claim to pods with KAI's gpu-fraction or gpu-memory, and refuse malformed values.
-# Left out where the cluster does not serve MutatingAdmissionPolicy.
+# Admission policies that send pods with KAI's gpu-fraction or gpu-memory to the scheduler, give them a claim, and refuse
+# malformed values. Where the cluster does not serve MutatingAdmissionPolicy, they refuse all such pods.
 fractions:
   enabled: true
 
-# An admission policy that gives the scheduler the new pods of namespaces with the label dra-scheduler.dev/opt-in=true.
-# Left out where the cluster does not serve MutatingAdmissionPolicy.
+# An admission policy that lets the scheduler's new Jobs not count evictions as failures, and one that warns where that
+# is not possible.
+jobPolicy:
+  enabled: true
+
+# Admission policies that give the scheduler the new pods of namespaces with the label dra-scheduler.dev/opt-in=true, and
+# the tenants' pods with devices. Left out where the cluster does not serve MutatingAdmissionPolicy.
 optIn:
   enabled: true
-  # One scheduler for the devices (recommended): also takes the new pods of other namespaces that ask for a device or a
-  # claim. They need no Queue and form no gang. Refused where the policy is not served, as are the values below.
-  allDevices: false
+  # One scheduler for the devices: while it is ready, it also takes the new pods of other namespaces that ask for a device
+  # or a claim. They need no Queue and form no gang. true, false, or auto: wherever it is possible.
+  allDevices: auto
   # The extended resources that count as devices, such as example.com/*. Empty: GPUs and other common accelerators.
   resources: []
   # The scheduler's own nodes: both are added to its new pods. A toleration has `key`, and may have `operator`, `value`
-  # and `effect`.
+  # and `effect`. Refused where the policy is not served.
   nodeSelector: {}
   tolerations: []
 
-# An admission policy that keeps tenants in their queues.
+# An admission policy that keeps tenants in their queues. The scheduler keeps all others out of these queues.
 tenants:
-  enabled: false
+  enabled: true
   # The policy applies to namespaces with this label. Its value is their queue.
   namespaceLabel: dra-scheduler.dev/queue
-  # Queues that all tenants may use. Without default-queue here, every pod must name its queue.
-  sharedQueues: [default-queue]
+  # Queues that every namespace may use.
+  sharedQueues: []
   # For so long at most, a pod that is evicted or deleted may keep its devices.
   maxGracePeriodSeconds: 3600
 
@@ -210,6 +215,12 @@ uninstallHook:
 service:
   enabled: true
   annotations: {}
+
+# Lets only the pods of namespaces without a queue reach /metrics. It needs a network plugin that enforces it.
+networkPolicy:
+  enabled: true
+  # Further peers, as in a NetworkPolicy, such as the ipBlock of a Prometheus outside the pods' network.
+  from: []
 
 monitoring:
   # These two need the CRDs of the Prometheus Operator, and the labels by which your Prometheus selects them.

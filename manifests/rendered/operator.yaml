@@ -7,6 +7,27 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
     pod-security.kubernetes.io/enforce: restricted
 ---
+# /metrics needs no login, and shows the queues, namespaces and usage of all teams.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: dra-scheduler-metrics
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: dra-scheduler
+  policyTypes: [Ingress]
+  ingress:
+    - ports:
+        - {port: http, protocol: TCP}
+      from:
+        - namespaceSelector:
+            matchExpressions:
+              - {key: dra-scheduler.dev/queue, operator: DoesNotExist}
+---
 apiVersion: v1
 kind: ResourceQuota
 metadata:
@@ -156,10 +177,13 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [list]
-  # Victims. Only with DRA_BUDGETS=best-effort may it delete them against a PodDisruptionBudget.
+  # Victims. The Eviction API never violates a PodDisruptionBudget, so a victim that a budget does not protect is deleted.
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [delete]
   - apiGroups: [scheduling.run.ai]
     resources: [bindrequests/status]
     verbs: [patch]
@@ -406,11 +430,6 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  # The mark that a scheduler has been ready, which optIn.allDevices waits for.
-  - apiGroups: [admissionregistration.k8s.io]
-    resources: [mutatingadmissionpolicybindings]
-    resourceNames: [dra-scheduler-opt-in]
-    verbs: [get, patch]
   # The condition PodScheduled.
   - apiGroups: [""]
     resources: [pods/status]
@@ -427,9 +446,9 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
-  # Nobody gets to write them this way: whoever can create a BindRequest places pods on any node.
+  # No BindRequests: they name the victims of other namespaces.
   - apiGroups: [scheduling.run.ai]
-    resources: [bindrequests, podgroups]
+    resources: [podgroups]
     verbs: [get, list, watch]
   # Why a job was evicted, and where it waits. Whoever could delete a record would end the job's back-off.
   - apiGroups: [dra-scheduler.dev]
@@ -653,6 +672,20 @@ subjects:
   - kind: ServiceAccount
     name: dra-scheduler
     namespace: dra-scheduler-system
+---
+# Only its endpoints count, so it has no port.
+apiVersion: v1
+kind: Service
+metadata:
+  name: dra-scheduler-guests
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  clusterIP: None
+  selector:
+    app.kubernetes.io/name: dra-scheduler
+    app.kubernetes.io/component: scheduler
 ---
 apiVersion: v1
 kind: Service
@@ -1034,6 +1067,8 @@ spec:
               value: ""
             - name: DRA_LOG_FORMAT
               value: "json"
+            - name: DRA_OPT_IN
+              value: "{\"allDevices\":true}"
             - name: DRA_SCHEDULER_NAME
               value: "dra-scheduler"
           ports:
@@ -1120,12 +1155,14 @@ spec:
         object.spec.schedulerName in ["dra-scheduler"] || object.spec.schedulerName == 'default-scheduler'
     - name: annotated
       expression: >-
-        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
-        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'
+        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
   variables:
     - name: ours
       expression: >-
         object.spec.schedulerName in ["dra-scheduler"] || object.spec.schedulerName != 'default-scheduler'
+    - name: isGuest
+      expression: >-
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true'
     - name: container
       expression: string(object.metadata.?annotations['gpu-fraction-container-name'].orValue(''))
     - name: count
@@ -1190,7 +1227,7 @@ spec:
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
-          !variables.ours || variables.problem != '' || size(object.spec.?containers.orValue([])) == 0 ||
+          !variables.ours || variables.isGuest || variables.problem != '' || size(object.spec.?containers.orValue([])) == 0 ||
           object.spec.?resourceClaims.orValue([]).exists(one, one.?name.orValue('') == 'gpu-fraction') ? [] :
           (has(object.spec.resourceClaims) ? [] : [JSONPatch{op: 'add', path: '/spec/resourceClaims', value: []}]) +
           [JSONPatch{op: 'add', path: '/spec/resourceClaims/-',
@@ -1203,20 +1240,23 @@ spec:
           [JSONPatch{op: 'add', path: variables.path + '/env/-',
           value: {'name': 'GPU_PORTION', 'value': string(variables.portion)}}])
 ---
+# A pod keeps its scheduler for life, so a stranger's pod is taken only while a scheduler is ready.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
-  name: dra-scheduler-opt-in
+  name: dra-scheduler-guests
   labels:
     app.kubernetes.io/part-of: dra-scheduler
 spec:
-  failurePolicy: Fail
+  # An API server that has just started may not have listed the endpoints yet.
+  failurePolicy: Ignore
+  # Not the Deployment: after a reinstallation, the API server's copy of a kind that it does not watch anyway is frozen.
+  paramKind: {apiVersion: discovery.k8s.io/v1, kind: EndpointSlice}
   # A webhook may add a device later.
   reinvocationPolicy: IfNeeded
   matchConstraints:
     namespaceSelector:
       matchExpressions:
-        - {key: dra-scheduler.dev/opt-in, operator: In, values: ["true"]}
         - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}
     resourceRules:
       - apiGroups: [""]
@@ -1235,10 +1275,12 @@ spec:
     - name: scheduler
       expression: >-
         "dra-scheduler"
-    # The options, which `dra install` writes and `dra doctor` reads.
     - name: allDevices
       expression: >-
-        false
+        true
+    - name: fractions
+      expression: >-
+        true
     - name: nodeSelector
       expression: >-
         {}
@@ -1248,17 +1290,12 @@ spec:
     - name: tenantLabel
       expression: >-
         "dra-scheduler.dev/queue"
+    - name: tenants
+      expression: >-
+        true
     - name: tolerations
       expression: >-
         []
-    # allDevices waits until a scheduler has marked the binding. The binding of a release before 0.21.0 needs no mark:
-    # it has no params, and a later generation once it has got them.
-    - name: ready
-      expression: >-
-        false
-    - name: named
-      expression: >-
-        object.spec.schedulerName in ["dra-scheduler"]
     - name: devices
       expression: >-
         '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
@@ -1268,6 +1305,26 @@ spec:
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
         asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    - name: resourceNames
+      expression: >-
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
+        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+    # Beside a request for a GPU, such an annotation may be just a note.
+    - name: needsFraction
+      expression: >-
+        ['gpu-fraction', 'gpu-memory'].exists(key, object.?metadata.?annotations[?key].orValue('') != '') &&
+        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+    - name: isTenant
+      expression: >-
+        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
+    # Only HAMi serves these resources, and its webhook skips a pod that has a scheduler. A tenant cannot leave its quota
+    # by a label or a resource of its own.
+    - name: exempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
+        (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
+        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
     # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
     - name: asks
       expression: >-
@@ -1275,35 +1332,249 @@ spec:
     # The operator cannot schedule itself. Anybody can write its label, but none of its pods has devices.
     - name: isOperator
       expression: >-
-        object.metadata.?labels['app.kubernetes.io/part-of'].orValue('') == 'dra-scheduler' && !variables.hasDevices
-    # Only HAMi serves these, and its webhook skips a pod that has a scheduler.
-    - name: needsHami
-      expression: >-
-        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
-        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
-        ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'].exists(name,
-        name in asked && string(asked[name]) != '0')))
-    # A tenant cannot leave its quota by a label or a resource of its own.
-    - name: exempt
-      expression: >-
-        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' ||
-        (object.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.needsHami) &&
-        !namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
-    # The server fills in default-scheduler before admission. Pods of a tenant or a queue stay under its quota.
+        object.?metadata.?labels[?'app.kubernetes.io/part-of'].orValue('') == 'dra-scheduler' && !variables.hasDevices
+    # Pods of a tenant or a queue stay under its quota.
     - name: mark
       expression: >-
-        object.spec.schedulerName != 'default-scheduler' || variables.exempt ? '' :
-        namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ? 'opted-in' :
-        !variables.allDevices || !variables.ready || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
-        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue() ||
-        object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
+        object.spec.?schedulerName.orValue('default-scheduler') != 'default-scheduler' || request.namespace == 'kube-system' ||
+        variables.isOperator || variables.exempt ? '' :
+        namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ||
+        variables.fractions && variables.needsFraction ||
+        (variables.tenants || variables.allDevices) && variables.isTenant && variables.asks ? 'opted-in' :
+        !variables.allDevices || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
+        object.?metadata.?labels[?'kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
+    # A binding has no parameter where the operator runs outside the cluster.
+    - name: isServed
+      expression: >-
+        params == null || params.?endpoints.orValue(null) != null && params.endpoints.exists(one, one.?conditions.serving.orValue(true))
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          !variables.isServed || variables.mark != 'guest' ? [] :
+          (size(object.metadata.?annotations.orValue({})) > 0 ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}]) +
+          [JSONPatch{op: 'add', path: '/metadata/annotations/dra-scheduler.dev~1' + variables.mark, value: 'true'},
+          JSONPatch{op: 'add', path: '/spec/schedulerName', value: variables.scheduler}]
+---
+# Kubernetes counts each evicted pod against the Job's backoffLimit, so one eviction of a gang would fail it for good.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: dra-scheduler-jobs
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  failurePolicy: Ignore
+  # A webhook may set the scheduler's name later.
+  reinvocationPolicy: IfNeeded
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [batch]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [jobs]
+  matchConditions:
+    - name: of-a-user
+      expression: >-
+        object.metadata.?ownerReferences.orValue([]).all(one, !one.?controller.orValue(false) || one.?kind.orValue('') == 'CronJob')
+  variables:
+    - name: names
+      expression: >-
+        ["dra-scheduler"]
+    - name: allDevices
+      expression: >-
+        true
+    - name: fractions
+      expression: >-
+        true
+    - name: resources
+      expression: >-
+        ["*/*gpu*","nvidia.com/*","amd.com/*","gpu.intel.com/*","habana.ai/*","aws.amazon.com/neuron*","google.com/tpu","huawei.com/Ascend*"]
+    - name: tenantLabel
+      expression: >-
+        "dra-scheduler.dev/queue"
+    - name: tenants
+      expression: >-
+        true
+    - name: job
+      expression: >-
+        object.spec
+    - name: devices
+      expression: >-
+        '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
+    - name: hasDevices
+      expression: >-
+        size(variables.job.template.spec.?resourceClaims.orValue([])) > 0 ||
+        (variables.job.template.spec.?initContainers.orValue([]) + variables.job.template.spec.?containers.orValue([])).exists(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
+        asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    - name: resourceNames
+      expression: >-
+        (variables.job.template.spec.?initContainers.orValue([]) + variables.job.template.spec.?containers.orValue([])).map(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
+        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+    # Beside a request for a GPU, such an annotation may be just a note.
+    - name: needsFraction
+      expression: >-
+        ['gpu-fraction', 'gpu-memory'].exists(key, variables.job.template.?metadata.?annotations[?key].orValue('') != '') &&
+        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+    - name: isTenant
+      expression: >-
+        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
+    # Only HAMi serves these resources, and its webhook skips a pod that has a scheduler. A tenant cannot leave its quota
+    # by a label or a resource of its own.
+    - name: exempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
+        (variables.job.template.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
+        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+    # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
+    - name: asks
+      expression: >-
+        variables.hasDevices || has(variables.job.template.spec.schedulingGroup)
+    # The operator cannot schedule itself. Anybody can write its label, but none of its pods has devices.
+    - name: isOperator
+      expression: >-
+        variables.job.template.?metadata.?labels[?'app.kubernetes.io/part-of'].orValue('') == 'dra-scheduler' && !variables.hasDevices
+    # Pods of a tenant or a queue stay under its quota.
+    - name: mark
+      expression: >-
+        variables.job.template.spec.?schedulerName.orValue('default-scheduler') != 'default-scheduler' || request.namespace == 'kube-system' ||
+        variables.isOperator || variables.exempt ? '' :
+        namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ||
+        variables.fractions && variables.needsFraction ||
+        (variables.tenants || variables.allDevices) && variables.isTenant && variables.asks ? 'opted-in' :
+        !variables.allDevices || variables.job.template.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
+        variables.job.template.?metadata.?labels[?'kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
+    # Guests are evicted too.
     - name: ours
       expression: >-
-        !variables.isOperator && (variables.mark != '' || variables.named && object.spec.schedulerName != 'default-scheduler')
+        variables.job.template.spec.?schedulerName.orValue('default-scheduler') in variables.names || variables.mark != ''
+    # The API server refuses a podFailurePolicy beside restartPolicy OnFailure.
+    - name: acceptsRetries
+      expression: >-
+        variables.job.template.spec.?restartPolicy.orValue('') == 'Never' &&
+        variables.job.?backoffLimit.orValue(6) > 0 && variables.job.?backoffLimitPerIndex.orValue(1) > 0
+  mutations:
+    # The API server allows no other podReplacementPolicy beside a podFailurePolicy, and has filled in its default already.
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          has(object.spec.podFailurePolicy) || !variables.acceptsRetries || !variables.ours ? [] :
+          [JSONPatch{op: 'add', path: '/spec/podReplacementPolicy', value: 'Failed'},
+          JSONPatch{op: 'add', path: '/spec/podFailurePolicy', value: {'rules': [
+          {'action': dyn('Ignore'), 'onPodConditions': dyn([{'type': 'DisruptionTarget', 'status': 'True'}])}]}}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: dra-scheduler-opt-in
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  failurePolicy: Fail
+  # A webhook may add a device later.
+  reinvocationPolicy: IfNeeded
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [pods]
+  matchConditions:
+    # A mirror pod has a node.
+    - name: undecided
+      expression: object.spec.?nodeName.orValue('') == ''
+    # A node needs its agents, such as the GPU's driver, whether or not the operator runs.
+    - name: no-daemon
+      expression: >-
+        !object.metadata.?ownerReferences.orValue([]).exists(one, one.?controller.orValue(false) && one.?kind.orValue('') == 'DaemonSet')
+  variables:
+    - name: scheduler
+      expression: >-
+        "dra-scheduler"
+    - name: allDevices
+      expression: >-
+        true
+    - name: fractions
+      expression: >-
+        true
+    - name: nodeSelector
+      expression: >-
+        {}
+    - name: resources
+      expression: >-
+        ["*/*gpu*","nvidia.com/*","amd.com/*","gpu.intel.com/*","habana.ai/*","aws.amazon.com/neuron*","google.com/tpu","huawei.com/Ascend*"]
+    - name: tenantLabel
+      expression: >-
+        "dra-scheduler.dev/queue"
+    - name: tenants
+      expression: >-
+        true
+    - name: tolerations
+      expression: >-
+        []
+    - name: devices
+      expression: >-
+        '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
+    - name: hasDevices
+      expression: >-
+        size(object.spec.?resourceClaims.orValue([])) > 0 ||
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
+        asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    - name: resourceNames
+      expression: >-
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
+        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+    # Beside a request for a GPU, such an annotation may be just a note.
+    - name: needsFraction
+      expression: >-
+        ['gpu-fraction', 'gpu-memory'].exists(key, object.?metadata.?annotations[?key].orValue('') != '') &&
+        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+    - name: isTenant
+      expression: >-
+        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
+    # Only HAMi serves these resources, and its webhook skips a pod that has a scheduler. A tenant cannot leave its quota
+    # by a label or a resource of its own.
+    - name: exempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
+        (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
+        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+    # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
+    - name: asks
+      expression: >-
+        variables.hasDevices || has(object.spec.schedulingGroup)
+    # The operator cannot schedule itself. Anybody can write its label, but none of its pods has devices.
+    - name: isOperator
+      expression: >-
+        object.?metadata.?labels[?'app.kubernetes.io/part-of'].orValue('') == 'dra-scheduler' && !variables.hasDevices
+    # Pods of a tenant or a queue stay under its quota.
+    - name: mark
+      expression: >-
+        object.spec.?schedulerName.orValue('default-scheduler') != 'default-scheduler' || request.namespace == 'kube-system' ||
+        variables.isOperator || variables.exempt ? '' :
+        namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ||
+        variables.fractions && variables.needsFraction ||
+        (variables.tenants || variables.allDevices) && variables.isTenant && variables.asks ? 'opted-in' :
+        !variables.allDevices || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
+        object.?metadata.?labels[?'kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
+    - name: named
+      expression: >-
+        object.spec.schedulerName in ["dra-scheduler"]
+    # A guest has our name when this policy is invoked again, after dra-scheduler-guests.
+    - name: ours
+      expression: >-
+        variables.mark == 'opted-in' || variables.named && !variables.isOperator && object.spec.schedulerName != 'default-scheduler'
     # A guest keeps all nodes that it had with kube-scheduler.
     - name: missingLabels
       expression: >-
-        variables.mark == 'guest' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true' ? [] :
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true' ? [] :
         dyn(variables.nodeSelector).filter(key, !object.spec.?nodeSelector[key].hasValue())
     - name: missingTolerations
       expression: >-
@@ -1338,13 +1609,35 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding
 metadata:
+  name: dra-scheduler-guests
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  policyName: dra-scheduler-guests
+  paramRef:
+    namespace: dra-scheduler-system
+    selector:
+      matchLabels:
+        kubernetes.io/service-name: dra-scheduler-guests
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: dra-scheduler-jobs
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  policyName: dra-scheduler-jobs
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
   name: dra-scheduler-opt-in
   labels:
     app.kubernetes.io/part-of: dra-scheduler
 spec:
   policyName: dra-scheduler-opt-in
-  # The same with all options: a change of this spec would count as the scheduler's mark.
-  paramRef: {name: dra-scheduler-opt-in, parameterNotFoundAction: Allow}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -1363,12 +1656,17 @@ spec:
   matchConditions:
     - name: scheduler-name
       expression: >-
-        object.spec.schedulerName in ["dra-scheduler"]
+        object.spec.schedulerName in ["dra-scheduler"] || object.spec.schedulerName == 'default-scheduler'
     - name: annotated
       expression: >-
-        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
-        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'
+        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
   variables:
+    - name: ours
+      expression: >-
+        object.spec.schedulerName in ["dra-scheduler"] || object.spec.schedulerName != 'default-scheduler'
+    - name: isGuest
+      expression: >-
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true'
     - name: container
       expression: string(object.metadata.?annotations['gpu-fraction-container-name'].orValue(''))
     - name: count
@@ -1401,10 +1699,160 @@ spec:
         'expected the annotation ' + (variables.memory == '' ? 'gpu-fraction' : 'gpu-memory') + ' or a request for nvidia.com/gpu, got both' :
         variables.container != '' && !variables.containers.exists(one, one.?name.orValue('') == variables.container) ?
         'annotation gpu-fraction-container-name: expected a container of the pod, got ' + variables.shown[3] : ''
+    - name: tenantLabel
+      expression: >-
+        "dra-scheduler.dev/queue"
+    - name: resourceNames
+      expression: >-
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
+        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+    # Beside a request for a GPU, such an annotation may be just a note.
+    - name: needsFraction
+      expression: >-
+        ['gpu-fraction', 'gpu-memory'].exists(key, object.?metadata.?annotations[?key].orValue('') != '') &&
+        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+    - name: isTenant
+      expression: >-
+        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
+    # Only HAMi serves these resources, and its webhook skips a pod that has a scheduler. A tenant cannot leave its quota
+    # by a label or a resource of its own.
+    - name: exempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
+        (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
+        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
   validations:
-    - expression: variables.problem == ''
+    - expression: >-
+        !variables.ours || variables.isGuest || variables.problem == ''
       messageExpression: variables.problem
       message: the annotations that ask for a fraction of a GPU are malformed
+    - expression: >-
+        !variables.needsFraction || !variables.ours && variables.exempt ||
+        object.spec.?resourceClaims.orValue([]).exists(one, one.name == 'gpu-fraction')
+      message: >-
+        this pod would get no GPU for its annotation gpu-fraction or gpu-memory, which needs Kubernetes 1.36 and a pod that
+        dra-scheduler places. Ask for the GPU by a ResourceClaimTemplate instead. If another program serves the annotation,
+        label the namespace with dra-scheduler.dev/exempt=true
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: dra-scheduler-jobs
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [batch]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [jobs, cronjobs]
+      - apiGroups: [jobset.x-k8s.io]
+        apiVersions: ["*"]
+        operations: [CREATE]
+        resources: [jobsets]
+  matchConditions:
+    - name: of-a-user
+      expression: >-
+        object.metadata.?ownerReferences.orValue([]).all(one, !one.?controller.orValue(false) || one.?kind.orValue('') == 'CronJob')
+    - name: has-jobs
+      expression: >-
+        request.resource.resource != 'jobsets' || size(object.spec.?replicatedJobs.orValue([])) > 0
+  variables:
+    - name: addsRule
+      expression: >-
+        true
+    - name: kind
+      expression: request.resource.resource
+    - name: names
+      expression: >-
+        ["dra-scheduler"]
+    - name: allDevices
+      expression: >-
+        true
+    - name: fractions
+      expression: >-
+        true
+    - name: resources
+      expression: >-
+        ["*/*gpu*","nvidia.com/*","amd.com/*","gpu.intel.com/*","habana.ai/*","aws.amazon.com/neuron*","google.com/tpu","huawei.com/Ascend*"]
+    - name: tenantLabel
+      expression: >-
+        "dra-scheduler.dev/queue"
+    - name: tenants
+      expression: >-
+        true
+    - name: job
+      expression: >-
+        variables.kind == 'jobs' ? object.spec : variables.kind == 'cronjobs' ? object.spec.jobTemplate.spec :
+        object.spec.replicatedJobs[size(object.spec.replicatedJobs) - 1].template.spec
+    - name: devices
+      expression: >-
+        '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
+    - name: hasDevices
+      expression: >-
+        size(variables.job.template.spec.?resourceClaims.orValue([])) > 0 ||
+        (variables.job.template.spec.?initContainers.orValue([]) + variables.job.template.spec.?containers.orValue([])).exists(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
+        asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    - name: resourceNames
+      expression: >-
+        (variables.job.template.spec.?initContainers.orValue([]) + variables.job.template.spec.?containers.orValue([])).map(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
+        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+    # Beside a request for a GPU, such an annotation may be just a note.
+    - name: needsFraction
+      expression: >-
+        ['gpu-fraction', 'gpu-memory'].exists(key, variables.job.template.?metadata.?annotations[?key].orValue('') != '') &&
+        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+    - name: isTenant
+      expression: >-
+        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
+    # Only HAMi serves these resources, and its webhook skips a pod that has a scheduler. A tenant cannot leave its quota
+    # by a label or a resource of its own.
+    - name: exempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
+        (variables.job.template.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
+        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+    # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
+    - name: asks
+      expression: >-
+        variables.hasDevices || has(variables.job.template.spec.schedulingGroup)
+    # The operator cannot schedule itself. Anybody can write its label, but none of its pods has devices.
+    - name: isOperator
+      expression: >-
+        variables.job.template.?metadata.?labels[?'app.kubernetes.io/part-of'].orValue('') == 'dra-scheduler' && !variables.hasDevices
+    # Pods of a tenant or a queue stay under its quota.
+    - name: mark
+      expression: >-
+        variables.job.template.spec.?schedulerName.orValue('default-scheduler') != 'default-scheduler' || request.namespace == 'kube-system' ||
+        variables.isOperator || variables.exempt ? '' :
+        namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ||
+        variables.fractions && variables.needsFraction ||
+        (variables.tenants || variables.allDevices) && variables.isTenant && variables.asks ? 'opted-in' :
+        !variables.allDevices || variables.job.template.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
+        variables.job.template.?metadata.?labels[?'kai.scheduler/queue'].orValue('') != '' ? 'opted-in' : 'guest'
+    # Guests are evicted too.
+    - name: ours
+      expression: >-
+        variables.job.template.spec.?schedulerName.orValue('default-scheduler') in variables.names || variables.mark != ''
+    # The API server refuses a podFailurePolicy beside restartPolicy OnFailure.
+    - name: acceptsRetries
+      expression: >-
+        variables.job.template.spec.?restartPolicy.orValue('') == 'Never' &&
+        variables.job.?backoffLimit.orValue(6) > 0 && variables.job.?backoffLimitPerIndex.orValue(1) > 0
+    - name: isSafe
+      expression: >-
+        has(variables.job.podFailurePolicy) || !variables.ours || variables.kind == 'jobsets' && has(object.spec.failurePolicy) ||
+        variables.kind == 'cronjobs' && variables.addsRule && variables.acceptsRetries
+  validations:
+    - expression: variables.isSafe
+      message: >-
+        an eviction counts as a failure, and can end this Job for good. To prevent that, set restartPolicy: Never and
+        podFailurePolicy: {rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -1436,6 +1884,286 @@ spec:
         has(object.spec.resources.memory.quota) && double(object.spec.resources.memory.quota) != 0.0
 ---
 apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: dra-scheduler-tenants
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: dra-scheduler.dev/queue
+          operator: Exists
+    # Every kind that the scheduler takes a queue from.
+    resourceRules:
+      - apiGroups: [""]
+        resources: [pods, replicationcontrollers]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["apps"]
+        resources: [deployments, replicasets, statefulsets, daemonsets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["argoproj.io"]
+        resources: [workflows]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["batch"]
+        resources: [jobs, cronjobs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["grove.io"]
+        resources: [podcliquesets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["jobset.x-k8s.io"]
+        resources: [jobsets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["kubeflow.org"]
+        resources: [pytorchjobs, mpijobs, tfjobs, xgboostjobs, jaxjobs, paddlejobs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["leaderworkerset.x-k8s.io"]
+        resources: [leaderworkersets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["ray.io"]
+        resources: [rayclusters, rayjobs, rayservices]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["resource.k8s.io"]
+        resources: [resourceclaims]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduler.grove.io"]
+        resources: [podgangs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduling.k8s.io"]
+        resources: [workloads, podgroups, compositepodgroups]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduling.run.ai"]
+        resources: [podgroups]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduling.volcano.sh"]
+        resources: [podgroups]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduling.x-k8s.io"]
+        resources: [podgroups]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["serving.knative.dev"]
+        resources: [services]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["serving.kserve.io"]
+        resources: [llminferenceservices]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["trainer.kubeflow.org"]
+        resources: [trainjobs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+  variables:
+    - name: sharedQueues
+      expression: >-
+        []
+    - name: allowed
+      expression: >-
+        variables.sharedQueues + ['', string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])]
+    # The queue of pods that name none.
+    - name: ofNamespace
+      expression: >-
+        'dra-scheduler.dev/queue' in namespaceObject.metadata.labels ? string(namespaceObject.metadata.labels['dra-scheduler.dev/queue']) : ''
+    # The common label `project` chooses a queue only in a namespace that has none.
+    - name: queueLabels
+      expression: >-
+        variables.ofNamespace == '' ? ['kai.scheduler/queue', 'project'] : ['kai.scheduler/queue']
+    # Only a waiting pod reads the label of its namespace.
+    - name: unnamed
+      expression: >-
+        variables.ofNamespace == '' || object.?spec.nodeName.orValue('') != '' ? 'default-queue' : variables.ofNamespace
+    - name: isSemiPreemptible
+      expression: >-
+        oldObject != null && (oldObject.?spec.preemptibility.orValue('') == 'semi-preemptible' ||
+        oldObject.metadata.?labels['kai.scheduler/preemptibility'].orValue('') == 'semi-preemptible' ||
+        oldObject.?spec.?template.?metadata.?labels[?'kai.scheduler/preemptibility'].orValue('') == 'semi-preemptible')
+    # Whoever may edit Queues decides on the terms anyway. It is asked last, so only for an edit that would be refused.
+    - name: isAdministrator
+      expression: >-
+        authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
+    # The role podgroups only follows a workload, and the label of its namespace.
+    - name: isGrouper
+      expression: >-
+        request.userInfo.username == 'system:serviceaccount:dra-scheduler-system:dra-podgroups'
+    - name: named
+      expression: >-
+        object.spec.schedulerName in ["dra-scheduler"]
+    - name: resources
+      expression: >-
+        ["*/*gpu*","nvidia.com/*","amd.com/*","gpu.intel.com/*","habana.ai/*","aws.amazon.com/neuron*","google.com/tpu","huawei.com/Ascend*"]
+    - name: devices
+      expression: >-
+        '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
+    - name: hasDevices
+      expression: >-
+        size(object.spec.?resourceClaims.orValue([])) > 0 ||
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
+        asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    - name: isPod
+      expression: >-
+        request.resource.resource == 'pods'
+    # Only an administrator can label a namespace as one whose pods keep their scheduler.
+    - name: isExempt
+      expression: >-
+        namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true'
+  validations:
+    # Volcano fills in the queue `default`, which names none of ours.
+    - message: this namespace may not use that queue
+      expression: >-
+        oldObject != null ||
+        variables.queueLabels.all(key, object.metadata.?labels[key].orValue('') in variables.allowed) &&
+        object.metadata.?annotations['dra-scheduler.dev/queue'].orValue('') in variables.allowed &&
+        (object.?spec.queue.orValue('') in variables.allowed ||
+        request.resource.group == 'scheduling.volcano.sh' && object.spec.queue == 'default')
+    - message: queue, priority and preemptibility cannot be changed
+      expression: >-
+        oldObject == null ||
+        variables.queueLabels.all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
+        (object.?spec.queue == oldObject.?spec.queue ||
+        variables.isGrouper && object.?spec.queue.orValue('') == variables.ofNamespace && variables.ofNamespace != '' &&
+        variables.ofNamespace in variables.allowed) && (variables.isGrouper ||
+        ['kai.scheduler/preemptibility', 'priorityClassName', 'ray.io/priority-class-name'].all(key,
+        object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        ['priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])) ||
+        variables.isAdministrator
+    - message: the annotation dra-scheduler.dev/max-run-time cannot be changed
+      expression: >-
+        oldObject == null ||
+        object.metadata.?annotations['dra-scheduler.dev/max-run-time'] == oldObject.metadata.?annotations['dra-scheduler.dev/max-run-time'] ||
+        variables.isAdministrator
+    - message: the label dra-scheduler.dev/serves and the annotation dra-scheduler.dev/granted cannot be changed
+      expression: >-
+        oldObject == null ||
+        object.metadata.?labels['dra-scheduler.dev/serves'] == oldObject.metadata.?labels['dra-scheduler.dev/serves'] &&
+        object.metadata.?annotations['dra-scheduler.dev/granted'] == oldObject.metadata.?annotations['dra-scheduler.dev/granted'] ||
+        variables.isAdministrator
+    - message: only the role podgroups writes the annotations dra-scheduler.dev/former-queue, dra-scheduler.dev/named-queue and dra-scheduler.dev/moved
+      expression: >-
+        request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
+        ['dra-scheduler.dev/former-queue', 'dra-scheduler.dev/named-queue', 'dra-scheduler.dev/moved'].all(key,
+        object.metadata.?annotations[key].orValue('') == (oldObject == null ? '' : oldObject.metadata.?annotations[key].orValue(''))) ||
+        variables.isAdministrator
+    - message: the minimum of a semi-preemptible job cannot be raised (annotation kai.scheduler/batch-min-member)
+      expression: >-
+        !variables.isSemiPreemptible ||
+        [[object, oldObject].map(one, one.metadata.?annotations['kai.scheduler/batch-min-member'].orValue('1'))].all(pair,
+        pair[0] == pair[1] || pair.all(text, text.matches('^[0-9]{1,9}$')) && int(pair[0]) < int(pair[1])) ||
+        variables.isAdministrator
+    - message: the minimum of a semi-preemptible PodGroup cannot be raised, nor its subgroups changed
+      expression: >-
+        !variables.isSemiPreemptible || request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
+        object.?spec.subGroups == oldObject.?spec.subGroups && ['minMember', 'minSubGroup'].all(key,
+        object.?spec[key] == oldObject.?spec[key] || object.?spec[key].orValue(2147483647) < oldObject.?spec[key].orValue(0)) ||
+        variables.isAdministrator
+    # A guest is charged to no queue.
+    - message: pods in this namespace cannot be guests (annotation dra-scheduler.dev/guest)
+      expression: >-
+        !variables.isPod || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
+        (oldObject == null ? '' : oldObject.metadata.?annotations['dra-scheduler.dev/guest'].orValue(''))
+    # They come with the Binding, which is no update of the pod.
+    - message: only the scheduler writes the annotations dra-scheduler.dev/granted, dra-scheduler.dev/queue, dra-scheduler.dev/max-run-time, dra-scheduler.dev/labelled-elsewhere, dra-scheduler.dev/node-elsewhere
+      expression: >-
+        !variables.isPod || ["dra-scheduler.dev/granted","dra-scheduler.dev/queue","dra-scheduler.dev/max-run-time","dra-scheduler.dev/labelled-elsewhere","dra-scheduler.dev/node-elsewhere"].all(key,
+        object.metadata.?annotations[key] == (oldObject == null ? optional.none() : oldObject.metadata.?annotations[key])) ||
+        variables.isAdministrator
+    - message: a running pod cannot change its group (pod-group-name, scheduling.k8s.io/group-name, scheduling.x-k8s.io/pod-group, kueue.x-k8s.io/podset)
+      expression: >-
+        !variables.isPod || oldObject == null || !variables.named || oldObject.spec.?nodeName.orValue('') == '' ||
+        ["pod-group-name","scheduling.k8s.io/group-name","scheduling.x-k8s.io/pod-group","kueue.x-k8s.io/podset"].all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key] &&
+        object.metadata.?annotations[key] == oldObject.metadata.?annotations[key]) ||
+        variables.isAdministrator
+    # Its devices would be charged to nobody, or pass the queue's quota and limit.
+    - message: >-
+        a pod with devices in this namespace needs the schedulerName of dra-scheduler and no nodeName,
+        unless the namespace has the label dra-scheduler.dev/exempt
+      expression: >-
+        !variables.isPod || oldObject != null || variables.named && object.spec.?nodeName.orValue('') == '' ||
+        !variables.hasDevices || variables.isExempt || variables.isAdministrator
+    # A node's agents pass pauses, reservations and maintenance.
+    - message: a pod with devices in this namespace cannot belong to a DaemonSet or a Node
+      expression: >-
+        !variables.isPod || oldObject != null && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences ||
+        !object.metadata.?ownerReferences.orValue([]).exists(one, one.kind in ['DaemonSet', 'Node']) ||
+        !variables.hasDevices || variables.isExempt || variables.isAdministrator
+    - message: a pod with devices in this namespace may have a terminationGracePeriodSeconds of at most 3600
+      expression: >-
+        !variables.isPod || oldObject != null || object.spec.?terminationGracePeriodSeconds.orValue(0) <= 3600 ||
+        !variables.hasDevices || variables.isAdministrator
+    # Its label counts only while no pod or group owns it.
+    - message: the owners of a claim that names a queue cannot be changed
+      expression: >-
+        request.resource.resource != 'resourceclaims' || oldObject == null ||
+        !object.metadata.?labels['kai.scheduler/queue'].hasValue() ||
+        object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences || variables.isAdministrator
+    # The scheduler takes a pod with a claim for one with devices, whose start, run time and grant protect its gang.
+    - message: a claim in this namespace must request a device
+      expression: >-
+        request.resource.resource != 'resourceclaims' || oldObject != null ||
+        [dyn(object.?spec.?devices.?requests.orValue([]))].all(requests, requests != null && size(requests) > 0) ||
+        variables.isAdministrator
+    # A label on the owner is not enough: without it, a pending pod falls to its namespace's queue, or to default-queue.
+    - message: pods in this namespace need the label kai.scheduler/queue
+      expression: >-
+        oldObject != null || !variables.isPod || !variables.named ||
+        object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' || variables.unnamed in variables.allowed
+    # The role's relays have no queue, and no members.
+    - message: a PodGroup in this namespace needs spec.queue
+      expression: >-
+        oldObject != null || request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
+        object.?spec.queue.orValue('') != '' || variables.unnamed in variables.allowed
+---
+# A pod that ignores SIGTERM keeps its devices for the grace period of its deletion.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: dra-scheduler-tenant-deletions
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: dra-scheduler.dev/queue
+          operator: Exists
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [pods]
+        operations: [DELETE]
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [pods/eviction]
+        operations: [CREATE]
+  variables:
+    - name: seconds
+      expression: >-
+        object == null ? request.options.?gracePeriodSeconds.orValue(0) : object.?deleteOptions.gracePeriodSeconds.orValue(0)
+  validations:
+    - message: a pod in this namespace may be given a grace period of at most 3600 seconds
+      expression: >-
+        variables.seconds <= 3600 ||
+        oldObject != null && variables.seconds <= oldObject.spec.?terminationGracePeriodSeconds.orValue(0) ||
+        authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
+---
+apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: dra-scheduler-fractions
@@ -1448,9 +2176,39 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
+  name: dra-scheduler-jobs
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  policyName: dra-scheduler-jobs
+  validationActions: [Warn]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
   name: dra-scheduler-queues
   labels:
     app.kubernetes.io/part-of: dra-scheduler
 spec:
   policyName: dra-scheduler-queues
   validationActions: [Warn]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: dra-scheduler-tenants
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  policyName: dra-scheduler-tenants
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: dra-scheduler-tenant-deletions
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  policyName: dra-scheduler-tenant-deletions
+  validationActions: [Deny]

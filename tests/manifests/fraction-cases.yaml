@@ -40,7 +40,7 @@
 - {annotations: {gpu-fraction: ""}}
 - {annotations: {gpu-fraction-container-name: nobody}}
 - {annotations: {gpu-fraction: "0.5"}, spec: {schedulerName: kai-scheduler}}
-- {annotations: {gpu-fraction: half}, spec: {schedulerName: default-scheduler}}
+- {annotations: {gpu-fraction: half}, spec: {schedulerName: kai-scheduler}}
 - annotations: {gpu-fraction: "0.5"}
   spec:
     resourceClaims: [{name: gpu-fraction, resourceClaimTemplateName: mine}]

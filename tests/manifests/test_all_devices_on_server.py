@@ -44,7 +44,7 @@ def scheduler_of_a_gpu_pod(admin):
 
 def install(admin, flag):
     admin.run(f"dra install --no-crds {flag} | kubectl apply -f -")
-    wait_until(lambda: (scheduler_of_a_gpu_pod(admin) == KUBE) == (not flag), "the policy to apply")
+    wait_until(lambda: (scheduler_of_a_gpu_pod(admin) == KUBE) == bool(flag), "the policy to apply")
 
 
 def doctor(admin):
@@ -59,9 +59,9 @@ def admin(tmp_path_factory):
     with ControlPlane(apiserver_flags=[f"--admission-control-config-file={config}"], profile=profile) as plane:
         administrator = Administrator(plane)
         apply_crds(administrator.api)
-        administrator.run("dra install --no-crds --all-devices | kubectl apply -f -")
-        with administrator.replicas("scheduler"):
-            wait_until(lambda: scheduler_of_a_gpu_pod(administrator) != KUBE, "the policy to apply")
+        administrator.run("dra install --no-crds | kubectl apply -f -")
+        administrator.serve_guests()
+        wait_until(lambda: scheduler_of_a_gpu_pod(administrator) != KUBE, "the policy to apply")
         yield administrator
 
 
@@ -191,10 +191,10 @@ def test_the_doctor_knows_the_set_up_and_the_way_back_is_one_step(admin):
     admin.run(f"kubectl -n {OPERATOR_NAMESPACE} set env deployment/dra-scheduler DRA_OPT_IN={{}}")
     edited = doctor(admin)
 
-    install(admin, "")
+    install(admin, "--no-all-devices")
 
     assert "races ok: one scheduler for the devices" in before
     assert "opt-in warning" not in before
     assert 'set DRA_OPT_IN={"allDevices":true}' in edited
     assert "DRA_OPT_IN" not in str(admin.api.get("apps/v1/deployments", "dra-scheduler", namespace=OPERATOR_NAMESPACE))
-    install(admin, "--all-devices")
+    install(admin, "")

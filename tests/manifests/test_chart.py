@@ -18,12 +18,13 @@ from dra_docs import blocks
 from dra_docs.examples import USER_PAGES, is_chart_values
 from dra_manifests.chart import CHART, MANIFESTS, WITHOUT_CRDS, RefusedValuesError, render
 from dra_manifests.chart_files import COPIED_CRDS, chart_files
-from dra_manifests.rendered_files import HEAD, rendered_files
+from dra_manifests.rendered_files import HEAD, OLD_SERVER, rendered_files
 from dra_node.image import IMAGE
 from dra_operator.alerts import ALERTS
 from dra_operator.api.permissions import needed
 from dra_operator.metrics import METRICS, PREFIX
 from dra_operator.settings import Settings, default_queue_of
+from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS
 from dra_scheduling.model.kinds import REGISTRY
 from dra_tools.programs import program
@@ -361,18 +362,63 @@ def test_each_shard_has_a_scheduler_with_its_own_selector_and_lease() -> None:
     assert set(found["Role/dra-scheduler"]["rules"][-1]["resourceNames"]) == leases
 
 
-def test_dra_install_gives_policy_and_scheduler_the_same_options_as_the_chart() -> None:
-    tolerations = "[{key: a, value: b, effect: NoSchedule}, {key: c, operator: Exists, effect: NoExecute}]"
-    values = f"optIn: {{allDevices: true, resources: [a.io/*], nodeSelector: {{a: b}}, tolerations: {tolerations}}}"
-    flags = "--all-devices --device-resource a.io/* --own-nodes a=b --own-taint a=b:NoSchedule --own-taint c:NoExecute"
+OWN_TOLERATIONS = "[{key: a, value: b, effect: NoSchedule}, {key: c, operator: Exists, effect: NoExecute}]"
 
-    charted = objects(WITHOUT_CRDS | yaml.safe_load(values))
-    text = dra("install", "--offline", "--no-crds", *flags.split()).out
+
+@pytest.mark.parametrize(
+    ("values", "flags"),
+    [
+        ("{}", ""),
+        ("{optIn: {allDevices: true}, tenants: {enabled: true}}", "--all-devices --tenants"),
+        ("optIn: {allDevices: false}", "--no-all-devices"),
+        ("{tenants: {enabled: false}, shards: [{name: a}]}", "--no-tenants --shard a"),
+        ("tenants: {sharedQueues: [a, b]}", "--set DRA_SHARED_QUEUES=a,b"),
+        ("settings: {DRA_SCHEDULER_NAME: 'mine,kai-scheduler'}", "--set DRA_SCHEDULER_NAME=mine,kai-scheduler"),
+        (
+            f"optIn: {{resources: [a.io/*], nodeSelector: {{a: b}}, tolerations: {OWN_TOLERATIONS}}}",
+            "--device-resource a.io/* --own-nodes a=b --own-taint a=b:NoSchedule --own-taint c:NoExecute",
+        ),
+    ],
+)
+def test_dra_install_gives_policies_and_schedulers_the_same_options_as_the_chart(values: str, flags: str) -> None:
+    def admission(found: dict[str, Json]) -> dict[str, object]:
+        deployments = ((name, one) for name, one in found.items() if name.startswith("Deployment/dra-scheduler"))
+        schedulers = {name: sorted(map(str, container_of(one)["env"])) for name, one in deployments}
+        return schedulers | {name: one["spec"] for name, one in found.items() if "AdmissionPolicy" in name}
+
+    charted = objects(WITHOUT_CRDS | yaml.safe_load(values), "elsewhere")
+    text = dra("install", "--offline", "--no-crds", "-n", "elsewhere", *flags.split()).out
 
     printed = {f"{one['kind']}/{one['metadata']['name']}": one for one in yaml.load_all(text, yaml.CSafeLoader)}
-    policy, scheduler = "MutatingAdmissionPolicy/dra-scheduler-opt-in", "Deployment/dra-scheduler"
-    assert printed[policy] == charted[policy]
-    assert settings_of(printed[scheduler]).opt_in == settings_of(charted[scheduler]).opt_in != ""
+    assert admission(printed) == admission(charted)
+
+
+@pytest.mark.parametrize(
+    ("values", "flags", "takes_guests"),
+    [
+        ("{}", [], True),
+        ("{}", [OLD_SERVER], False),
+        ("optIn: {enabled: false}", [], False),
+        ("soleScheduler: {enabled: true, nodeName: a}", [], False),
+    ],
+)
+def test_all_devices_is_on_wherever_it_is_possible(values: str, flags: list[str], *, takes_guests: bool) -> None:
+    found = (one.body for one in render(WITHOUT_CRDS | yaml.safe_load(values), flags=flags))
+    scheduler = next(one for one in found if (one["kind"], one["metadata"]["name"]) == ("Deployment", "dra-scheduler"))
+
+    assert opt_in_terms_of(settings_of(scheduler).opt_in).all_devices == takes_guests
+
+
+def test_no_namespace_with_a_queue_reaches_the_port_of_any_replica() -> None:
+    office = {"ipBlock": {"cidr": "192.0.2.0/24"}}
+    found = objects(WITHOUT_CRDS | {"tenants": {"namespaceLabel": "team"}, "networkPolicy": {"from": [office]}})
+    policy = found["NetworkPolicy/dra-scheduler-metrics"]["spec"]
+
+    absent = [{"key": key, "operator": "DoesNotExist"} for key in ("dra-scheduler.dev/queue", "team")]
+    assert [rule["from"] for rule in policy["ingress"]] == [
+        [{"namespaceSelector": {"matchExpressions": absent}}, office]
+    ]
+    assert policy["podSelector"]["matchLabels"] == found["Service/dra-scheduler-metrics"]["spec"]["selector"]
 
 
 def test_the_values_for_kind_leave_most_of_four_cores() -> None:

@@ -10,8 +10,6 @@ from dra_controlplane.installation import OPERATOR_NAMESPACE, await_crds, trial_
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator
-from dra_manifests.chart import WITHOUT_CRDS, render
-from dra_scheduling.model.metadata.ready_mark import BINDING, is_marked
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.since("1.36", "MutatingAdmissionPolicy")]
 
@@ -43,55 +41,40 @@ def doctor(admin):
     return "\n".join("{check} {status}: {message}".format_map(one) for one in found)
 
 
-def test_all_devices_waits_for_a_scheduler_in_each_installation(admin):
-    admin.run(HELM)
-    failed = admin.attempt(f"{HELM} --set optIn.allDevices=true,optIn.nodeSelector.pool=a --wait --timeout 2s")
+def test_guests_come_only_while_the_scheduler_is_served_in_each_installation(admin):
+    admin.run("kubectl create namespace team && kubectl label namespace team dra-scheduler.dev/queue=team")
+    failed = admin.attempt(f"{HELM} --set optIn.nodeSelector.pool=a --wait --timeout 2s")
     await_crds(admin.api)
     await_policy(admin, "a")
 
     assert failed.returncode != 0
-    assert scheduler_in(admin, "default") == KUBE
-    assert "opt-in warning: allDevices is not in effect" in doctor(admin)
+    assert (scheduler_in(admin, "default"), scheduler_in(admin, "team")) == (KUBE, OURS)
+    assert "opt-in warning: allDevices takes no guests" in doctor(admin)
 
     with admin.replicas("scheduler"):
-        wait_until(lambda: scheduler_in(admin, "default") == OURS, "the scheduler's mark")
+        admin.serve_guests()
+        wait_until(lambda: scheduler_in(admin, "default") == OURS, "the endpoint to count")
         admin.api.create(manifests.pod("guest", schedulerName=KUBE, limits=GPU))
         said = doctor(admin)
     assert "stranded" not in said
-    assert "not in effect" not in said
+    assert "takes no guests" not in said
 
-    admin.run(f"{HELM} --set optIn.allDevices=true,optIn.nodeSelector.pool=b")
+    admin.run(f"{HELM} --set optIn.nodeSelector.pool=b")
     await_policy(admin, "b")
     assert scheduler_in(admin, "default") == OURS
 
+    admin.serve_guests(is_serving=False)
+    wait_until(lambda: scheduler_in(admin, "default") == KUBE, "the outage to count")
+    assert scheduler_in(admin, "team") == OURS
+
     admin.run(UNINSTALL)
     wait_until(lambda: scheduler_in(admin, "in") == KUBE, "the policy to end")
-    assert scheduler_in(admin, "default") == KUBE
     assert "stranded error: no scheduler is running for 1 pending pod: default/guest" in doctor(admin)
 
-    admin.run(f"{HELM} --set optIn.allDevices=true,optIn.nodeSelector.pool=c")
+    admin.run(f"{HELM} --set optIn.nodeSelector.pool=c")
     await_policy(admin, "c")
     assert scheduler_in(admin, "default") == KUBE
-
-
-def test_an_upgrade_from_a_release_without_the_mark_leaves_no_gap(admin):
-    def parts(pool):
-        rendered = render(WITHOUT_CRDS | {"optIn": {"allDevices": True, "nodeSelector": {"pool": pool}}})
-        return [json.loads(json.dumps(one.body)) for one in rendered if one.template == "opt-in"]
-
-    old_policy, old_binding = parts("old")
-    del old_policy["spec"]["paramKind"], old_binding["spec"]["paramRef"]
-    next(one for one in old_policy["spec"]["variables"] if one["name"] == "ready")["expression"] = "true"
-    admin.api.apply(old_policy)
-    admin.api.apply(old_binding)
-    await_policy(admin, "old")
-
-    admin.api.apply(parts("between")[0])
-    await_policy(admin, "between")
-    assert scheduler_in(admin, "default") == OURS
-
-    for one in reversed(parts("new")):
-        admin.api.apply(one)
-    await_policy(admin, "new")
-    assert scheduler_in(admin, "default") == OURS
-    assert is_marked(admin.api.request("GET", BINDING))
+    admin.serve_guests()
+    wait_until(lambda: scheduler_in(admin, "default") == OURS, "the endpoint to count again")
+    admin.serve_guests(is_serving=None)
+    wait_until(lambda: scheduler_in(admin, "default") == KUBE, "the empty slice to count")

@@ -9,8 +9,7 @@ from dra_checkout import ROOT, project_files
 from dra_cli.manifests.shipped_files import INSTALLED
 from dra_controlplane.client import Json
 from dra_controlplane.installation import resources
-from dra_manifests.chart import WITHOUT_CRDS, render
-from dra_manifests.rendered_files import OVERLAYS
+from dra_manifests.rendered_files import OVERLAYS, overlay_objects
 from dra_operator.settings import SETTINGS, Settings
 from dra_scheduling import __version__
 from dra_tools.programs import program
@@ -32,13 +31,10 @@ def kustomization(folder: Path) -> Json:
 
 
 def patches(folder: Path) -> list[Json]:
-    """A JSON patch is given as the object that it is for."""
-    return [
-        {"apiVersion": "{group}/{version}".format_map(target), "kind": target["kind"], "metadata": target}
-        if (target := entry.get("target"))
-        else yaml.safe_load(entry.get("patch") or (folder / entry["path"]).read_text())
-        for entry in kustomization(folder).get("patches", [])
-    ]
+    texts = (
+        entry.get("patch") or (folder / entry["path"]).read_text() for entry in kustomization(folder).get("patches", [])
+    )
+    return [patch for text in texts for patch in yaml.safe_load_all(text)]
 
 
 def identity(document: Json) -> tuple[str, str, str, str]:
@@ -151,13 +147,10 @@ def comparable(documents: Iterable[Json]) -> dict[tuple[str, str, str, str], Jso
 
 @pytest.mark.parametrize("overlay", OVERLAYS)
 def test_an_overlay_is_the_chart_with_its_values(overlay: str) -> None:
-    folder, values = ROOT / "manifests/overlays" / overlay, WITHOUT_CRDS | OVERLAYS[overlay]
-    if overlay == "best-effort-budgets":
-        # The overlay restarts only the roles that read the setting.
-        values = WITHOUT_CRDS | {"roles": dict.fromkeys(("scheduler", "binder"), OVERLAYS[overlay])}
+    folder = ROOT / "manifests/overlays" / overlay
     beside = {} if "../../base" in kustomization(folder)["resources"] else built(BASE)
 
-    assert beside | built(folder) == comparable(one.body for one in render(values))
+    assert beside | built(folder) == comparable(one.body for one in overlay_objects(overlay))
 
 
 def test_development_has_one_deployment() -> None:

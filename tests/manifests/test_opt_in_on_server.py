@@ -11,7 +11,7 @@ import pytest
 
 from dra_builders.shorthand import merged
 from dra_controlplane.certificates import Authority
-from dra_controlplane.client import path_of
+from dra_controlplane.client import ApiError, path_of
 from dra_controlplane.installation import fraction_policies, opt_in_policy, trial_pod
 from dra_controlplane.waiting import wait_until
 from dra_manifests.chart import WITHOUT_CRDS, render
@@ -116,7 +116,7 @@ def policy_with(api, namespace, options):
     [
         ({"allDevices": True, **OWN_NODES}, WITH_DEVICES),
         ({"allDevices": True, "resources": ["amd.com/*"]}, WITH_DEVICES[5:9]),
-        (OWN_NODES, ()),
+        ({"allDevices": False, **OWN_NODES}, ()),
     ],
 )
 def test_they_agree_on_guests_and_own_nodes(api, namespace, options, guests):
@@ -139,7 +139,7 @@ def test_they_agree_on_guests_and_own_nodes(api, namespace, options, guests):
     with policy_with(api, namespace, options):
         for where, expected in (("default", guests), (namespace, ()), (tenant, ()), ("kube-system", ())):
             assert tuple(one for one in (*WITH_DEVICES, *OTHERS) if is_guest(admitted(where, one))) == expected
-        assert all(OPTED_IN_ANNOTATION in admitted(tenant, one).metadata.annotations for one in guests)
+        assert all(OPTED_IN_ANNOTATION in admitted(tenant, one).metadata.annotations for one in guests or (GPU,))
         assert admitted(namespace, {}).spec.node_selector == options.get("nodeSelector", {})
         assert admitted("default", GPU).spec.node_selector == {}
 
@@ -182,15 +182,43 @@ def test_pods_that_only_hami_can_serve_keep_their_scheduler_unless_they_are_a_te
             assert schedulers("default", {name: "0"}) == schedulers(tenant, {name: "50"}) == {"dra-scheduler"}
 
 
-def test_the_annotations_of_a_guest_ask_for_no_fraction(api, namespace):
+def test_beside_a_request_for_a_gpu_the_annotations_of_a_guest_ask_for_no_fraction(api, namespace):
     label(api, namespace, "true")
-    with fraction_policies(api), policy_with(api, namespace, {"allDevices": True}):
+    with fraction_policies(api), policy_with(api, namespace, {}):
         for memory in ("16Gi", "2000"):
             given = merged(asking("amd.com/gpu"), {"metadata": {"annotations": {"gpu-memory": memory}}})
             pod = trial_pod(api, "default", given)
             assert GUEST_ANNOTATION in pod["metadata"]["annotations"]
             assert "resourceClaims" not in pod["spec"]
         assert "resourceClaims" in trial_pod(api, namespace, given)["spec"]
+
+
+NIC = {"spec": {"resourceClaims": [{"name": "nic", "resourceClaimTemplateName": "nic"}]}}
+
+
+@pytest.mark.parametrize("annotation", [{"gpu-fraction": "0.25"}, {"gpu-memory": "2000"}])
+def test_a_pod_that_asks_for_a_fraction_gets_one_or_is_refused(api, namespace, annotation):
+    def outcome(patch, where="default"):
+        given = merged({"metadata": {"name": "p", "namespace": where, "annotations": annotation}}, patch)
+        try:
+            spec = trial_pod(api, where, given)["spec"]
+        except ApiError as error:
+            return "refused" if "would get no GPU" in str(error) else str(error)
+        assert rule.admitted(read_as(Pod, given)).spec.scheduler_name in {spec["schedulerName"], ""}
+        return spec["schedulerName"], "gpu-fraction" in [one["name"] for one in spec.get("resourceClaims", ())]
+
+    label(api, namespace, "true")
+    rule = OptIn({}, DEFAULT_SCHEDULER_NAMES)
+    daemon = {"metadata": {"ownerReferences": [OWNER | {"kind": "DaemonSet", "controller": True}]}}
+    guest = {"metadata": {"annotations": {GUEST_ANNOTATION: "true"}}}
+    with fraction_policies(api), policy_with(api, namespace, {"allDevices": False}):
+        for patch in ({}, NIC, asking("rdma/hca")):
+            assert outcome(patch) == ("dra-scheduler", True), patch
+        for patch in (daemon, guest, OF_OPERATOR, {"spec": {"nodeName": "n"}}, merged(daemon, NIC)):
+            assert outcome(patch) == "refused", patch
+        assert outcome({}, "kube-system") == "refused"
+        assert outcome(EXEMPT) == ("default-scheduler", False)
+        assert outcome({"spec": {"schedulerName": "kai-scheduler"}}) == ("kai-scheduler", False)
 
 
 class Naming(BaseHTTPRequestHandler):
@@ -242,4 +270,5 @@ def test_a_pod_gets_its_fraction_even_if_it_gets_our_name_after_that_policy_has_
     fraction = {"metadata": {"annotations": {"gpu-fraction": "0.5"}}}
     with fraction_policies(api), naming_webhook(api, namespace, tmp_path):
         assert len(trial_pod(api, namespace, fraction)["spec"].get("resourceClaims", ())) == 1
-        assert "resourceClaims" not in trial_pod(api, "default", fraction)["spec"]
+        with pytest.raises(ApiError, match="would get no GPU"):
+            trial_pod(api, "default", fraction)

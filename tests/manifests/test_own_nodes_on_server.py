@@ -10,7 +10,6 @@ from dra_controlplane.installation import await_crds, trial_pod
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator
-from dra_scheduling.model.metadata.ready_mark import READY_ANNOTATION
 from dra_scheduling.model.namespaces import OPT_IN_LABEL
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.since("1.36", "MutatingAdmissionPolicy")]
@@ -28,10 +27,9 @@ def admin():
             {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "in", "labels": {OPT_IN_LABEL: "true"}}}
         )
         admin.run(f"dra install --no-operator --all-devices {OWN} | kubectl apply -f -")
-        admin.run(f"kubectl annotate mutatingadmissionpolicybinding dra-scheduler-opt-in {READY_ANNOTATION}=true")
         await_crds(api)
         gpu = {"spec": {"containers": [manifests.container("main", limits=GPU)]}}
-        wait_until(lambda: trial_pod(api, "default", gpu)["spec"]["schedulerName"] != KUBE, "the mark to apply")
+        wait_until(lambda: trial_pod(api, "default", gpu)["spec"]["schedulerName"] != KUBE, "the policy for guests")
         wait_until(lambda: "nodeSelector" in trial_pod(api, "in", {})["spec"], "the policy to apply")
         api.create(manifests.node("n", resources=GPU))
         for namespace, name, spec in (
@@ -61,9 +59,10 @@ def run(admin, words):
 @pytest.mark.parametrize(
     ("flags", "dropped"),
     [
-        (OWN, "--all-devices"),
-        ("--all-devices", "--own-nodes, --own-taint"),
-        (f"--all-devices {OWN}", ""),
+        (f"--no-operator {OWN}", "--all-devices"),
+        (f"--no-all-devices {OWN}", ""),
+        ("", "--own-nodes, --own-taint"),
+        (OWN, ""),
         ("--crds", ""),
     ],
 )

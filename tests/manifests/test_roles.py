@@ -66,14 +66,6 @@ def test_one_process_may_play_all_roles_in_development() -> None:
     assert [str(one) for one in wanted if not is_granted(one, "dra-scheduler", BASE)] != []
 
 
-def test_only_the_overlay_lets_the_binder_violate_budgets() -> None:
-    wanted = needed(Settings.from_environment({"DRA_ROLES": "binder", "DRA_BUDGETS": "best-effort"}))
-    overlay = list(resources(ROOT / "manifests/overlays/best-effort-budgets"))
-
-    assert [str(one) for one in wanted if not is_granted(one, "dra-binder", BASE)] == ["delete pods in every namespace"]
-    assert all(is_granted(one, "dra-binder", overlay) for one in wanted)
-
-
 def is_granted(wanted: Permission, account: str, documents: list[Json]) -> bool:
     rules = [
         rule

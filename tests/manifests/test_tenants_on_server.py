@@ -27,8 +27,8 @@ pytestmark = pytest.mark.controlplane
 
 QUEUE = "kai.scheduler/queue"
 # No kubelet makes a pod ready here.
-HELM = documented("--create-namespace").replace(" --wait", "").strip() + " --set tenants.enabled=true"
-HELM += ",queueReaders={tenants},defaultQueue.enabled=true,defaultQueue.resources.cpu.limit=0"
+HELM = documented("--create-namespace").replace(" --wait", "").strip()
+HELM += " --set queueReaders={tenants},defaultQueue.enabled=true,defaultQueue.resources.cpu.limit=0"
 NAMES = (f"object-{number}" for number in count())
 CONTAINERS = [manifests.container("main", limits={"cpu": "100m"})]
 GANG = {"name": "workers", "schedulingPolicy": {"gang": {"minCount": 2}}}
@@ -52,7 +52,7 @@ def admin() -> Iterator[Administrator]:
     with plane:
         administrator = Administrator(plane)
         administrator.run(f"""
-            {HELM}
+            {HELM} --set 'tenants.sharedQueues={{default-queue}}'
             kubectl label namespace default dra-scheduler.dev/queue=own
             kubectl create rolebinding tenant --clusterrole=edit --user=tenant
         """)
@@ -108,9 +108,9 @@ def test_a_tenant_names_only_its_own_queue_and_cannot_change_it(tenant: ApiClien
     own = new(kind, {QUEUE: "own"})
 
     assert "may not use" in refusal(tenant, new(kind, {QUEUE: "other"}))
-    assert "may not use" in refusal(tenant, new(kind, {"project": "other"}))
+    assert not refusal(tenant, new(kind, {"project": "other"}))
     assert not refusal(tenant, own)
-    assert not refusal(tenant, merged(own, {"metadata": {"labels": {"app": "web"}}}))
+    assert not refusal(tenant, merged(own, {"metadata": {"labels": {"app": "web", "project": "website"}}}))
     for change in (
         {"labels": {QUEUE: "default-queue"}},
         {"labels": {"priorityClassName": "inference"}},
@@ -208,7 +208,7 @@ def test_each_owner_is_checked_as_the_table_says(admin: Administrator, tenant: A
     assert not refusal(tenant, merged(new("Pod", {}), owned))
 
 
-POD_FIELDS = {"schedulerName": "default-scheduler", "nodeName": "absent", "terminationGracePeriodSeconds": 3601}
+POD_FIELDS = {"schedulerName": "volcano", "nodeName": "absent", "terminationGracePeriodSeconds": 3601}
 
 
 @pytest.mark.usefixtures("without_pods")
@@ -429,16 +429,18 @@ def test_the_doctor_advises_the_policy_and_dra_install_has_it() -> None:
         add_queue("own", parentQueue="department")
         assert advice() == []
         add_queue("other")
-        assert "`dra install --tenants`" in advice()[0]
+        assert "`dra install --no-operator | kubectl apply -f -`" in advice()[0]
 
         admin.run("""
-            dra install --no-operator --tenants --set DRA_SCHEDULER_NAME=mine | kubectl apply -f -
+            dra install --no-operator --set DRA_SCHEDULER_NAME=mine | kubectl apply -f -
             kubectl label namespace default dra-scheduler.dev/queue=own
         """)
 
         wait_until(lambda: "may not use" in refusal(api, new("Pod", {QUEUE: "other"})), "the policy to apply")
         assert not refusal(api, new("Pod", {QUEUE: "own"}))
         assert not refusal(api, merged(merged(new("Pod", {}), GPU), {"spec": {"schedulerName": "mine"}}))
+        assert advice()[0].startswith("note label each team's namespace")
+        admin.run("kubectl label namespace kube-public dra-scheduler.dev/queue=other")
         assert advice() == ["ok "]
 
 
@@ -497,7 +499,7 @@ def test_without_shared_queues_a_pod_needs_a_queue_of_its_own_or_of_its_namespac
 ) -> None:
     assert not refusal(tenant, new("Pod", {QUEUE: "default-queue"}))
 
-    admin.run(f"{HELM} --set-json 'tenants.sharedQueues=[]'")
+    admin.run(HELM)
 
     wait_until(lambda: "may not use" in refusal(tenant, new("Pod", {QUEUE: "default-queue"})), "the stricter policy")
     assert not refusal(tenant, new("Pod", {QUEUE: "own"}))
@@ -522,7 +524,7 @@ def test_with_a_label_of_its_own_the_policy_checks_the_queue_of_the_namespace(
         kubectl label --overwrite namespace default team=own dra-scheduler.dev/queue=other
         kubectl create role labels --verb=get,patch --resource=namespaces
         kubectl create rolebinding labels --role=labels --user=tenant
-        {HELM} --set-json 'tenants.sharedQueues=[]' --set tenants.namespaceLabel=team
+        {HELM} --set tenants.namespaceLabel=team
     """)
 
     wait_until(lambda: "need the label" in refusal(tenant, new("Pod", {})), "the other label to count")

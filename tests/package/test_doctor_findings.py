@@ -87,11 +87,11 @@ RUNS, RIVAL = pod("train", "dra-scheduler", **CLAIMING), pod("rival", **CLAIMING
 @pytest.mark.parametrize(
     ("pods", "options", "taints", "expected"),
     [
-        ([RUNS, RIVAL], {}, [], "warning .* for devices .*--all-devices.*--own-nodes.*"),
-        ([WAITS, RIVAL], {}, [], "warning .* for devices .*--all-devices.*--own-nodes.*"),
+        ([RUNS, RIVAL], {}, [], "warning .* for devices .*allDevices.*--own-nodes.*"),
+        ([WAITS, RIVAL], {}, [], "warning .* for devices .*allDevices.*--own-nodes.*"),
         ([RUNS, pod("rival", nodeName="", **CLAIMING)], {}, [], "warning .*team/rival .pending.*"),
         ([RUNS, pod("far", nodeName="", nodeSelector={"pool": "other"})], {}, [], "ok no workload.*"),
-        ([RIVAL], {}, [], "note .*--all-devices.*--own-nodes.*"),
+        ([RIVAL], {}, [], "note .*allDevices.*--own-nodes.*"),
         ([WAITS, RIVAL], ALL_DEVICES, [], "ok one scheduler for the devices.*"),
         ([RUNS, pod("web")], ALL_DEVICES, [], "ok one scheduler.*\nnote .*CPU and memory.*"),
         ([RUNS, pod("old", nodeName="", **CLAIMING)], ALL_DEVICES, [], "warning .*recreate.*"),
@@ -146,7 +146,7 @@ async def test_without_admission_policies_the_remedy_starts_with_the_templates(p
         ExaminedCluster(live), Installation(deployments=(), local=Settings(), is_expected=True)
     )
 
-    assert re.match(r"taint some nodes[^-]*templates\); or, from Kubernetes 1.36 on, .*--all-devices", found.remedy)
+    assert re.match(r"taint some nodes[^-]*templates\); or, from Kubernetes 1.36 on, .*allDevices", found.remedy)
 
 
 class WithoutDefinitions(MemoryApi):

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from dra_builders import manifests
 from dra_builders.gpu_worlds import GPU_NAME, gpu_classes, gpu_manifests, queue
 from dra_cli.commands.doctor import gpu_use_checks
+from dra_cli.commands.doctor.opt_in_checks import GUESTS_BINDING
 from dra_cli.commands.doctor.run import CHECKS
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, OperatorDeployment
@@ -16,7 +17,6 @@ from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, POLICIES
 from dra_operator.settings import Role, Settings
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.model.metadata.ready_mark import BINDING, READY_ANNOTATION
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_scheduling.settings.table import SchedulingOptions
 from dra_scheduling.wire import read
@@ -167,23 +167,26 @@ async def test_deployments_are_listed_once_for_all_excesses() -> None:
     assert sum(one.args[1].endswith("deployments") for one in request.call_args_list) == 1
 
 
-def with_all_devices(*objects, is_marked):
+def with_all_devices(*objects, is_served):
     hook = {"name": "vgpu.hami.io", "rules": [{"operations": ["CREATE"], "resources": ["pods"]}]}
+    served = {"endpoints": [{"conditions": {"serving": is_served}}]}
     policy = {"spec": {"variables": [{"name": "allDevices", "expression": "true"}]}}
     answers = {
         f"{POLICIES}/mutatingadmissionpolicies/{OPT_IN_POLICY}": policy,
-        BINDING: {"metadata": {"annotations": {READY_ANNOTATION: ""} if is_marked else {}}, "spec": {"paramRef": {}}},
+        f"{POLICIES}/mutatingadmissionpolicybindings/{OPT_IN_POLICY}": {"spec": {}},
+        GUESTS_BINDING: {"spec": {"paramRef": {"namespace": "home"}}},
+        "/apis/discovery.k8s.io/v1/namespaces/home/endpointslices": {"items": [{"endpoints": None}, served]},
         f"{POLICIES}/mutatingwebhookconfigurations": {"items": [{"metadata": {"name": "hami"}, "webhooks": [hook]}]},
     }
     return examined([manifests.node("n"), *objects], answers)
 
 
-@pytest.mark.parametrize("is_marked", [False, True])
-async def test_no_check_counts_on_all_devices_before_it_is_in_effect(is_marked) -> None:
-    cluster = with_all_devices(is_marked=is_marked)
+@pytest.mark.parametrize("is_served", [False, True])
+async def test_no_check_counts_on_all_devices_before_it_is_in_effect(is_served) -> None:
+    cluster = with_all_devices(is_served=is_served)
 
-    assert ("one scheduler for the devices" in await said("races", cluster)) == is_marked
-    assert ("allDevices takes" in await said("webhooks", cluster)) == is_marked
+    assert ("one scheduler for the devices" in await said("races", cluster)) == is_served
+    assert ("allDevices takes" in await said("webhooks", cluster)) == is_served
 
 
 async def test_a_race_until_then_is_told_the_missing_step() -> None:
@@ -191,7 +194,7 @@ async def test_a_race_until_then_is_told_the_missing_step() -> None:
     names = ("dra-scheduler", "default-scheduler")
     pods = (manifests.pod(one, schedulerName=one, nodeName="n", containers=containers) for one in names)
 
-    found = await said("races", with_all_devices(*pods, is_marked=False))
+    found = await said("races", with_all_devices(*pods, is_served=False))
 
     assert found.startswith("warning: default-scheduler competes for devices")
-    assert """=> get a scheduler of this release ready, with DRA_OPT_IN='{"allDevices":true}'; or""" in found
+    assert "=> get a pod of the scheduler ready, so that the Service dra-scheduler-guests has an endpoint; or" in found

@@ -37,10 +37,12 @@ def test_crds_come_first_then_the_rendered_chart() -> None:
 
 def test_without_the_operator_come_the_crds_the_policies_and_the_namespace() -> None:
     name = "--set=DRA_SCHEDULER_NAME=other"
-    kept = [one for one in printed(name) if one["kind"] in {DEFINITION, "Namespace"} or "Admission" in one["kind"]]
+    whole = printed(name, "--no-all-devices")
+    kept = [one for one in whole if one["kind"] in {DEFINITION, "Namespace"} or "Admission" in one["kind"]]
+    # With --all-devices, guests would wait for no endpoint.
+    next(one for one in kept if "paramRef" in one.get("spec", ()))["spec"].pop("paramRef")
 
     assert printed("--no-operator", name) == kept
-    assert printed("--no") == printed("--no-crds")
 
 
 @pytest.mark.parametrize(
@@ -86,15 +88,6 @@ def test_the_policies_for_fractions_follow_the_scheduler_names_as_in_the_chart()
     assert printed("--no-crds", "--without=fractions") == [one for one in usual if one not in policies(usual)]
 
 
-@pytest.mark.tools
-def test_the_policy_for_tenants_is_the_charts_in_any_namespace() -> None:
-    charted = render(WITHOUT_CRDS | {"tenants": {"enabled": True}}, "y")
-
-    added = printed("--no-crds", "--tenants", "-n", "y")[len(printed("--no-crds", "-n", "y")) :]
-
-    assert added == [one.body for one in charted if one.template == "tenants"] != []
-
-
 def test_another_namespace_is_named_everywhere_but_not_created() -> None:
     text = dra("install", "--offline", "--no-crds", "-n", "y").out
 
@@ -111,7 +104,6 @@ def test_another_namespace_is_named_everywhere_but_not_created() -> None:
         ("--set DRA_EVICTION=never", "expected one of on, report, off"),
         ("--set eviction", "expected DRA_NAME=VALUE"),
         ("--set DRA_ROLES=binder", "is set by the manifests"),
-        ("--set DRA_BUDGETS=best-effort", "need the right to delete pods"),
         ("--set DRA_DEFAULT_QUEUE={}", "need the right to create queues"),
         ('--set DRA_DEFAULT_QUEUE={"gpus":{}}', "expected a Queue's spec.resources as JSON"),
         ("--crds --image x", "apply to the operator"),
@@ -121,7 +113,6 @@ def test_another_namespace_is_named_everywhere_but_not_created() -> None:
         ("--offline", "CRDs of KAI or Karpenter might be replaced"),
         ("--offline --crds --without kai", "`--without karpenter` to leave them out, or `--replace karpenter`"),
         ("--all-devices --without fractions", "need the policy"),
-        ("--device-resource a.io/gpu", "needs --all-devices"),
         ("--all-devices --device-resource gpu", "expected an extended resource"),
         ("--all-devices --set DRA_OPT_IN={}", "set DRA_OPT_IN themselves"),
         ('--set DRA_OPT_IN={"alldevices":true}', "unknown field"),

@@ -51,10 +51,13 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [list]
-  # Victims. Only with DRA_BUDGETS=best-effort may it delete them against a PodDisruptionBudget.
+  # Victims. The Eviction API never violates a PodDisruptionBudget, so a victim that a budget does not protect is deleted.
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [delete]
   - apiGroups: [scheduling.run.ai]
     resources: [bindrequests/status]
     verbs: [patch]

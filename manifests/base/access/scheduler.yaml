@@ -131,11 +131,6 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  # The mark that a scheduler has been ready, which optIn.allDevices waits for.
-  - apiGroups: [admissionregistration.k8s.io]
-    resources: [mutatingadmissionpolicybindings]
-    resourceNames: [dra-scheduler-opt-in]
-    verbs: [get, patch]
   # The condition PodScheduled.
   - apiGroups: [""]
     resources: [pods/status]

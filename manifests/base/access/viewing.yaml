@@ -7,9 +7,9 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
-  # Nobody gets to write them this way: whoever can create a BindRequest places pods on any node.
+  # No BindRequests: they name the victims of other namespaces.
   - apiGroups: [scheduling.run.ai]
-    resources: [bindrequests, podgroups]
+    resources: [podgroups]
     verbs: [get, list, watch]
   # Why a job was evicted, and where it waits. Whoever could delete a record would end the job's back-off.
   - apiGroups: [dra-scheduler.dev]

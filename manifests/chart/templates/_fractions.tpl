@@ -6,12 +6,11 @@
 
 {{/*
 What both policies for fractions match, and read from a pod. It mirrors dra_scheduling/model/metadata/fractions.py.
-Policies run in any order, and only one that has matched is invoked again. So the one that `mutates` also matches pods
-of default-scheduler, and leaves them alone until the policy for opting in, or a webhook, has given them to us.
+Both also match pods of default-scheduler. Policies run in any order, and only one that has matched is invoked again, so
+the mutating one leaves such pods alone until the policy for opting in, or a webhook, has given them to us.
 */}}
 {{- define "dra.fractionRequest" -}}
-{{- $scheduler := include "dra.settings" (dict "root" .root "role" "scheduler") | fromYaml -}}
-{{- $names := $scheduler.DRA_SCHEDULER_NAME | default "dra-scheduler" | nospace | splitList "," | compact | toJson -}}
+{{- $names := include "dra.schedulerNames" . -}}
 failurePolicy: Fail
 matchConstraints:
   resourceRules:
@@ -22,17 +21,17 @@ matchConstraints:
 matchConditions:
   - name: scheduler-name
     expression: >-
-      object.spec.schedulerName in {{ $names }}{{ if .mutates }} || object.spec.schedulerName == 'default-scheduler'{{ end }}
+      object.spec.schedulerName in {{ $names }} || object.spec.schedulerName == 'default-scheduler'
   - name: annotated
     expression: >-
-      ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
-      object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'
+      ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
 variables:
-  {{- if .mutates }}
   - name: ours
     expression: >-
       object.spec.schedulerName in {{ $names }} || object.spec.schedulerName != 'default-scheduler'
-  {{- end }}
+  - name: isGuest
+    expression: >-
+      object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true'
   {{- range $name, $key := dict "fraction" "gpu-fraction" "memory" "gpu-memory" "count" "gpu-fraction-num-devices" "container" "gpu-fraction-container-name" }}
   - name: {{ $name }}
     expression: string(object.metadata.?annotations['{{ $key }}'].orValue(''))

@@ -68,6 +68,11 @@ subjects:
 {{- if and (eq .role "scheduler") (include "dra.optInTerms" .root | fromJson) -}}
   {{- $_ := set $settings "DRA_OPT_IN" (include "dra.optInTerms" .root) -}}
 {{- end -}}
+{{- if eq .role "scheduler" -}}
+  {{- with ternary ($values.tenants.sharedQueues | default list) (list "*") $values.tenants.enabled -}}
+    {{- $_ := set $settings "DRA_SHARED_QUEUES" (join "," .) -}}
+  {{- end -}}
+{{- end -}}
 {{- if eq .role "cluster-api" -}}
   {{- range $key := list "cluster" "namespace" "kinds" -}}
     {{- $given := index $values.clusterApi $key -}}

@@ -63,18 +63,3 @@ rules:
 ---
 {{ include "dra.binding" $ofNodes }}
 {{- end }}
-{{- $binder := include "dra.settings" (dict "root" $ "role" "binder") | fromYaml }}
-{{- if and .Values.roles.binder.enabled (eq (toString $binder.DRA_BUDGETS) "best-effort") }}
-{{- $deleting := dict "root" $ "name" "dra-binder-delete-victims" "account" "dra-binder" }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-{{ include "dra.metadata" $deleting }}
-rules:
-  # The Eviction API never violates a budget, so such a victim has to be deleted.
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [delete]
----
-{{ include "dra.binding" $deleting }}
-{{- end }}

@@ -1,14 +1,24 @@
-{{- if and .Values.fractions.enabled (include "dra.servesMutatingPolicies" .) }}
+{{- if .Values.fractions.enabled }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 {{ include "dra.metadata" (dict "name" "dra-scheduler-fractions") }}
 spec:
-  {{- include "dra.fractionRequest" (dict "root" .) | nindent 2 }}
+  {{- include "dra.fractionRequest" . | nindent 2 }}
+    {{- include "dra.optionVariables" (dict "root" . "names" (list "tenantLabel")) | trim | nindent 4 }}
+    {{- include "dra.fractionAndExemptVariables" "object" | nindent 4 }}
   validations:
-    - expression: variables.problem == ''
+    - expression: >-
+        !variables.ours || variables.isGuest || variables.problem == ''
       messageExpression: variables.problem
       message: the annotations that ask for a fraction of a GPU are malformed
+    - expression: >-
+        !variables.needsFraction || !variables.ours && variables.exempt ||
+        object.spec.?resourceClaims.orValue([]).exists(one, one.name == 'gpu-fraction')
+      message: >-
+        this pod would get no GPU for its annotation gpu-fraction or gpu-memory, which needs Kubernetes 1.36 and a pod that
+        dra-scheduler places. Ask for the GPU by a ResourceClaimTemplate instead. If another program serves the annotation,
+        label the namespace with dra-scheduler.dev/exempt=true
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -16,6 +26,7 @@ kind: ValidatingAdmissionPolicyBinding
 spec:
   policyName: dra-scheduler-fractions
   validationActions: [Deny]
+{{- if include "dra.servesMutatingPolicies" . }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
@@ -23,7 +34,7 @@ kind: MutatingAdmissionPolicy
 spec:
   # The policy for opting in, or a webhook, may set the scheduler's name later.
   reinvocationPolicy: IfNeeded
-  {{- include "dra.fractionRequest" (dict "root" . "mutates" true) | nindent 2 }}
+  {{- include "dra.fractionRequest" . | nindent 2 }}
     - name: template
       expression: >-
         (variables.fraction == '' ? 'gpu-memory-' + variables.memory :
@@ -56,7 +67,7 @@ spec:
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
-          !variables.ours || variables.problem != '' || size(object.spec.?containers.orValue([])) == 0 ||
+          !variables.ours || variables.isGuest || variables.problem != '' || size(object.spec.?containers.orValue([])) == 0 ||
           object.spec.?resourceClaims.orValue([]).exists(one, one.?name.orValue('') == 'gpu-fraction') ? [] :
           (has(object.spec.resourceClaims) ? [] : [JSONPatch{op: 'add', path: '/spec/resourceClaims', value: []}]) +
           [JSONPatch{op: 'add', path: '/spec/resourceClaims/-',
@@ -74,4 +85,5 @@ kind: MutatingAdmissionPolicyBinding
 {{ include "dra.metadata" (dict "name" "dra-scheduler-fractions") }}
 spec:
   policyName: dra-scheduler-fractions
+{{- end }}
 {{- end }}

@@ -1,9 +1,8 @@
 {{- /* dra_scheduling/settings/tenant_inputs.py lists all that a tenant can write, and what checks it. */}}
 {{- if .Values.tenants.enabled }}
 {{- $tenants := .Values.tenants }}
-{{- $scheduler := include "dra.settings" (dict "root" $ "role" "scheduler") | fromYaml }}
+{{- $shared := (include "dra.settings" (dict "root" $ "role" "scheduler") | fromYaml).DRA_SHARED_QUEUES | default "" | nospace | splitList "," | compact | sortAlpha }}
 {{- $keys := .Files.Get "files/tenant-keys.json" | fromJson }}
-{{- $resources := (include "dra.optInTerms" . | fromJson).resources | default (.Files.Get "files/opt-in-defaults.json" | fromJson).resources }}
 {{- $grace := dig "maxGracePeriodSeconds" 3600 $tenants | int64 }}
 {{- $writes := "apiVersions: [\"*\"]\noperations: [CREATE, UPDATE]" }}
 ---
@@ -27,13 +26,20 @@ spec:
       {{- trim . | nindent 6 }}
       {{- end }}
   variables:
+    - name: sharedQueues
+      expression: >-
+        {{ toJson $shared }}
     - name: allowed
       expression: >-
-        {{ toJson (prepend $tenants.sharedQueues "") }} + [string(namespaceObject.metadata.labels['{{ $tenants.namespaceLabel }}'])]
+        variables.sharedQueues + ['', string(namespaceObject.metadata.labels['{{ $tenants.namespaceLabel }}'])]
     # The queue of pods that name none.
     - name: ofNamespace
       expression: >-
         'dra-scheduler.dev/queue' in namespaceObject.metadata.labels ? string(namespaceObject.metadata.labels['dra-scheduler.dev/queue']) : ''
+    # The common label `project` chooses a queue only in a namespace that has none.
+    - name: queueLabels
+      expression: >-
+        variables.ofNamespace == '' ? ['kai.scheduler/queue', 'project'] : ['kai.scheduler/queue']
     # Only a waiting pod reads the label of its namespace.
     - name: unnamed
       expression: >-
@@ -53,11 +59,9 @@ spec:
         request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:dra-podgroups'
     - name: named
       expression: >-
-        object.spec.schedulerName in {{ $scheduler.DRA_SCHEDULER_NAME | default "dra-scheduler" | nospace | splitList "," | compact | sortAlpha | toJson }}
-    - name: resources
-      expression: >-
-        {{ toJson $resources }}
-    {{- include "dra.deviceVariables" . | nindent 4 }}
+        object.spec.schedulerName in {{ include "dra.schedulerNames" . }}
+    {{- include "dra.optionVariables" (dict "root" . "names" (list "resources")) | trim | nindent 4 }}
+    {{- include "dra.deviceVariables" "object" | nindent 4 }}
     - name: isPod
       expression: >-
         request.resource.resource == 'pods'
@@ -70,14 +74,14 @@ spec:
     - message: this namespace may not use that queue
       expression: >-
         oldObject != null ||
-        [object.metadata.?labels['kai.scheduler/queue'], object.metadata.?labels['project'],
-        object.metadata.?annotations['dra-scheduler.dev/queue']].all(queue, queue.orValue('') in variables.allowed) &&
+        variables.queueLabels.all(key, object.metadata.?labels[key].orValue('') in variables.allowed) &&
+        object.metadata.?annotations['dra-scheduler.dev/queue'].orValue('') in variables.allowed &&
         (object.?spec.queue.orValue('') in variables.allowed ||
         request.resource.group == 'scheduling.volcano.sh' && object.spec.queue == 'default')
     - message: queue, priority and preemptibility cannot be changed
       expression: >-
         oldObject == null ||
-        ['kai.scheduler/queue', 'project'].all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        variables.queueLabels.all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
         (object.?spec.queue == oldObject.?spec.queue ||
         variables.isGrouper && object.?spec.queue.orValue('') == variables.ofNamespace && variables.ofNamespace != '' &&
@@ -240,7 +244,7 @@ spec:
   validations:
     - message: this namespace may not use that queue (label dra-scheduler.dev/queue)
       expression: >-
-        variables.queues[0] == variables.queues[1] || variables.queues[0] in {{ toJson (prepend $tenants.sharedQueues "") }} ||
+        variables.queues[0] == variables.queues[1] || variables.queues[0] in {{ toJson (prepend $shared "") }} ||
         variables.queues[0] == object.metadata.?labels['{{ $tenants.namespaceLabel }}'].orValue('') ||
         authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
 ---

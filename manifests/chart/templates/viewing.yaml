@@ -4,9 +4,9 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 {{ include "dra.metadata" (dict "name" "dra-viewer" "labels" $view) }}
 rules:
-  # Nobody gets to write them this way: whoever can create a BindRequest places pods on any node.
+  # No BindRequests: they name the victims of other namespaces.
   - apiGroups: [scheduling.run.ai]
-    resources: [bindrequests, podgroups]
+    resources: [podgroups]
     verbs: [get, list, watch]
   # Why a job was evicted, and where it waits. Whoever could delete a record would end the job's back-off.
   - apiGroups: [dra-scheduler.dev]

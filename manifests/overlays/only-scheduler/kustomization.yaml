@@ -10,6 +10,4 @@ patches:
   - path: binder-names.yaml
   - path: podgroups-names.yaml
   - path: nodeclaims-names.yaml
-  - path: mutating-policy-names.yaml
-    target: {group: admissionregistration.k8s.io, version: v1, kind: MutatingAdmissionPolicy, name: dra-scheduler-fractions}
-  - path: validating-policy-names.yaml
+  - path: policies.yaml

@@ -11,3 +11,5 @@ spec:
           env:
             - name: DRA_SCHEDULER_NAME
               value: default-scheduler,dra-scheduler
+            - name: DRA_OPT_IN
+              $patch: delete

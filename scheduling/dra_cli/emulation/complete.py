@@ -1,7 +1,7 @@
 """Completes manifests to the objects of a cluster: runs admission and each controller, in a cluster's order.
 
-It adds names, uids, namespaces and times; nodes as kubelets register them; priorities; pods of workloads; PodGroups;
-claims of templates; volumes that are bound without a scheduler.
+It adds names, uids, namespaces and times; nodes as kubelets register them; priorities; pods of workloads; the Jobs'
+failure policies; PodGroups; claims of templates; volumes that are bound without a scheduler.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -14,6 +14,7 @@ from dra_cli.emulation.admission import created, time_after
 from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_cli.emulation.fraction_admission import FractionAdmission
 from dra_cli.emulation.idle_objects import idle_and_others
+from dra_cli.emulation.job_admission import with_failure_policies
 from dra_cli.emulation.loaded_manifests import FILE_SETTINGS, LoadedManifests, ManifestSubject, subject_of
 from dra_cli.emulation.manifest_reader import Kept, ManifestReader, PodBudget
 from dra_cli.emulation.observed_types import with_observed_types
@@ -112,6 +113,7 @@ def _with_controllers(
         *(value for value in controllers.replica_sets if subject_of(value) not in reader.files),
         *(value for value in claims if subject_of(value) not in reader.files),
     ]
+    given = list(with_failure_policies(given, pods, reader.scheduler_names))
     given = [with_uid(value) for value in with_claims_bound(given)]
     given = [reader.policies.admit_template(one) if isinstance(one, DaemonSet) else one for one in given]
     members = pods + sorted((one for one in idle if type(one) is Pod and _may_be_member(one)), key=_KIND_AND_NAME)

@@ -9,8 +9,6 @@ _PACKAGE = Path(__file__).resolve().parents[1]
 ROOT = _PACKAGE / "shipped" if (_PACKAGE / "shipped").is_dir() else _PACKAGE.parents[1]
 OPERATOR = ROOT / "manifests/rendered/operator.yaml"
 """The chart, rendered with its default values and without the CRDs."""
-TENANTS = ROOT / "manifests/rendered/tenants.yaml"
-"""What the chart adds with `tenants.enabled`."""
 EXAMPLE = ROOT / "manifests/example/cluster.yaml"
 WEB_VIEW_EXAMPLE = _PACKAGE / "ui/example.json.gz"
 """A dump of a busy cluster, which `make example` writes."""
@@ -26,6 +24,7 @@ INSTALLED = (
     ("apps/v1", "Deployment", "deployments"),
     ("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"),
     ("v1", "Service", "services"),
+    ("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies"),
     ("v1", "ResourceQuota", "resourcequotas"),
     ("v1", "ServiceAccount", "serviceaccounts"),
     ("rbac.authorization.k8s.io/v1", "RoleBinding", "rolebindings"),

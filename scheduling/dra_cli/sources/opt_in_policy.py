@@ -9,13 +9,12 @@ import msgspec
 from dra_kube.api import Json
 from dra_kube.errors import error_of
 from dra_scheduling.jobs.opt_in_terms import OptInTerms, opt_in_terms_of
-from dra_scheduling.model.namespaces import OPT_IN_LABEL
 
 if TYPE_CHECKING:
     from dra_cli.sources.live_cluster import LiveCluster
 
 POLICIES = "/apis/admissionregistration.k8s.io/v1"
-OPT_IN_POLICY = "dra-scheduler-opt-in"
+OPT_IN_POLICY, GUESTS_POLICY = "dra-scheduler-opt-in", "dra-scheduler-guests"
 DEFAULT_OPTIONS: Json = {one.encode_name: getattr(OptInTerms(), one.name) for one in msgspec.structs.fields(OptInTerms)}
 
 
@@ -35,13 +34,6 @@ def set_variables(policy: Json, options: Json) -> None:
     for variable in policy["spec"].get("variables", ()):
         if variable["name"] in options:
             variable["expression"] = compact_json(options[variable["name"]])
-
-
-def set_options(policy: Json, options: Json) -> None:
-    """Give the shipped policy these options. It then also matches the namespaces without the label."""
-    set_variables(policy, options)
-    selector = policy["spec"]["matchConstraints"]["namespaceSelector"]
-    selector["matchExpressions"] = [one for one in selector["matchExpressions"] if one["key"] != OPT_IN_LABEL]
 
 
 def terms_in_force(live: LiveCluster) -> OptInTerms | None:

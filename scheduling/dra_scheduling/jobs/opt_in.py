@@ -1,12 +1,12 @@
-"""What admission does to a new pod: it becomes ours by its namespace or its devices, and is sent to our own nodes.
+"""What admission does to a new pod: it becomes ours by its namespace or what it asks for, and is sent to our own nodes.
 
-The MutatingAdmissionPolicy of the chart does the same in CEL. Templates are never changed, so whatever predicts a pod
+The MutatingAdmissionPolicies of the chart do the same in CEL. Templates are never changed, so whatever predicts a pod
 from a template, or from the pod that it replaces, asks here.
 
 Pods of DaemonSets are left alone, because a node needs them whether or not the operator runs.
 """
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from msgspec.structs import replace
 
@@ -14,6 +14,7 @@ from dra_scheduling.extended_resources.resource_names import DeviceRank, device_
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES, SYSTEM_NAMESPACE
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
+from dra_scheduling.model.metadata.fractions import GPU_FRACTION, GPU_MEMORY
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, is_guest
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.model.namespaces import EXEMPT_LABEL, Namespace
@@ -77,20 +78,20 @@ class OptIn:
 
     def _mark_for(self, pod: Pod) -> str:
         """Return the annotation with which a pod of kube-scheduler becomes ours, empty if it does not."""
-        namespace, spec = self._namespaces.get(pod.metadata.namespace), pod.spec
-        is_tenant = namespace is not None and self.terms.tenant_label in namespace.metadata.labels
-        has_opted_in = namespace is not None and namespace.has_opted_in
-        if not (has_opted_in or self.terms.all_devices) or (namespace is not None and namespace.is_exempt):
+        namespace, spec, terms = self._namespaces.get(pod.metadata.namespace), pod.spec, self.terms
+        if namespace is not None and namespace.is_exempt:
             return ""
+        is_tenant = namespace is not None and terms.tenant_label in namespace.metadata.labels
         # A tenant cannot leave its quota by a label or a resource of its own.
         if not is_tenant and (pod.metadata.labels.get(EXEMPT_LABEL) == "true" or _needs_hami(pod)):
             return ""
-        if has_opted_in:
+        if (namespace is not None and namespace.has_opted_in) or (terms.fractions and _needs_fraction(pod)):
             return OPTED_IN_ANNOTATION
-        if spec.priority_class_name in BUILT_IN_PRIORITIES:
-            return ""
+        may_come = (is_tenant and terms.tenants) or (
+            terms.all_devices and (is_tenant or spec.priority_class_name not in BUILT_IN_PRIORITIES)
+        )
         # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
-        if not (_names_devices(pod, self.terms) or spec.scheduling_group.pod_group_name):
+        if not (may_come and (_names_devices(pod, terms) or spec.scheduling_group.pod_group_name)):
             return ""
         return OPTED_IN_ANNOTATION if is_tenant or pod.metadata.labels.get(QUEUE_LABEL) else GUEST_ANNOTATION
 
@@ -134,10 +135,22 @@ def _names_devices(pod: Pod, terms: OptInTerms) -> bool:
     )
 
 
+def _resource_names(pod: Pod) -> Iterator[str]:
+    resources = (container.resources for container in (*pod.spec.init_containers, *pod.spec.containers))
+    amounts = (asked for own in resources for asked in (own.limits, own.requests))
+    return (name for asked in amounts for name, amount in asked.items() if amount.nano)
+
+
 def _needs_hami(pod: Pod) -> bool:
-    resources = (one.resources for one in (*pod.spec.init_containers, *pod.spec.containers))
-    asked = (some for one in resources for some in (one.limits, one.requests))
-    return any(some[name].nano for some in asked for name in some.keys() & HAMI_RESOURCES)
+    return not HAMI_RESOURCES.isdisjoint(_resource_names(pod))
+
+
+def _needs_fraction(pod: Pod) -> bool:
+    """Whether only an annotation asks for the pod's GPU. Beside a request for one, it may be just a note."""
+    annotations = pod.metadata.annotations
+    if not (annotations.get(GPU_FRACTION) or annotations.get(GPU_MEMORY)):
+        return False
+    return not any("gpu" in name or "/mig-" in name for name in _resource_names(pod))
 
 
 def _is_eligible(pod: Pod, terms: OptInTerms) -> bool:

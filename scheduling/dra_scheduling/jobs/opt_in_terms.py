@@ -19,14 +19,23 @@ class OptInTerms(Value, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """The chart's values under `optIn`. A namespace with the `tenant_label` has no guests."""
 
     all_devices: bool = False
+    fractions: bool = True
+    """Whether an annotation for a fraction of a GPU sends a pod to us."""
+    tenants: bool = True
+    """Whether a tenant's pods with devices come to us even without `all_devices`."""
     resources: tuple[str, ...] = DEVICE_RESOURCES
     node_selector: dict[str, str] = msgspec.field(default_factory=dict)
     tolerations: tuple[Toleration, ...] = ()
     tenant_label: str = TENANT_LABEL
 
     def is_device(self, resource: str) -> bool:
-        """Whether `all_devices` takes the pods that ask for this resource."""
+        """Whether a pod that asks for this resource counts as one with devices."""
         return is_device_name(resource, self.resources)
+
+    @property
+    def needs_policy(self) -> bool:
+        """Whether an option is set that only the mutating policies carry out."""
+        return bool(self.all_devices or self.node_selector or self.tolerations)
 
 
 BY_LABEL_ONLY = OptInTerms()

@@ -28,7 +28,7 @@ NOT_ON_WORKLOADS = re.compile(
     (nvidia|google)\.com/.* | (node|topology)\.kubernetes\.io/.* | karpenter\.sh/(nodepool|initialized)
     | dra-scheduler\.dev/(maintenance-at|pod-group) | unmatched-models | kubernetes\.io/job-controller
     | .*/job-tracking | .*/delete-protection
-    | dra-scheduler\.dev/(shard|inherited|own-usage|terms?|scheduler-ready|.*-version|[A-Z]\w+(Revoked|Requested))
+    | dra-scheduler\.dev/(shard|inherited|own-usage|terms?|.*-version|[A-Z]\w+(Revoked|Requested))
     """,
     re.VERBOSE,
 )

@@ -57,6 +57,14 @@ def apply_rights(api: ApiClient, folder: Path) -> None:
             api.apply(document)
 
 
+def apply_admission(api: ApiClient) -> None:
+    """Apply all admission policies of the default installation, and return once they are in force."""
+    policies = [one for one in resources(BASE) if "AdmissionPolicy" in one["kind"]]
+    for one in sorted(policies, key=lambda one: one["metadata"]["name"] == "dra-scheduler-fractions"):
+        api.apply(one)
+    await_fraction_policies(api)
+
+
 def apply_fraction_policies(api: ApiClient) -> list[Json]:
     """Apply the shipped policies for fractions of GPUs, and return them once they are in force."""
     policies = [api.apply(one) for one in documents(BASE / "fractions.yaml")]
@@ -89,10 +97,11 @@ def opt_in_policy(api: ApiClient, namespace: str, objects: Iterable[Json] = ()) 
         return bool(trial_pod(api, namespace)["spec"]["schedulerName"] == "dra-scheduler")
 
     given = objects or documents(BASE / "opt-in.yaml")
-    # As if a scheduler had been ready.
-    mark = {"annotations": {"dra-scheduler.dev/scheduler-ready": "true"}}
-    ours = (one for one in given if one["metadata"]["name"] == "dra-scheduler-opt-in")
-    policies = [api.apply(one | {"metadata": one["metadata"] | mark}) for one in ours]
+    ours = (one for one in given if one["metadata"]["name"] in {"dra-scheduler-opt-in", "dra-scheduler-guests"})
+    # Without its parameter, the policy for guests acts as if a scheduler were ready. The one that is tried comes last.
+    parts = sorted((one for one in ours if "AdmissionPolicy" in one["kind"]), key=lambda one: one["metadata"]["name"])
+    specs = ({key: value for key, value in one["spec"].items() if key != "paramRef"} for one in parts)
+    policies = [api.apply(one | {"spec": spec}) for one, spec in zip(parts, specs, strict=True)]
     try:
         wait_until(is_in_force, "the opt-in to apply")
         yield
@@ -119,16 +128,14 @@ def _delete_policies(api: ApiClient, policies: Iterable[Json]) -> None:
 def _fraction_effects(api: ApiClient) -> tuple[bool, bool]:
     """Whether a pod gets its claim, and whether a malformed one is refused."""
 
-    def admitted(value: str) -> Json:
+    def admitted(value: str) -> Json | None:
         given = {"metadata": {"annotations": {"gpu-fraction": value}}, "spec": {"schedulerName": "dra-scheduler"}}
-        return trial_pod(api, "default", given)
+        try:
+            return trial_pod(api, "default", given)["spec"]
+        except ApiError:
+            return None
 
-    is_mutated = "resourceClaims" in admitted("0.5")["spec"]
-    try:
-        admitted("half")
-    except ApiError:
-        return is_mutated, True
-    return is_mutated, False
+    return "resourceClaims" in (admitted("0.5") or {}), admitted("half") is None
 
 
 def resources(folder: Path) -> Iterator[Json]:

@@ -5,7 +5,7 @@ import shutil
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -15,7 +15,7 @@ from dra_cluster.operators import RunningOperator, run_all
 from dra_cluster.witness import Witness
 from dra_controlplane.client import Json
 from dra_controlplane.commands import WITH_POD_COLLECTOR, Profile
-from dra_controlplane.installation import BASE, OPERATOR_NAMESPACE, ROOT, documents, install, opt_in_policy
+from dra_controlplane.installation import BASE, OPERATOR_NAMESPACE, ROOT, apply_admission, documents, install
 from dra_controlplane.server import ControlPlane
 from dra_scheduling.model.crds.bindrequests import TERMS
 from dra_workloads.controllers import start_controllers
@@ -91,9 +91,7 @@ class Cluster:
             self._plays[name].ground.prepare(with_queues=self.mode is not Mode.NO_QUEUES)
         run_all(*self.operators)
         longest_first = sorted(lives, key=lambda name: -sum(5 if step.lose else 1 for step in lives[name].steps))
-        opted_in = next((name for name, life in lives.items() if life.opted_in), None)
-        policy = opt_in_policy(self.plane.client(), opted_in) if opted_in else nullcontext()
-        with policy, ThreadPoolExecutor(len(lives)) as threads:
+        with ThreadPoolExecutor(len(lives)) as threads:
             reports = {name: threads.submit(self._plays[name].run, turns) for name in longest_first}
             living = dict(reports)
             try:
@@ -152,6 +150,7 @@ def running_cluster(
     with ControlPlane(profile=PROFILE) as plane, ray_dashboard(api := plane.client()) as dashboard:
         try:
             install(api, BASE)
+            apply_admission(api)
             for one in (*documents(PRIORITY_CLASSES), manifests.device_class(DRIVER, extended=GPU)):
                 api.create(one)
             start_controllers(plane, controllers, dashboard)

@@ -2,7 +2,7 @@
 
 from dra_builders import manifests
 from dra_controlplane.client import JSON_PATCH, ApiClient, Json, path_of
-from dra_scheduling.model.namespaces import OPT_IN_LABEL
+from dra_scheduling.model.namespaces import NAMESPACE_QUEUE_LABEL, OPT_IN_LABEL
 from dra_workloads import kueue_objects
 from dra_workloads.life import KINDS, Kueue, Life, PodTemplate, Stranger, Submitted, Workload
 
@@ -32,6 +32,8 @@ class Ground:
         """Creates all that is there before the first step."""
         namespace = manifests.namespace(self.name)
         namespace["metadata"]["labels"] = {OPT_IN_LABEL: "true"} if self._life.opted_in else {}
+        if with_queues and self._has_one_queue():
+            namespace["metadata"]["labels"][NAMESPACE_QUEUE_LABEL] = f"{self.name}-team"
         self._api.create(namespace)
         if self._life.devices == "claims":
             for count in (1, 2):
@@ -79,7 +81,7 @@ class Ground:
         self._api.create({"apiVersion": "v1", "kind": "Pod", **pod}, namespace=self.name)
 
     def create_workload(self, name: str, workload: Workload) -> None:
-        """Only the workload names its queue, and there is no default queue: pods that lose the label never start."""
+        """Only the workload names its queue, and outside a tenant's namespace pods that lose the label never start."""
         resource = self.workloads[name] = KINDS[workload.kind]
         metadata = self._metadata(name, workload, {})
         body = {"apiVersion": resource.rpartition("/")[0], "kind": workload.kind, "metadata": metadata}
@@ -114,6 +116,11 @@ class Ground:
         if submitted.queue or not queues:
             queues[QUEUE] = f"{self.name}-{submitted.queue or 'team'}"
         return {"name": name, "labels": labels | queues | submitted.labels, "annotations": submitted.annotations}
+
+    def _has_one_queue(self) -> bool:
+        """Whether its namespace can be a tenant: all that it submits is in the queue `team`."""
+        submitted = [one for step in self._life.steps for one in (*step.create.values(), *step.pods.values())]
+        return all(one.queue in {"", "team"} and not one.local_queue for one in submitted)
 
     def _all_gpus(self) -> int:
         return sum(self._life.nodes.values()) + sum(sum(step.add.values()) for step in self._life.steps)

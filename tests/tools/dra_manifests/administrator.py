@@ -55,6 +55,14 @@ class Administrator:
         assert ended.returncode == 0, f"{commands}\n{ended.stderr}"
         return ended.stdout
 
+    def serve_guests(self, *, is_serving: bool | None = True) -> None:
+        """Stands in for the EndpointSlices' controller: the scheduler's pod serves or not. None is no pod."""
+        endpoints = [] if is_serving is None else [{"addresses": ["192.0.2.1"], "conditions": {"serving": is_serving}}]
+        labels = {"kubernetes.io/service-name": "dra-scheduler-guests"}
+        metadata = {"name": "dra-scheduler-guests", "namespace": OPERATOR_NAMESPACE, "labels": labels}
+        kind = {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice"}
+        self.api.apply(kind | {"metadata": metadata, "addressType": "IPv4", "endpoints": endpoints})
+
     @contextmanager
     def replicas(
         self, *roles: str, namespace: str = OPERATOR_NAMESPACE, code: Path = ROOT

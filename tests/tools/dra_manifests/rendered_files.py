@@ -3,42 +3,57 @@
 from collections.abc import Iterable
 from pathlib import Path
 
+import yaml
+
 from dra_controlplane.client import Json
 from dra_controlplane.installation import BASE
 from dra_manifests.chart import MANIFESTS, WITHOUT_CRDS, Rendered, render
 
 HEAD = "# Generated from manifests/chart by `python -m dra_manifests`.\n"
 OPERATOR = MANIFESTS / "rendered/operator.yaml"
-TENANTS = MANIFESTS / "rendered/tenants.yaml"
 OVERLAYS: dict[str, Json] = {
-    "all-devices": {"optIn": {"allDevices": True}},
     "kwok": {"roles": {"kwok": {"enabled": True}}},
+    "no-fractions": {},
+    "no-guests": {"optIn": {"allDevices": False}},
     "only-scheduler": {"soleScheduler": {"enabled": True, "nodeName": "control-plane-1"}},
-    "best-effort-budgets": {"settings": {"DRA_BUDGETS": "best-effort"}},
-    "no-fractions": {"fractions": {"enabled": False}, "optIn": {"enabled": False}},
     "queues": {"priorityClasses": {"enabled": True}},
-    "tenants": {"tenants": {"enabled": True}},
 }
-"""The values of each overlay. Its files hold the objects that they add; patches and Queues are not generated."""
+"""The values of each overlay. The objects that they add and the patches of policies are generated, the rest is not."""
+OLD_SERVER = "--api-versions=v1/Pod"
+"""With it, Helm knows of a cluster that does not serve MutatingAdmissionPolicy."""
+
+
+def overlay_objects(overlay: str) -> list[Rendered]:
+    """What the chart gives for an overlay."""
+    return render(WITHOUT_CRDS | OVERLAYS[overlay], flags=[OLD_SERVER] if overlay == "no-fractions" else [])
 
 
 def rendered_files() -> dict[Path, str]:
     """What each file should hold."""
     base = render(WITHOUT_CRDS)
-    files: dict[Path, list[Rendered]] = {}
+    files: dict[Path, list[str]] = {}
     for one in base:
-        files.setdefault(BASE / _file_in_base(one), []).append(one)
-    known = {identity(one.body) for one in base}
-    for overlay, values in OVERLAYS.items():
-        for one in render(WITHOUT_CRDS | values):
-            if identity(one.body) not in known:
-                files.setdefault(MANIFESTS / "overlays" / overlay / _file_in_overlay(one), []).append(one)
+        files.setdefault(BASE / _file_in_base(one), []).append(one.text)
+    known = {identity(one.body): one.body for one in base}
+    for overlay in OVERLAYS:
+        folder = MANIFESTS / "overlays" / overlay
+        for one in overlay_objects(overlay):
+            if (before := known.get(identity(one.body))) is None:
+                files.setdefault(folder / _file_in_overlay(one), []).append(one.text)
+            elif one.body != before and one.body["kind"].endswith("AdmissionPolicy"):
+                files.setdefault(folder / "policies.yaml", []).append(_patch(before, one.body))
     namespace = (BASE / "access/namespace.yaml").read_text()
     return {
-        **{path: _joined(one.text for one in objects) for path, objects in files.items()},
+        **{path: _joined(texts) for path, texts in files.items()},
         OPERATOR: _joined([namespace, *(one.text for one in base)]),
-        TENANTS: _joined(one.text for one in files[MANIFESTS / "overlays/tenants/tenants.yaml"]),
     }
+
+
+def _patch(before: Json, after: Json) -> str:
+    """The lists that differ between two versions of a policy. kustomize replaces each as a whole."""
+    spec = {key: value for key, value in after["spec"].items() if value != before["spec"][key]}
+    patch = {**after, "metadata": {"name": after["metadata"]["name"]}, "spec": spec}
+    return yaml.safe_dump(patch, sort_keys=False, width=120)
 
 
 def identity(document: Json) -> tuple[str, str, str]:

@@ -29,6 +29,7 @@ FIXED = frozenset(
 )
 """Settings that the chart or the pod decides."""
 FLAG: Json = {"type": "boolean"}
+FLAG_OR_AUTO: Json = {"enum": [True, False, "auto"]}
 TEXT: Json = {"type": "string"}
 NAME: Json = {"type": "string", "minLength": 1}
 REPOSITORY: Json = {"type": "string", "pattern": "^([^/@ ]+/)*[^/:@ ]+$"}
@@ -103,6 +104,7 @@ def values_schema() -> Json:
         priorityClasses=_object(enabled=FLAG),
         soleScheduler=_object(enabled=FLAG, nodeName=TEXT, apiServerPort=PORT, httpPort=PORT),
         fractions=_object(enabled=FLAG),
+        jobPolicy=_object(enabled=FLAG),
         optIn=_opt_in(),
         tenants=_object(
             enabled=FLAG,
@@ -120,9 +122,10 @@ def values_schema() -> Json:
             resources=of_shard["resources"],
             pod=_defined("pod"),
         ),
-        uninstallHook=_object(enabled={"enum": [True, False, "auto"]}),
+        uninstallHook=_object(enabled=FLAG_OR_AUTO),
         flowSchema=_object(enabled=FLAG, priorityLevel=NAME),
         service=_object(enabled=FLAG, annotations=LABELS),
+        networkPolicy=_object(enabled=FLAG, **{"from": OBJECTS}),
         monitoring=_object(
             podMonitor=_object(enabled=FLAG, interval={**TEXT, "pattern": r"^(\d+(ms|s|m|h))+$"}, labels=LABELS),
             alerts=_object(enabled=FLAG, labels=LABELS),
@@ -142,7 +145,7 @@ def _opt_in() -> Json:
     with_both = {"required": ["operator", "value"], "properties": {"operator": {"const": "Exists"}, "value": NAME}}
     return _object(
         enabled=FLAG,
-        allDevices=FLAG,
+        allDevices=FLAG_OR_AUTO,
         resources={"type": "array", "items": {**TEXT, "pattern": RESOURCE_PATTERN}},
         nodeSelector={"type": "object", "propertyNames": key, "additionalProperties": value},
         tolerations={"type": "array", "items": {**toleration, "required": ["key"], "not": with_both}},

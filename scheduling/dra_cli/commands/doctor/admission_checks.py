@@ -53,7 +53,7 @@ async def _tried(cluster: ExaminedCluster, name: str, image: str) -> Diagnosis:
     # Without the label, the policy for opting in may give this pod our scheduler too.
     if isinstance(await _admitted(cluster, _trial_pod(KUBE_SCHEDULER_NAME, image, {EXEMPT_LABEL: "true"})), str):
         remedy = (
-            "have that policy or webhook admit this scheduler. Until then keep allDevices off and opt no namespace "
+            "have that policy or webhook admit this scheduler. Until then turn allDevices off and opt no namespace "
             "in, or those pods are refused too: docs/operate/install.md#clusters-that-refuse-other-schedulers"
         )
         return Diagnosis(
@@ -134,11 +134,14 @@ async def check_tenants(cluster: ExaminedCluster, installation: Installation) ->
     teams = tuple(sorted({one.metadata.name for one in queues} - parents - {DEFAULT_QUEUE}))
     if len(teams) <= 1:
         return []
+    labelling = f"label each team's namespace with {TENANT_LABEL}=QUEUE: docs/operate/tenants.md"
     if await cluster.find(TENANTS_BINDING) is not None:
+        namespaces = await cluster.items("/api/v1/namespaces", labelSelector=TENANT_LABEL)
+        named = {namespace["metadata"]["labels"][TENANT_LABEL] for namespace in namespaces}
+        if open_to_all := tuple(team for team in teams if team not in named):
+            message = f"no namespace's label names queue {some_of(open_to_all)}, so namespaces without one can use it"
+            return [Diagnosis(Health.NOTE, message, labelling, open_to_all)]
         return [Diagnosis(Health.OK, "the policy for tenants keeps the labelled namespaces in their queues")]
     message = f"nothing checks who uses which queue, so a team can preempt in another's: {some_of(teams)}"
-    remedy = (
-        "install again with the policy for tenants (Helm: tenants.enabled=true; `dra install --tenants`), and label "
-        f"each team's namespace with {TENANT_LABEL}=QUEUE: docs/operate/tenants.md"
-    )
+    remedy = f"{installation.policy_remedy('tenants.enabled')}, and {labelling}"
     return [Diagnosis(Health.NOTE, message, remedy, teams)]

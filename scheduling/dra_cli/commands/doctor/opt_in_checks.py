@@ -1,18 +1,17 @@
 """The namespaces that have opted in by their label, the admission policy that this needs, and its options."""
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.install.run import opt_in_name_of
+from dra_cli.commands.install.scheduler_names import opt_in_name_of
 from dra_cli.commands.install.target_cluster import serves_mutating_policies
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
-from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, POLICIES, setting_for, terms_in_force
+from dra_cli.sources.opt_in_policy import GUESTS_POLICY, OPT_IN_POLICY, POLICIES, setting_for, terms_in_force
 from dra_cli.terminal.output import some_of
 from dra_operator.settings import Role
 from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION, OptIn
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms, opt_in_terms_of
+from dra_scheduling.jobs.opt_in_terms import OptInTerms, opt_in_terms_of
 from dra_scheduling.jobs.system_pods import SYSTEM_NAMESPACE
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.metadata.ready_mark import BINDING, is_marked
 from dra_scheduling.model.namespaces import OPT_IN_LABEL, Namespace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read_as
@@ -21,6 +20,8 @@ PARTS = {
     "MutatingAdmissionPolicy": "mutatingadmissionpolicies",
     "MutatingAdmissionPolicyBinding": "mutatingadmissionpolicybindings",
 }
+GUESTS_BINDING = f"{POLICIES}/mutatingadmissionpolicybindings/{GUESTS_POLICY}"
+READINESS_REMEDY = f"get a pod of the scheduler ready, so that the Service {GUESTS_POLICY} has an endpoint"
 INSTALL = "{}, or remove the label"
 OWN_ENGINE = "upgrade to Kubernetes 1.36, or let your policy engine set the name (the manual: Opt in)"
 RENAME = 'install again with this DRA_SCHEDULER_NAME, or edit its variable "scheduler"; recreate the pods that wait'
@@ -43,31 +44,33 @@ async def check_opt_in(cluster: ExaminedCluster, installation: Installation) -> 
     if names:
         found.append(await _of_policy(cluster, installation, opt_in, names))
     terms = terms_in_force(cluster.live)
-    return found + _of_terms(terms, installation) + await _of_mark(cluster, terms)
+    return found + _of_terms(terms, installation) + await _of_guests(cluster, terms)
 
 
-async def _of_mark(cluster: ExaminedCluster, terms: OptInTerms | None) -> list[Diagnosis]:
-    """Return whether `allDevices` still waits for a scheduler."""
+async def _of_guests(cluster: ExaminedCluster, terms: OptInTerms | None) -> list[Diagnosis]:
+    """Return whether `allDevices` waits for a scheduler."""
     if terms is None or not await awaits_scheduler(cluster, terms):
         return []
-    message = "allDevices is not in effect until a scheduler has been ready: new pods with devices go to kube-scheduler"
-    return [Diagnosis(Health.WARNING, message, readiness_remedy(terms))]
+    message = "allDevices takes no guests while no scheduler is ready: their new pods go to kube-scheduler"
+    return [Diagnosis(Health.WARNING, message, READINESS_REMEDY)]
 
 
 async def awaits_scheduler(cluster: ExaminedCluster, terms: OptInTerms) -> bool:
-    """Whether the policy has `allDevices`, but takes no pod for it until a scheduler has been ready."""
-    return terms.all_devices and (binding := await cluster.find(BINDING)) is not None and not is_marked(binding)
-
-
-def readiness_remedy(terms: OptInTerms) -> str:
-    """Return what puts the `allDevices` of these terms into effect."""
-    return f"get a scheduler of this release ready, with DRA_OPT_IN='{setting_for(terms)}'"
+    """Whether the policy has `allDevices`, but takes no guests since the scheduler has no serving endpoint."""
+    binding = await cluster.find(GUESTS_BINDING) if terms.all_devices else None
+    if binding is None or not (source := binding["spec"].get("paramRef")):
+        return False
+    path = f"/apis/discovery.k8s.io/v1/namespaces/{source.get('namespace', '')}/endpointslices"
+    slices = await cluster.items(path, labelSelector=f"kubernetes.io/service-name={GUESTS_POLICY}")
+    endpoints = (endpoint for listed in slices for endpoint in listed.get("endpoints") or ())
+    return not any(endpoint.get("conditions", {}).get("serving", True) for endpoint in endpoints)
 
 
 def _of_terms(terms: OptInTerms | None, installation: Installation) -> list[Diagnosis]:
     """Return whether a scheduler's DRA_OPT_IN says something else than the policy does."""
     deployed = (one for one in installation.of_role(Role.SCHEDULER) if not one.refusal)
-    other = next((one for one in deployed if opt_in_terms_of(one.settings.opt_in) != (terms or BY_LABEL_ONLY)), None)
+    told = ((one, opt_in_terms_of(one.settings.opt_in)) for one in deployed)
+    other = next((one for one, own in told if (own.needs_policy if terms is None else own != terms)), None)
     if other is None:
         return []
     if terms is None:

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.opt_in_checks import awaits_scheduler, readiness_remedy
+from dra_cli.commands.doctor.opt_in_checks import READINESS_REMEDY, awaits_scheduler
 from dra_cli.commands.install.target_cluster import serves_mutating_policies
 from dra_cli.reports.explain.own_changes import NOT_TO_TOLERATE
 from dra_cli.sources.examined_cluster import ExaminedCluster
@@ -35,7 +35,7 @@ PLATFORM_NAMESPACES = ("openshift-", "gke-managed-", "gmp-system")
 OWN_NODES = "taint some nodes for this scheduler"
 BY_ADMISSION = "Helm: optIn.nodeSelector and optIn.tolerations; `dra install --own-nodes --own-taint`"
 BY_TEMPLATES = "nodeSelector and tolerations in the pod templates"
-ALL_DEVICES = "let one scheduler give out the devices (Helm: optIn.allDevices=true; `dra install --all-devices`)"
+ALL_DEVICES = "install with the default of allDevices, so that one scheduler gives out the devices"
 REMEDY = f"{ALL_DEVICES}, or {OWN_NODES} ({BY_ADMISSION}): docs/operate/other-schedulers.md"
 NOT_COVERED = (
     "optIn.allDevices has not taken these pods: recreate those that are older, remove another schedulerName, or add "
@@ -64,16 +64,16 @@ def races_in(
 ) -> list[Diagnosis]:
     """Return a finding for each scheduler that competes with the one of these names, under a policy with `terms`.
 
-    With `is_early`, their `allDevices` still waits for a scheduler, and so protects nothing.
+    With `is_early`, their `allDevices` waits for a scheduler, and so takes no guests.
     """
-    last_step = readiness_remedy(terms) if is_early else ""
+    last_step = READINESS_REMEDY if is_early else ""
     terms = replace(terms, all_devices=False) if is_early else terms
     given = list(objects)
     nodes = {one.metadata.name: one for one in given if isinstance(one, Node)}
     pods = [one for one in given if isinstance(one, Pod) and _competes(one)]
     ours = [one for one in pods if one.spec.scheduler_name in names]
     others = [one for one in pods if one.spec.scheduler_name not in names]
-    if terms != BY_LABEL_ONLY:
+    if terms.needs_policy:
         # A running pod whose successor will be ours takes nothing more.
         opt_in = OptIn({one.name: one for one in given if isinstance(one, Namespace)}, frozenset(names), terms)
         others = [

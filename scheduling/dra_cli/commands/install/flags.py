@@ -42,12 +42,12 @@ def _add_install(install: argparse.ArgumentParser) -> None:
     meaning = "add a scheduler for the nodes, queues and pods with this value of kai.scheduler/node-pool"
     add_repeated(install, "--shard", dest="shards", metavar="NAME", type=_shard, help=f"{meaning} (may be repeated)")
     add_namespace(install, "an existing namespace for the operator (default: dra-scheduler-system, which is included)")
-    meaning = "keep each namespace with the label dra-scheduler.dev/queue in that queue, by an admission policy"
-    install.add_argument("--tenants", action="store_true", help=meaning)
+    meaning = "keep each namespace with the label dra-scheduler.dev/queue in that queue, and all others out (default)"
+    install.add_argument("--tenants", action=argparse.BooleanOptionalAction, help=meaning)
     beside = install.add_argument_group("beside kube-scheduler (Kubernetes 1.36 or newer)")
-    meaning = "one scheduler for the devices: take every new pod that asks for a GPU or a claim (recommended)"
-    beside.add_argument("--all-devices", action="store_true", help=meaning)
-    meaning = "with --all-devices, an extended resource such as example.com/*, in place of the common accelerators"
+    meaning = "take every new pod that asks for a GPU or a claim (default, except with --no-operator)"
+    beside.add_argument("--all-devices", action=argparse.BooleanOptionalAction, help=meaning)
+    meaning = "an extended resource that counts as a device, such as example.com/*, in place of the common accelerators"
     add_repeated(beside, "--device-resource", metavar="NAME", help=f"{meaning} (may be repeated)")
     meaning = "add this node selector to the scheduler's new pods (may be repeated)"
     add_repeated(beside, "--own-nodes", metavar="KEY=VALUE", type=_label, help=meaning)
@@ -71,7 +71,7 @@ def _toleration(text: str) -> dict[str, str]:
 
 
 def _settle_opt_in(arguments: argparse.Namespace) -> None:
-    """Gather the options of the policy in `policy_options`, by the names that they have in the chart."""
+    """Gather the policy's options that were asked for in `policy_options`, by their names in the chart."""
     given = {
         "allDevices": arguments.all_devices,
         "resources": arguments.device_resource,
@@ -80,8 +80,6 @@ def _settle_opt_in(arguments: argparse.Namespace) -> None:
     }
     options = arguments.policy_options = {name: value for name, value in given.items() if value}
     opt_in_terms_of(compact_json(options))
-    if arguments.device_resource and not arguments.all_devices:
-        raise ValueError("--device-resource needs --all-devices")
     if options and (arguments.crds or arguments.samples or FRACTIONS in arguments.without):
         raise ValueError(f"{POLICY_FLAGS} need the policy that --crds, --sample and --without {FRACTIONS} leave out")
     if options and "DRA_OPT_IN" in dict(arguments.settings):
@@ -110,9 +108,11 @@ def _settle_install(arguments: argparse.Namespace) -> None:
         raise ValueError("--tenants adds a policy, which --crds and --sample leave out")
     if (arguments.crds or arguments.samples) and (arguments.image or arguments.settings):
         raise ValueError("--image and --set apply to the operator, which --crds and --sample leave out")
-    unused = {name for name, _ in arguments.settings} - {"DRA_SCHEDULER_NAME"}
+    unused = {name for name, _ in arguments.settings} - {"DRA_SCHEDULER_NAME", "DRA_SHARED_QUEUES"}
     if arguments.no_operator and (arguments.image or arguments.shards or unused):
-        raise ValueError("with --no-operator, only --set DRA_SCHEDULER_NAME applies: give dra-operator the rest")
+        raise ValueError(
+            "with --no-operator, only --set DRA_SCHEDULER_NAME and DRA_SHARED_QUEUES apply: give dra-operator the rest"
+        )
     if both := sorted(set(arguments.replace) & set(arguments.without)):
         raise ValueError(f"--replace {both[0]} contradicts --without {both[0]}")
     if arguments.image is not None and not IMAGE.fullmatch(arguments.image):
@@ -136,7 +136,7 @@ INSTALL = Command(
     "and leaves out the CRDs that KAI or Karpenter has installed, and policies that the server is too old for.",
     examples=(
         ("everything", "dra install --image registry.example.com/dra-scheduler | kubectl apply -f -"),
-        ("as the one scheduler for all devices", "dra install --all-devices | kubectl apply -f -"),
+        ("leave other namespaces' GPU pods to kube-scheduler", "dra install --no-all-devices | kubectl apply -f -"),
         ("enough for dra-operator outside the cluster", "dra install --no-operator | kubectl apply -f -"),
         ("beside Karpenter", "dra install --set DRA_NODECLAIMS=gate | kubectl apply -f -"),
         ("into a file, for any cluster", "dra install --offline --without kai --without karpenter > install.yaml"),

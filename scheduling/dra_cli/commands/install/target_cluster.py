@@ -1,6 +1,7 @@
 """What `dra install` asks the cluster: whose CRDs it has, and whether it can take the admission policies."""
 
 import asyncio
+import sys
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
@@ -26,6 +27,11 @@ class TargetCluster(NamedTuple):
     has_mutating_policies: bool = True
     warning: str = ""
     opt_in: OptInTerms = BY_LABEL_ONLY
+
+
+def note(subject: str, message: str) -> None:
+    """Tell the user something about the cluster, beside the manifests."""
+    sys.stderr.write(f"{InputProblem('cluster', subject, '', message)}\n")
 
 
 def examine_target(context: str | None, kubeconfig: str | None, definitions: Sequence[str]) -> TargetCluster:

@@ -9,5 +9,5 @@ spec:
       containers:
         - name: operator
           env:
-            - name: DRA_BUDGETS
-              value: best-effort
+            - name: DRA_OPT_IN
+              $patch: delete

@@ -1,7 +1,7 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: dra-binder
+  name: dra-scheduler
   namespace: dra-scheduler-system
 spec:
   template:
@@ -9,5 +9,5 @@ spec:
       containers:
         - name: operator
           env:
-            - name: DRA_BUDGETS
-              value: best-effort
+            - name: DRA_OPT_IN
+              $patch: delete

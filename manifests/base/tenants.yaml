@@ -86,13 +86,20 @@ spec:
         apiVersions: ["*"]
         operations: [CREATE, UPDATE]
   variables:
+    - name: sharedQueues
+      expression: >-
+        []
     - name: allowed
       expression: >-
-        ["","default-queue"] + [string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])]
+        variables.sharedQueues + ['', string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])]
     # The queue of pods that name none.
     - name: ofNamespace
       expression: >-
         'dra-scheduler.dev/queue' in namespaceObject.metadata.labels ? string(namespaceObject.metadata.labels['dra-scheduler.dev/queue']) : ''
+    # The common label `project` chooses a queue only in a namespace that has none.
+    - name: queueLabels
+      expression: >-
+        variables.ofNamespace == '' ? ['kai.scheduler/queue', 'project'] : ['kai.scheduler/queue']
     # Only a waiting pod reads the label of its namespace.
     - name: unnamed
       expression: >-
@@ -137,14 +144,14 @@ spec:
     - message: this namespace may not use that queue
       expression: >-
         oldObject != null ||
-        [object.metadata.?labels['kai.scheduler/queue'], object.metadata.?labels['project'],
-        object.metadata.?annotations['dra-scheduler.dev/queue']].all(queue, queue.orValue('') in variables.allowed) &&
+        variables.queueLabels.all(key, object.metadata.?labels[key].orValue('') in variables.allowed) &&
+        object.metadata.?annotations['dra-scheduler.dev/queue'].orValue('') in variables.allowed &&
         (object.?spec.queue.orValue('') in variables.allowed ||
         request.resource.group == 'scheduling.volcano.sh' && object.spec.queue == 'default')
     - message: queue, priority and preemptibility cannot be changed
       expression: >-
         oldObject == null ||
-        ['kai.scheduler/queue', 'project'].all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        variables.queueLabels.all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
         (object.?spec.queue == oldObject.?spec.queue ||
         variables.isGrouper && object.?spec.queue.orValue('') == variables.ofNamespace && variables.ofNamespace != '' &&
