@@ -9,7 +9,6 @@ from dra_cases.command import dra
 from dra_cli.manifests.shipped_files import OPERATOR, samples
 from dra_controlplane.free_ports import free_port
 from dra_controlplane.installation import CRDS
-from dra_manifests.chart import WITHOUT_CRDS, render
 from dra_scheduling import __version__
 
 DEFINITION = "CustomResourceDefinition"
@@ -75,17 +74,13 @@ def test_a_setting_reaches_every_role_once() -> None:
         assert chosen == ["a,b", "off"]
 
 
-@pytest.mark.tools
-def test_the_policies_for_fractions_follow_the_scheduler_names_as_in_the_chart() -> None:
-    def policies(objects):
-        return [one for one in objects if "AdmissionPolicy" in one["kind"] and "queues" not in one["metadata"]["name"]]
+def test_without_fractions_nothing_is_left_that_an_old_server_refuses() -> None:
+    objects = printed("--no-crds", "--without=fractions")
 
-    chart = [one.body for one in render(WITHOUT_CRDS | {"settings": {"DRA_SCHEDULER_NAME": "a, b"}})]
-    usual = printed("--no-crds")
-
-    assert policies(printed("--no-crds", "--set=DRA_SCHEDULER_NAME=a, b")) == policies(chart)
-    assert 'schedulerName in ["a","b"]' in str(policies(chart))
-    assert printed("--no-crds", "--without=fractions") == [one for one in usual if one not in policies(usual)]
+    policies = {(one["kind"], one["metadata"]["name"]) for one in objects if one["kind"].endswith("AdmissionPolicy")}
+    names = ("jobs", "queues", "tenant-deletions", "tenants")
+    assert policies == {("ValidatingAdmissionPolicy", f"dra-scheduler-{name}") for name in names}
+    assert '"allDevices":true' not in str(objects)
 
 
 def test_another_namespace_is_named_everywhere_but_not_created() -> None:
