@@ -66,8 +66,6 @@ kind: Job
 metadata: {name: train}
 spec:
   parallelism: 2
-  podFailurePolicy:
-    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]
   template:
     metadata: {annotations: {pod-group-name: train}}
     spec:

@@ -18,8 +18,6 @@ kind: Job
 metadata: {name: training}
 spec:
   parallelism: 2
-  podFailurePolicy:
-    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]
   template:
     metadata:
       annotations: {pod-group-name: training}

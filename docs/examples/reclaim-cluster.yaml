@@ -13,8 +13,6 @@ metadata:
   labels: {kai.scheduler/queue: vision}
 spec:
   parallelism: 4
-  podFailurePolicy:
-    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]
   template:
     spec:
       schedulerName: dra-scheduler

@@ -108,8 +108,6 @@ kind: Job
 metadata: {name: training}
 spec:
   parallelism: 3
-  podFailurePolicy:
-    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]
   template:
     metadata:
       annotations: {pod-group-name: training}
@@ -148,8 +146,6 @@ kind: Job
 metadata: {name: fine-tuning}
 spec:
   parallelism: 2
-  podFailurePolicy:
-    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]
   template:
     metadata:
       annotations: {pod-group-name: fine-tuning}

@@ -34,10 +34,17 @@ def completed(*objects):
 
 
 @pytest.mark.parametrize(("value", "scheduler"), [("true", "dra-scheduler"), ("false", "default-scheduler")])
-def test_the_pods_of_a_template_get_our_name_and_their_fraction(value, scheduler):
-    (pod,) = completed(job(of_pods={"gpu-fraction": "0.5"}), namespace(value)).of(Pod)
+def test_the_pods_of_a_template_get_our_name_by_their_namespace(value, scheduler):
+    (pod,) = completed(job(), namespace(value)).of(Pod)
 
-    assert (pod.spec.scheduler_name, has_fraction_claim(pod)) == (scheduler, value == "true")
+    assert pod.spec.scheduler_name == scheduler
+
+
+@pytest.mark.parametrize("annotation", [{"gpu-fraction": "0.5"}, {"gpu-memory": "2000"}])
+def test_a_fraction_opts_a_pod_in_and_gets_its_claim(annotation):
+    (pod,) = completed(job(of_pods=annotation), namespace("false")).of(Pod)
+
+    assert (pod.spec.scheduler_name, has_fraction_claim(pod)) == ("dra-scheduler", True)
 
 
 def test_a_pod_from_before_the_label_keeps_its_scheduler_and_explain_says_why():
