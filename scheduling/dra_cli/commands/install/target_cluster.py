@@ -10,6 +10,7 @@ from dra_access.errors import NoAccessError
 from dra_access.kubeconfig import find_context
 from dra_cli.manifests.shipped_files import OWNER_NAMES, other_owner, owner_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.helm_releases import HelmRelease, release_in
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -27,6 +28,8 @@ class TargetCluster(NamedTuple):
     has_mutating_policies: bool = True
     warning: str = ""
     opt_in: OptInTerms = BY_LABEL_ONLY
+    release: HelmRelease | None = None
+    """Which may adopt the CRDs and policies. Unasked, a mark could take them from a release of another name."""
 
 
 def note(subject: str, message: str) -> None:
@@ -34,11 +37,13 @@ def note(subject: str, message: str) -> None:
     sys.stderr.write(f"{InputProblem('cluster', subject, '', message)}\n")
 
 
-def examine_target(context: str | None, kubeconfig: str | None, definitions: Sequence[str]) -> TargetCluster:
+def examine_target(
+    context: str | None, kubeconfig: str | None, definitions: Sequence[str], namespace: str
+) -> TargetCluster:
     """Return what the cluster has of these CRDs. Raises `UnusableInputError` if a named one cannot be asked."""
     try:
         find_context(kubeconfig, context)
-        return asyncio.run(_examine(ExaminedCluster(LiveCluster(context, kubeconfig)), definitions))
+        return asyncio.run(_examine(ExaminedCluster(LiveCluster(context, kubeconfig)), definitions, namespace))
     except (NoAccessError, ApiError, UnusableInputError) as error:
         cause = f"not asked ({error.problems[0].message if isinstance(error, UnusableInputError) else error})"
         if not definitions:
@@ -69,11 +74,15 @@ async def serves_mutating_policies(cluster: ExaminedCluster) -> bool:
     return any(one["kind"] == MUTATING_POLICY for one in (await cluster.find(POLICIES) or {}).get("resources", ()))
 
 
-async def _examine(cluster: ExaminedCluster, definitions: Sequence[str]) -> TargetCluster:
+async def _examine(cluster: ExaminedCluster, definitions: Sequence[str], namespace: str) -> TargetCluster:
     installed = {name: one for name in definitions if (one := await cluster.find(f"{DEFINITIONS}/{name}"))}
     owners = {name: owner for name, one in installed.items() if (owner := other_owner(one))}
-    terms = None
+    terms = release = None
     # A user who may not read the policy cannot apply it either.
     with suppress(ApiError):
         terms = terms_in_force(cluster.live)
-    return TargetCluster(owners, await serves_mutating_policies(cluster), opt_in=terms or BY_LABEL_ONLY)
+    with suppress(ApiError):
+        release = await release_in(cluster, namespace)
+    return TargetCluster(
+        owners, await serves_mutating_policies(cluster), opt_in=terms or BY_LABEL_ONLY, release=release
+    )
