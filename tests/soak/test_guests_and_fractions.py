@@ -4,7 +4,7 @@ import pytest
 
 from dra_histories.checker.events import NodeSet, QueueSet
 from dra_histories.plans import ANNOTATION, GUEST, KUEUE, OWN_CLAIM, Step, Wish
-from dra_soak.plans import FIRST_WITH_GUESTS, REFUSING, SoakPlan, soak_plan
+from dra_soak.plans import FIRST_WITH_GUESTS, PLACING_FRACTIONS, SoakPlan, soak_plan
 from dra_soak.planted import PLANTED
 from dra_soak.play import play
 
@@ -23,16 +23,14 @@ GUESTS = GUESTS._replace(steps=tuple(one._replace(time=one.time * 4) for one in 
 FAULTY = plan(LOW._replace(kind="Deployment"), steps=(Step(20, "taint", "low"),))
 DRIFTED = plan(LOW._replace(kind="Deployment", size=2), steps=(Step(90, "drift"),))._replace(machines=2)
 SHARE = Wish("uncounted", "Gang", "a", gpus=0.5, size=2, has_claims=True, source=KUEUE, share_by=ANNOTATION)
-WARNED = plan(SHARE, SHARE._replace(name="claimed", share_by=OWN_CLAIM), SHARE._replace(name="queued", source=""))
-REFUSED = WARNED._replace(settings=(*WARNED.settings, REFUSING))
+REFUSED = plan(SHARE, SHARE._replace(name="claimed", share_by=OWN_CLAIM), SHARE._replace(name="queued", source=""))
+PLACED = REFUSED._replace(settings=(*REFUSED.settings, PLACING_FRACTIONS))
 
 CASES = {
     "faulty-guest": (FAULTY, "right", "low-0"),
     "drained-guest": (DRIFTED, "right", "a guest"),
-    "silent-fraction": (WARNED, "fraction", "without the warning"),
-    "any-fraction": (WARNED, "fraction", "though a quota counts it"),
     "unrefused-fraction": (REFUSED, "fraction", "is refused"),
-    "kept-template": (WARNED, "leak", "gpu-fraction-0.5"),
+    "kept-template": (PLACED, "leak", "gpu-fraction-0.5"),
 }
 
 
@@ -42,10 +40,10 @@ CASES = {
         (GUESTS, {"guests: binds": 2, "evictions": 2}),
         (FAULTY, {"guests: binds": 1, "evictions": 0}),
         (DRIFTED, {"guests: binds": 2, "evictions": 0}),
-        (WARNED, {"kueue: warned fractions": 2, "binds": 6 + 4}),
-        (REFUSED, {"kueue: refused fractions": 2, "kueue: warned fractions": 0, "binds": 4 + 4}),
+        (PLACED, {"kueue: placed fractions": 2, "binds": 6 + 4}),
+        (REFUSED, {"kueue: refused fractions": 2, "kueue: placed fractions": 0, "binds": 4 + 4}),
     ],
-    ids=["guests", "faulty", "drifted", "warned", "refused"],
+    ids=["guests", "faulty", "drifted", "placed", "refused"],
 )
 def test_the_invariants_hold(case: SoakPlan, counted: dict[str, int]) -> None:
     outcome = play(case)

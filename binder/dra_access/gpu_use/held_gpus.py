@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
+from dra_scheduling.devices.mig_profiles import MIG_RESOURCE
 from dra_scheduling.devices.pool_shares import PARENT, UUID
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
@@ -12,7 +13,6 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.queues.amounts import DeviceResource
 
-_MIG_RESOURCE = "nvidia.com/mig-"
 ClaimLookup = Callable[[ObjectKey], ResourceClaim | None]
 
 
@@ -51,7 +51,7 @@ def gpu_holders(
         devices = {one: uuids.get(one, "") for claim in claims.values() if claim for one in _gpus_of(claim, gpu)}
         asked = {name: count for name, count in pod_requests(pod).items() if name not in served and gpu.lists(name)}
         if asked or devices or unknown:
-            is_mig = all(name.startswith(_MIG_RESOURCE) for name in asked) and partitions.issuperset(devices)
+            is_mig = all(name.startswith(MIG_RESOURCE) for name in asked) and partitions.issuperset(devices)
             holders.append(GpuHolder(pod, sum(asked.values()), devices, is_mig, unknown))
     return holders
 
@@ -77,7 +77,5 @@ def _gpus_of(claim: ResourceClaim, gpu: DeviceResource) -> Iterator[DeviceID]:
         classes.update({f"{request.name}/{one.name}": one.device_class_name for one in request.first_available})
     for one in claim.status.allocation.devices.results if claim.status.allocation else ():
         # A driver is named as its main class, so this finds its GPUs under an administrator's own classes too.
-        if not one.admin_access and (
-            one.driver in gpu.device_classes or classes.get(one.request) in gpu.device_classes
-        ):
+        if not one.admin_access and (gpu.lists_class(one.driver) or gpu.lists_class(classes.get(one.request, ""))):
             yield one.device_id

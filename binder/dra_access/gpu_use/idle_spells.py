@@ -18,7 +18,7 @@ from typing import NamedTuple
 from dra_access.gpu_use.held_gpus import GpuHolder
 from dra_access.gpu_use.prometheus import GpuSeries, PrometheusError
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.devices.pool_shares import MIG_SLICES, ONE, part_of_resource
+from dra_scheduling.devices.mig_profiles import CARD_PARTS, parts_named
 from dra_scheduling.model.pods import Pod
 
 BUSY_PERCENT = 0.1
@@ -191,9 +191,7 @@ class _CardNames:
     def add(self, card: _Card, labels: Mapping[str, str], until: float) -> None:
         label = labels.get
         if profile := label("gpu_i_profile"):
-            # Charges are cut to thousandths, which do not add up to a card.
-            slices = round(part_of_resource(f"nvidia.com/mig-{profile}") * MIG_SLICES / ONE)
-            self.sizes[card] = slices / MIG_SLICES
+            self.sizes[card] = parts_named(profile) / CARD_PARTS
         # Without honorLabels, `pod` and `namespace` are the exporter's own.
         namespace = label("exported_namespace") or label("pod_namespace") or label("namespace", "")
         name = label("exported_pod") or label("pod_name") or label("pod", "")

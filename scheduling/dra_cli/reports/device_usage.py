@@ -65,7 +65,7 @@ def parts_of_gpu(snapshot: Snapshot) -> set[str]:
     return {
         one.name
         for one in others
-        if set(one.device_classes) <= set(gpu.device_classes) and all(map(gpu.lists, one.resource_names))
+        if all(map(gpu.lists_class, one.device_classes)) and all(map(gpu.lists, one.resource_names))
     }
 
 

@@ -12,7 +12,7 @@ from dra_scheduling.charges.capacity import Capacity, ResourceView
 from dra_scheduling.charges.card_index import CardIndex
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
-from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure
+from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.entries import ChargeSources, ClaimEntry, EntryReader, LastCharge, PodEntry
 from dra_scheduling.charges.models_in_use import ModelsInUse
 from dra_scheduling.charges.paused_queues import PausedQueues
@@ -71,7 +71,7 @@ class ClusterCharges:
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
         self.pauses = PausedQueues(sources, journal, self._devices_asked)
-        self.protection = ProtectedPods(sources)
+        self.protection = ProtectedPods(sources, gpu)
         self.protection.watchers.append(self._touch_keys)
         sources.jobs.watchers.append(self._touch_pods)
         sources.jobs.group_watchers.append(self._touch_group)
@@ -541,7 +541,7 @@ class ClusterCharges:
         remainder = self.sources.tree.remainder
         if self._requests is None or (left := capacity - remainder.written.get(GPU, capacity)) <= 0:
             return None
-        if not (size := self._requests.index.partitions(self.set_apart.get(GPU, ())) * ONE_DEVICE):
+        if not (size := self._requests.index.partitions(self.set_apart.get(GPU, ()))):
             return None
         held = self._requests.held_partitions()
         size -= sum(held.get((OTHER_SCHEDULERS, may_go), 0) for may_go in (False, True))

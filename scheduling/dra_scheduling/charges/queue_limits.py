@@ -24,6 +24,7 @@ from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.demand import ChargeRange, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure, alternatives_of
 from dra_scheduling.charges.entries import PodEntry, labelled_queue
+from dra_scheduling.charges.partition_estimates import PartitionEstimates
 from dra_scheduling.charges.queue_sums import (
     OTHER_SCHEDULERS,
     OUTSIDE_QUEUES,
@@ -144,6 +145,7 @@ class Headroom(NamedTuple):
     measure: DeviceMeasure
     paid: tuple[ObjectKey, ...] = ()
     choice: ModelChoice = NO_CHOICE
+    partitions: PartitionEstimates | None = None
 
     def refusal(self, amounts: Amounts) -> Refusal | None:
         """Return the refusal by the first ceiling that these amounts exceed."""
@@ -201,7 +203,9 @@ class QueueLimits:
         names = sorted((models.keys() & demand.most) - demand.least.keys())
         idle = (one._replace(used=0) for one in self._ceilings(book, pod.own.payer, names))
         found = tuple(one for one in idle if one.is_exceeded_by(demand.most))
-        return Headroom(found, book.reader.measure) if found else None
+        return (
+            Headroom(found, book.reader.measure, partitions=book.reader.estimator.shares.partitions) if found else None
+        )
 
     def headroom(self, pod: Pod) -> Headroom | None:
         """Return the `verdict` if it depends on the pod's devices. This is asked for every class of pods."""
@@ -489,7 +493,8 @@ class QueueLimits:
                 given = sum_of(one.most for key, one in added.items() if self._has_devices(key))
                 undecided.append(ceiling._replace(used=ceiling.used + given.get(ceiling.resource, 0)))
         paid = tuple(key for key in claims if (ResourceClaim, key) in self._planned)
-        return Headroom(tuple(undecided), book.reader.measure, paid) if undecided else None
+        partitions = book.reader.estimator.shares.partitions
+        return Headroom(tuple(undecided), book.reader.measure, paid, partitions=partitions) if undecided else None
 
     def _of_other_models(self, book: ChargeBook, payer: Payer, pod: Pod) -> Iterator[Ceiling]:
         """Yield the ceilings for a placed pod that moves to another model. All pods of the queue may move with it."""

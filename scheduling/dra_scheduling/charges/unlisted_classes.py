@@ -6,10 +6,8 @@ They are reported and not charged: what a class selects can change, and the char
 from collections.abc import Iterable, Iterator, Mapping
 
 from dra_scheduling.charges.capacity import ResourceView, criteria_of, devices_for
-from dra_scheduling.charges.device_measure import extended_names_of
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.extended_resources.class_index import ClassIndex
-from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.queues.amounts import DeviceResource
 
 
@@ -18,8 +16,8 @@ def unlisted_in(view: ResourceView, classes: ClassIndex) -> frozenset[str]:
     resource, pool = view
     if resource.is_model:
         return frozenset()
-    counted, listed = set(_hardware(resource, pool, classes)), extended_names_of(resource)
-    others = (DeviceResource(name, (name,)) for name in classes.classes if implicit_name(name) not in listed)
+    counted = set(_hardware(resource, pool, classes))
+    others = (DeviceResource(name, (name,)) for name in classes.classes if not resource.lists_class(name))
     return frozenset(one.name for one in others if not counted.isdisjoint(_hardware(one, pool, classes)))
 
 

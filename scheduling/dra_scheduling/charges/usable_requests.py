@@ -14,7 +14,6 @@ from dra_scheduling.basics.mappings import add_amounts, add_count, exchange, kee
 from dra_scheduling.charges.card_index import CardIndex, Cards
 from dra_scheduling.charges.card_users import CardUser, UserReader
 from dra_scheduling.charges.charge_book import ChargeBook
-from dra_scheduling.charges.device_measure import ONE_DEVICE
 from dra_scheduling.charges.queue_sums import OUTSIDE_QUEUES, Figure, Stage
 from dra_scheduling.charges.waiting_requests import Place, WaitingRequests
 from dra_scheduling.model.ids import ObjectKey
@@ -126,7 +125,7 @@ class UsableRequests:
             for name, queue in product(tree.models.of_gpu, tree.attached):
                 limit = min(tree.terms(one).allowance(name).limit for one in tree.path(queue))
                 cards = self.index.of(name)
-                if limit < min(self.index.count(cards) * ONE_DEVICE, INFINITE):
+                if limit < self.index.amount(cards):
                     found.setdefault(queue, {})[cards] = limit
             self._limits = found
         return self._limits
@@ -145,16 +144,16 @@ class UsableRequests:
         """Return how much of the queue's claim all other GPUs cannot serve, within its limits."""
         others, room = self.index.of(GPU) & ~cards, 0
         for model, limit in limits.items():
-            room += min(limit, self.index.count(others & model) * ONE_DEVICE)
+            room += min(limit, self.index.amount(others & model))
             others &= ~model
         asked, ruled_out = (
             one.get(self._tree.leaf(queue), Figure.REQUESTED).get(GPU, 0)
             for one in (self._book.sums, self._waiting.ruled_out)
         )
-        return asked - ruled_out - room - self.index.count(others) * ONE_DEVICE
+        return asked - ruled_out - room - self.index.amount(others)
 
     def _bottleneck(self, resource: str, cards: Cards, limits: _Limits) -> Bottleneck | None:
-        size, others = self.index.count(cards) * ONE_DEVICE, ~cards
+        size, others = self.index.amount(cards, resource), ~cards
         confined: _Requests = {}
         visitors: _Requests = {}
         fixed: dict[str, int] = {}
@@ -180,8 +179,8 @@ class UsableRequests:
         return Bottleneck(resource, cards, max(size, 0), confined, visiting, movable)
 
     def _idle(self, resource: str, cards: Cards) -> int:
-        count = self.index.count(cards)
-        return max(count * ONE_DEVICE - sum(self._held_on((resource, cards)).values()), 0) if count < INFINITE else 0
+        size = self.index.amount(cards, resource)
+        return max(size - sum(self._held_on((resource, cards)).values()), 0) if size < INFINITE else 0
 
     def _held_on(self, place: Place) -> _Held:
         if (found := self._held.get(place)) is None:

@@ -20,7 +20,6 @@ from dra_scheduling.charges.card_index import ALL_CARDS, KEPT_ANSWERS, CardFilte
 from dra_scheduling.charges.card_users import CardUser, DeviceNeed, UserReader
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import ChargeRange
-from dra_scheduling.charges.device_measure import ONE_DEVICE
 from dra_scheduling.charges.entries import PodEntry
 from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, Payer, QueueSums, Stage
 from dra_scheduling.jobs.job import JobKey
@@ -246,7 +245,7 @@ class WaitingRequests:
                 least += size * max(count - left_out, 0)
                 left_out = max(left_out - count, 0)
             usable = cards[resource] & self._index.of(resource)
-            room = INFINITE if grows else self._index.most_in_domain(usable, level) * ONE_DEVICE or INFINITE
+            room = INFINITE if grows else self._index.most_in_domain(usable, level, resource) or INFINITE
             if least >= INFINITE or least > min(room, next(iter(members)).bound(self._tree, resource)):
                 return False
         return True

@@ -20,11 +20,11 @@ from dra_scheduling.model.pods import Pod, PodResourceClaim, claim_names
 
 def beyond_admission(cluster: Cluster, pod: Pod) -> Refusal | None:
     """Return why the pod waits, if it asks for more devices than the template of its pod set."""
+    if pod.spec.resource_claims and cluster.jobs.kueue.refuses_fractions and has_uncounted_fraction(cluster.jobs, pod):
+        return Refusal(reason="FractionNotSupported", message=UNCOUNTED_FRACTION, wake=ClusterEvent.POD)
     template = cluster.jobs.admitted_template(pod)
     if template is None:
         return None
-    if cluster.jobs.kueue.refuses_fractions and has_uncounted_fraction(cluster.jobs, pod):
-        return Refusal(reason="FractionNotSupported", message=UNCOUNTED_FRACTION, wake=ClusterEvent.POD)
     # Kueue copies no annotations from the template of a StatefulSet.
     owner = pod.metadata.controller
     asking = pod if owner is not None and owner.kind == "StatefulSet" else template

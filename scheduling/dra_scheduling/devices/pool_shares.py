@@ -4,7 +4,6 @@ A share counts by the capacity of which it takes most. Each counter set is one d
 counter of which it draws most.
 """
 
-import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import lru_cache
@@ -16,6 +15,7 @@ from dra_scheduling.devices.consumable_capacity import Sizes, full_name, whole_r
 from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
 from dra_scheduling.devices.free_devices import AvailabilitySignature, FreeDevices
 from dra_scheduling.devices.ledger import CounterKey
+from dra_scheduling.devices.mig_profiles import CARD_PARTS, parts_of_device, parts_of_resource
 from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.model.claims import DeviceRequestAllocationResult
@@ -26,10 +26,8 @@ from kube_cel.reads import Read
 ONE = 1000
 """A whole device."""
 KEPT_MATCHES = 64
-MIG_SLICES = 7
 PARENT, UUID = "parentUUID", "uuid"
 """The attributes by which NVIDIA's driver names the card of a fixed partition, and a card itself."""
-_MIG_RESOURCE = re.compile(r"nvidia\.com/mig-([1-7])g\.")
 
 
 class PoolShares:
@@ -127,14 +125,12 @@ def part_of_result(result: DeviceRequestAllocationResult, device: Device, totals
 
 def part_of_profile(device: Device) -> int:
     """Return how much a device without counters is. Only the profile of a fixed MIG partition tells a part."""
-    profile = device.attributes.get("profile") if PARENT in device.attributes else None
-    return ONE if profile is None else part_of_resource(f"nvidia.com/mig-{profile.string}")
+    return ONE * parts_of_device(device) // CARD_PARTS
 
 
 def part_of_resource(name: str) -> int:
     """Return how much one unit of a device plugin's resource is. Only the names of MIG partitions tell a part."""
-    found = _MIG_RESOURCE.match(name)
-    return ONE if found is None else ONE * int(found[1]) // MIG_SLICES
+    return ONE * parts_of_resource(name) // CARD_PARTS
 
 
 def _by_card(

@@ -14,6 +14,7 @@ from contextlib import suppress
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.charges.device_measure import classes_of, counts_for
+from dra_scheduling.charges.vendors import are_of_two_vendors
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
 from dra_scheduling.devices.indexed_slice import Reach
@@ -56,10 +57,8 @@ class TwoWays:
     def _linked_to(self, resource: str) -> Iterator[DeviceClass]:
         yield from self._classes.candidates(resource)
         if counts_for(self._gpu, resource):
-            vendor = _vendor(resource)
-            others = {_vendor(name) for name in self._gpu.resource_names} - {vendor}
             for one in classes_of(self._gpu, self._classes):
-                if not any(f".{one.metadata.name}".endswith(f".{other}") for other in others):
+                if not are_of_two_vendors(self._gpu, resource, one.metadata.name):
                     yield one
 
     def pools_for(self, resource: str, place: NodePlace) -> frozenset[PoolKey]:
@@ -131,7 +130,3 @@ class TwoWays:
             shared = (said for name, said in taken.shared.items() if name not in taken.dedicated)
             count += sum(not leaving.issuperset(holder for holder, _ in said.values()) for said in shared)
         return count
-
-
-def _vendor(resource: str) -> str:
-    return resource.partition("/")[0]

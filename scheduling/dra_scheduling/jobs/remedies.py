@@ -173,8 +173,10 @@ UNCOUNTED_FRACTION = (
 
 def has_uncounted_fraction(jobs: JobIndex, pod: Pod) -> bool:
     """Whether the claim for the pod's fraction is missing in the template that Kueue has admitted."""
-    template = jobs.admitted_template(pod) if has_fraction_claim(pod) else None
-    return template is not None and not has_fraction_claim(template)
+    if not has_fraction_claim(pod):
+        return False
+    template = jobs.admitted_template(pod)
+    return jobs.kueue.lacks_template(pod.key) if template is None else not has_fraction_claim(template)
 
 
 class CountedEvictions(NamedTuple):

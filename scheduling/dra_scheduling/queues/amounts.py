@@ -4,6 +4,8 @@ They are integers: rounding decides who is evicted, so it must not depend on the
 """
 
 from collections.abc import Collection, Mapping
+from fnmatch import fnmatchcase
+from functools import lru_cache
 from types import MappingProxyType
 from typing import Protocol
 
@@ -30,6 +32,7 @@ class DeviceResource(Value, frozen=True):
 
     A device counts 1. With `capacity` a share counts the part of that capacity which it consumes, and with `counter`
     a partition counts its part of that shared counter. `ANY_CAPACITY` stands for the one of which it consumes most.
+    A class or an extended resource may be a pattern with `*`.
     """
 
     name: str
@@ -37,9 +40,11 @@ class DeviceResource(Value, frozen=True):
     capacity: str = ""
     counter: str = ""
     resource_names: tuple[str, ...] = ()
-    """The extended resources that count for it, whether a device plugin or DRA serves them. One may end in `*`."""
+    """The extended resources that count for it, whether a device plugin or DRA serves them."""
     node_selector: tuple[tuple[str, str], ...] = ()
     selectors: tuple[str, ...] = ()
+    sizes_partitions: bool = False
+    """Whether a partition counts its part of the card even without `counter`: by memory, else by its MIG profile."""
 
     @property
     def is_model(self) -> bool:
@@ -48,12 +53,26 @@ class DeviceResource(Value, frozen=True):
 
     def lists(self, name: str) -> bool:
         """Whether one of `resource_names` is this name, or a pattern for it."""
-        return any(name.startswith(one[:-1]) if one.endswith("*") else name == one for one in self.resource_names)
+        return _is_among(name, self.resource_names)
+
+    def lists_class(self, name: str) -> bool:
+        """Whether one of `device_classes` is this name, or a pattern for it."""
+        return _is_among(name, self.device_classes)
+
+    @property
+    def size_counter(self) -> str:
+        """The shared counter by which a partition counts; empty if there is none."""
+        return self.counter or (MEMORY if self.sizes_partitions else "")
 
     @property
     def has_fractions(self) -> bool:
         """Whether it names a capacity or counter. With `ANY_CAPACITY` alone, only the devices tell what counts 1."""
         return bool(self.counter) or self.capacity not in {"", ANY_CAPACITY}
+
+
+@lru_cache(maxsize=4096)
+def _is_among(name: str, listed: tuple[str, ...]) -> bool:
+    return any(fnmatchcase(name, one) if "*" in one else name == one for one in listed)
 
 
 class QueueCharges(Protocol):

@@ -91,8 +91,9 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     gpu: Annotated[
         str,
         described(
-            "What queues are charged as gpu. Shares count as fractions unless capacity=none, partitions with counter=.",
-            "a comma list of DeviceClasses, extended resources, counter=NAME and capacity=NAME",
+            "What queues are charged as gpu. Shares count as fractions unless capacity=none, and partitions by their "
+            "size unless partitions=whole.",
+            "a comma list of DeviceClasses, extended resources, counter=NAME, capacity=NAME and partitions=whole",
             check=gpu_named,
         ),
     ] = DEFAULT_GPU_TEXT
@@ -219,8 +220,8 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     ] = True
     kueue_fractions: Annotated[
         KueueFractions,
-        described("GPU fractions by annotation, which Kueue does not count. warn: place the pod; refuse: let it wait."),
-    ] = KueueFractions.WARN
+        described("GPU fractions by annotation, which Kueue does not count. refuse: let it wait; warn: place the pod."),
+    ] = KueueFractions.REFUSE
     staleness_seconds: Annotated[
         float, duration("Evict a gang that runs below its minimum for this long. off or -1: never.", -1, 86_400, off=-1)
     ] = DEFAULT_STALENESS_SECONDS

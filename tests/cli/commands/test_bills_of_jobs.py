@@ -297,12 +297,18 @@ def test_the_last_days_say_what_they_leave_out(table, flags, is_noted):
     assert (note in " ".join(said.split()), "Left out" in said) == (is_noted, is_noted)
 
 
-@pytest.mark.parametrize(("model", "is_noted"), [("h100", False), ("H100-MIG-1g.10gb", True)])
-@pytest.mark.parametrize("is_dump", [False, True])
-def test_only_a_bill_with_mig_speaks_of_it(table, model, is_noted, is_dump):
-    node = made("v1", "Node", "n", {"labels": {"nvidia.com/gpu.product": model}})
-    dumped(table, 20, node, pod("a", 1, 2)) if is_dump else written(table, f"a,2026-03-01 08:00,1h,1,{model}")
+@pytest.mark.parametrize(
+    ("model", "gpus", "is_noted"), [("h100", 7, False), ("H100-MIG-1g.10gb", 1, False), ("h100-mig", 7, True)]
+)
+def test_a_row_counts_a_partition_by_its_profile_or_says_that_it_cannot(table, model, gpus, is_noted):
+    hours, notes = bill(written(table, f"a,2026-03-01 08:00,1h,7,{model}"))
 
-    notes = bill(table)[1]
+    assert (sum(hours.values()), "MIG" in notes) == (gpus, is_noted)
 
-    assert ("MIG" in notes, "artition" in notes) == (is_noted, False)
+
+def test_a_pod_is_billed_for_the_size_of_its_partition(table):
+    def hours(resource):
+        dumped(table, 20, pod("a", 1, 15, resource=resource))
+        return sum(bill(table)[0].values())
+
+    assert hours("nvidia.com/mig-1g.10gb") == pytest.approx(hours("nvidia.com/gpu") / 7, abs=0.001)

@@ -120,19 +120,20 @@ def test_volcanos_device_classes_are_read_and_the_advised_flags_add_up():
 
 
 def test_a_quota_under_another_name_is_a_loss_until_it_is_named():
-    flavors = [{"name": "any", "resources": [{"name": "example.com/gpu", "nominalQuota": 2}]}]
+    flavors = [{"name": "any", "resources": [{"name": "example.com/h100", "nominalQuota": 2}]}]
     queue = kueue_queue("ClusterQueue", "team", resourceGroups=[{"flavors": flavors}])
 
-    assert "pass --gpu example.com/gpu" in imported(queue).err
+    assert "pass --gpu example.com/h100" in imported(queue).err
     assert gpu_terms(imported(queue))["team"] == (None, 0, -1, 1)
-    assert gpu_terms(imported(queue, flags=("--gpu", "example.com/gpu")))["team"] == (None, 2, 2, 1)
+    assert gpu_terms(imported(queue, flags=("--gpu", "example.com/h100")))["team"] == (None, 2, 2, 1)
 
 
 @pytest.mark.parametrize(
     ("name", "entry", "is_named"),
     [
-        ("google.com/tpu", "google.com/tpu", True),
-        ("deviceclass/neuron.aws.com", "neuron.aws.com", True),
+        ("example.com/npu", "example.com/npu", True),
+        ("deviceclass/npu.example.com", "npu.example.com", True),
+        ("google.com/tpu", "google.com/tpu", False),
         ("nvidia.com/gpu", "nvidia.com/gpu", False),
     ],
 )
@@ -221,6 +222,13 @@ def test_each_kind_of_gpus_keeps_its_own_quota_and_limit(queues, kinds):
 
     assert kinds_of(ended, "students") == kinds
     assert ("a partition counts 1" in ended.err) == bool(kinds)
+
+
+@pytest.mark.parametrize(
+    "queue", [of_kueue("students", MIG, 14), volcano("students", deserved={MIG: 14})], ids=["kueue", "volcano"]
+)
+def test_a_quota_of_partitions_becomes_one_of_their_cards(queue):
+    assert gpu_terms(imported(queue))["students"][1] == 2
 
 
 @pytest.mark.parametrize(

@@ -34,7 +34,7 @@ OTHER_VALUES = {
     "autoscaler": "assume",
     "prefer": "evict",
     "budgets": "best-effort",
-    "kueue_fractions": "refuse",
+    "kueue_fractions": "warn",
     "fault_taints": "example.com/xid",
     "fault_conditions": "GpuMemWatch",
     "nodeclaims": "karpenter",

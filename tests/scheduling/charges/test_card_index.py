@@ -5,7 +5,7 @@ import pytest
 from dra_builders import nvidia
 from dra_cases.gpu_clusters import cluster_with, objects
 from dra_scheduling.charges.card_index import CardFilter, CardIndex
-from dra_scheduling.charges.device_measure import DeviceMeasure
+from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.queues.amounts import GPU, INFINITE
 from dra_scheduling.wire import read
@@ -13,7 +13,10 @@ from dra_scheduling.wire import read
 ON_FIRST_ROOT = 'device.attributes["resource.kubernetes.io"].pcieRoot == "pci0000:00"'
 
 
-@pytest.mark.parametrize(("setting", "bits", "count"), [("", 12, INFINITE), (",counter=memory", 4, 4)])
+@pytest.mark.parametrize(
+    ("setting", "bits", "count"),
+    [(",partitions=whole", 12, INFINITE), ("", 4, 4 * ONE_DEVICE), (",counter=memory", 4, 4 * ONE_DEVICE)],
+)
 def test_partitions_are_counted_only_as_parts_of_their_cards(setting, bits, count):
     raws = (*nvidia.device_classes(), *nvidia.partitioned("a"), *nvidia.partitioned("b"))
     cluster = cluster_with([*map(read, raws), *objects({"nodes": {"a": {}, "b": {}}})])
@@ -25,5 +28,5 @@ def test_partitions_are_counted_only_as_parts_of_their_cards(setting, bits, coun
     index.follow("b")
     both = index.usable(card_filter, GPU, 1)
 
-    assert (both.bit_count(), index.count(both)) == (bits, count)
+    assert (both.bit_count(), index.amount(both)) == (bits, count)
     assert both & index.on("a") == first

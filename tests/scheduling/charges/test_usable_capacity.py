@@ -64,15 +64,15 @@ def test_every_way_to_cut_a_card_does_not_count_beside_the_whole_card():
 
 def test_mig_devices_and_the_other_gpu_classes_of_nvidia_are_charged_by_default():
     measure = DeviceMeasure([DEFAULT_GPU])
-    requests = {"nvidia.com/mig-1g.5gb": 2, "nvidia.com/mig-7g.80gb": 1, "nvidia.com/mlnxnics": 8}
+    requests = {"nvidia.com/mig-1g.6gb": 8, "nvidia.com/mig-7g.80gb": 1, "nvidia.com/mlnxnics": 8}
     classes = ["mig.nvidia.com", "vfio.gpu.nvidia.com", "compute-domain-daemon.nvidia.com"]
 
     assert gpus(measure.of_requests(requests.items())) == 3
     assert [len(measure.counting(name)) for name in classes] == [1, 1, 0]
 
 
-@pytest.mark.parametrize("entry", ["*", "*/gpu", "nvidia.com/*-mig", "nvidia.*"])
-def test_only_the_end_of_a_resource_name_can_be_a_pattern(entry):
+@pytest.mark.parametrize("entry", ["*", "*.com/gpu", "nvidia.com/*-mig", "nvidia.*.com"])
+def test_only_a_whole_domain_or_the_end_of_a_name_can_be_a_pattern(entry):
     with pytest.raises(ValueError, match="is not a DeviceClass"):
         gpu_named(entry)
 

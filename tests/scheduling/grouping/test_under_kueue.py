@@ -16,7 +16,6 @@ from dra_histories.checker.events import NodeSet, QueueSet
 from dra_histories.failures import judged
 from dra_histories.manifests import GPU, RACK, RESOURCES, claim_spec, manifest
 from dra_histories.plans import KUEUE, Plan, Step, Wish
-from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster.admitted_devices import beyond_admission
 from dra_scheduling.disruption.do_not_disrupt import gang_protection
@@ -308,6 +307,7 @@ def test_a_pod_gets_no_more_gpus_than_its_template_has(queues, gpus, claimed, st
 @pytest.mark.parametrize("owner", ["StatefulSet", "Job"])
 def test_a_fraction_needs_no_annotation_in_the_template_that_kueue_copies_from_a_statefulset(owner):
     site = ForeignSite(4)
+    site.cluster.jobs.kueue.refuses_fractions = False
     template = {"spec": {"containers": [{"name": "main"}]}}
     site.save(kueue_workload("w", {"main": {"count": 1, "template": template}}))
     site.pods("a", merged(MARKS, {"annotations": {"gpu-fraction": "0.5"}}), gpus=0, owner=f"{owner}/o")
@@ -335,32 +335,33 @@ def asking_for_a_fraction(*, is_in_template):
 
 
 @pytest.mark.parametrize("is_in_template", [False, True])
-def test_a_fraction_that_kueue_has_not_counted_starts_with_a_warning(is_in_template):
-    site, events = asking_for_a_fraction(is_in_template=is_in_template), []
-    decided = list(site.due(20))
-    for decisions in decided:
-        GangJobSampler(site.cluster, events.append).decided(decisions)
+def test_only_a_fraction_that_kueue_has_counted_starts(is_in_template):
+    decided = asking_for_a_fraction(is_in_template=is_in_template).due(20)
 
-    assert sum(len(one.assignments) for one in decided) == 1
-    assert [(one.regarding.name, one.reason) for one in events] == [("a", "FractionOutsideQuota")] * (
-        not is_in_template
-    )
+    assert sum(len(one.assignments) for one in decided) == is_in_template
+
+
+def test_a_fraction_waits_if_the_workload_shows_no_template():
+    site = asking_for_a_fraction(is_in_template=True)
+    site.save(kueue_workload("w", {"main": {"count": 1}}))
+
+    assert beyond_admission(site.cluster, site.find(Pod, "a")).reason == "FractionNotSupported"
 
 
 @pytest.mark.parametrize("is_in_template", [False, True])
-def test_commands_show_such_a_fraction_and_a_setting_refuses_it(is_in_template):
+def test_commands_show_such_a_fraction_and_a_setting_lets_it_start(is_in_template):
     text = as_list(map(write, asking_for_a_fraction(is_in_template=is_in_template).objects))
 
     def said(words):
         return dra(*words.split(), "-o", "json", "-f", "-", text=text).out
 
-    assert json.loads(said("simulate"))["pending"] == []
-    assert bool(json.loads(said("simulate --kueue-fractions refuse"))["pending"]) != is_in_template
+    assert json.loads(said("simulate --kueue-fractions warn"))["pending"] == []
+    assert bool(json.loads(said("simulate"))["pending"]) != is_in_template
     for words in (
         "check",
         "explain pod a",
-        "explain pod a --kueue-fractions refuse",
-        "simulate --kueue-fractions refuse",
+        "explain pod a --kueue-fractions warn",
+        "simulate",
     ):
         assert ("Kueue does not count" in said(words)) != is_in_template, words
 

@@ -106,7 +106,7 @@ def node_objects(node: NodeSet) -> list[dict]:
     spec |= {"providerID": f"cloud://{node.name}"} if node.has_provider else {}
     found = [manifest("v1", "Node", node.name, labels, spec=spec, status=status)]
     if node.has_dra:
-        pool = {"name": node.name, "generation": 1, "resourceSliceCount": 1 + node.has_mig}
+        pool = {"name": node.name, "generation": 1, "resourceSliceCount": 1 + (node.has_mig and not node.is_split)}
         taints = [{"key": FAULT, "effect": "NoSchedule"}]
         names = (f"gpu-{index}" for index in range(node.gpus))
         # Claims that name no amount take a share of all the memory.
@@ -122,7 +122,10 @@ def node_objects(node: NodeSet) -> list[dict]:
 
 
 def _with_partitions(spec: dict, *, is_split: bool) -> list[dict]:
-    """Return slices in which each GPU is published as two halves, and unless it `is_split` also whole."""
+    """Return slices in which each GPU is published as two halves, and unless it `is_split` also whole.
+
+    Split cards have no counters, as with static MIG, so only the name of an A30's profile tells the size.
+    """
 
     def memory(part: float) -> dict:
         return {"memory": {"value": f"{part * CARD_GIB:g}Gi"}}
@@ -130,12 +133,14 @@ def _with_partitions(spec: dict, *, is_split: bool) -> list[dict]:
     cards, node, devices = spec.pop("devices"), spec["nodeName"], []
     for card in cards:
         whole, half = ({"consumesCounters": [{"counterSet": card["name"], "counters": memory(n)}]} for n in (1, 0.5))
-        half["attributes"] = card.get("attributes", {}) | {"profile": {"string": "half"}}
+        half["attributes"] = card.get("attributes", {}) | {"profile": {"string": "2g.12gb"}}
+        half = {"attributes": half["attributes"]} if is_split else half
         devices += [] if is_split else [card | whole]
         devices += (card | half | {"name": f"{card['name']}-mig-{index}"} for index in range(2))
     counters = [{"name": one["name"], "counters": memory(1)} for one in cards]
+    of_counters = manifest(RESOURCES, "ResourceSlice", f"{node}-counters", spec=spec | {"sharedCounters": counters})
     return [
-        manifest(RESOURCES, "ResourceSlice", f"{node}-counters", spec=spec | {"sharedCounters": counters}),
+        *[of_counters] * (not is_split),
         manifest(RESOURCES, "ResourceSlice", node, spec=spec | {"devices": devices}),
     ]
 

@@ -17,10 +17,9 @@ from dra_cli.simulation.node_life_cycle import SimulatedNodes
 from dra_histories.checker.events import IN_QUEUES, ROOMLESS, Place
 from dra_histories.checker.rest import SEARCHES
 from dra_histories.grouping import SimulatedGrouping
-from dra_histories.manifests import DRIVER, FAULT, FAULT_CONDITION, GPU, MIG
+from dra_histories.manifests import FAULT, FAULT_CONDITION
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.group_status import pod_group_status
@@ -76,9 +75,6 @@ def settings_of(plan) -> dict:
     if plan.reclaim_delay:
         eviction = settings.get("eviction", SETTINGS.eviction)
         settings["eviction"] = replace(eviction, reclaim_delay_seconds=plan.reclaim_delay)
-    if any(one.has_mig for one in plan.nodes):
-        # A partition is then charged like a share.
-        settings["gpu"] = gpu_named(f"{DRIVER},{MIG},{GPU},counter=memory")
     return settings
 
 

@@ -322,7 +322,7 @@ withinQuota:
   QuotasExceedParent: The same, among the children of one of the queue's ancestors.
   OtherScheduler: The room is held by pods of another scheduler, or by jobs that Kueue has admitted.
   ProtectedAboveQuota: Pods that cannot be evicted hold more than their quota, for example since it was lowered.
-  FormerTerms: "Guests or pods of `default-queue` cannot be [reclaimed](queue-rules.md#work-without-a-quota): `DRA_QUOTA_REMAINDER` is off, or they started before it took effect."
+  FormerTerms: "Guests or pods of `default-queue` cannot be [reclaimed](queue-rules.md#work-without-a-quota): `DRA_QUOTA_REMAINDER` is off, or they started before it took effect. Or the pods started [before their devices were charged as they are now](queue-rules.md#when-the-counting-changes)."
   AnnouncedTwice: "A node with [a device plugin and a DRA driver](../use/devices.md#move-a-node-from-the-device-plugin-to-dra) has enough GPUs free or borrowed, but a pod that stays got its GPUs from the one that the job does not use."
   Fragmentation: "Enough devices that the job can use are free or borrowed, but not in one place that suits the job. The pods in the way are within their quotas, or within [what no quota covers](queue-rules.md#work-without-a-quota). If a move would lose more work than it gains \"so far\", waiting helps too."
   NoSuitableNode: The job would not fit even on empty nodes. A Queue names its other waiting jobs first.
@@ -372,7 +372,6 @@ events:
     DeviceTainted, DeviceUnhealthy, NodeFaulty: A device of the running pod, or its node, has a [fault](../use/failures.md). If the pod is not evicted for it, the message says why.
     SchedulerCollision: Two schedulers have [given out the same device or room](../operate/troubleshooting.md#separate-two-pods-that-have-one-device). The pods of both get this Event.
     FractionTemplateNotCreated: The ResourceClaimTemplate for the pod's fraction of a GPU could not be created. The message has the API server's answer.
-    FractionOutsideQuota: The pod asks for a fraction of a GPU by an annotation, which [Kueue](../use/kueue.md) does not count.
     ResizePreemptionUnsupported: The pod's resize waits for room, and this scheduler does not preempt for a resize. Wait, or recreate the pod.
   Jobs and other workloads:
     EvictionsCountAsFailures: The gang's Job counts evicted pods as failures. Give it a [`podFailurePolicy`](../use/workloads.md) that ignores them.

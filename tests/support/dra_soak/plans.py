@@ -67,7 +67,7 @@ SORTS_PUT_OFF = (FIRST_MIXED, FIRST_FULL, FIRST_MODELS, FIRST_SERVICES, FIRST_DA
 """These have the invariants about waiting."""
 WATCHED = 0.25
 """This share of the seeds stays at rest until the safety net has passed, which takes as long as all else."""
-REFUSING = "DRA_KUEUE_FRACTIONS", "refuse"
+PLACING_FRACTIONS = "DRA_KUEUE_FRACTIONS", "warn"
 GROUPS = {KUBERNETES, VOLCANO, COSCHEDULING}
 
 
@@ -154,7 +154,7 @@ class SoakPlan(NamedTuple):
     def refused(self) -> tuple[str, ...]:
         """The workloads that must never start."""
         uncounted = (one.name for one in self.wishes if (one.source, one.share_by) == (KUEUE, ANNOTATION))
-        return tuple(uncounted) if REFUSING in self.settings else ()
+        return () if PLACING_FRACTIONS in self.settings else tuple(uncounted)
 
 
 def soak_plan(seed: int) -> SoakPlan:
@@ -225,7 +225,7 @@ def _with_fractions(dice: Random, plan: SoakPlan) -> SoakPlan:
         wishes.append(wish._replace(has_claims=True, source=source, share_by=way))
         submit = Step(min(time, LATE_SECONDS), "submit", name)
         steps += [submit, Step(submit.time + dice.choice([5, 50]), "delete", name), *_ending(dice, submit)]
-    settings = plan.settings + (REFUSING,) * (dice.random() < 0.4)
+    settings = plan.settings + (PLACING_FRACTIONS,) * (dice.random() >= 0.4)
     return plan._replace(wishes=(*plan.wishes, *wishes), steps=(*plan.steps, *steps), settings=settings)
 
 
@@ -296,7 +296,8 @@ def _history(seed: int, plan: Plan) -> SoakPlan:
     settings = dict(_settings(dice, lease))
     settings["DRA_RESERVATION_SECONDS"] = str(plan.reservation_seconds)
     settings["DRA_EVICTION_BRAKE"] = str(plan.has_brake).lower()
-    if any(one.has_mig for one in plan.nodes):
+    if seed % 2 and any(one.has_mig for one in plan.nodes):
+        # It charges as the default does, but no pod's charge is known before its devices are.
         settings["DRA_GPU"] = f"{DRIVER},{MIG},{GPU},counter=memory"
     parts = plan.nodes, plan.queues, plan.wishes, sorted(steps, key=lambda one: one.time), storms, blows
     return _with_late_creations(dice, SoakPlan(seed, *map(tuple, parts), (), plan.machines), settings)

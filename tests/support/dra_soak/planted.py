@@ -35,7 +35,6 @@ _QUEUE = "dra_scheduling.cycle.pending.scheduling_queue.SchedulingQueue"
 _MARKS = "dra_operator.roles.scheduler.writers.node_marks"
 _IDLE_WRITER = "dra_operator.roles.scheduler.writers.idle_conditions.IdleConditionWriter"
 _TAKE_READING = IdleConditionWriter._take  # noqa: SLF001  it is replaced
-_IS_WARNED = "dra_operator.roles.scheduler.samplers.gang_jobs.has_uncounted_fraction"
 _PROTECTION = "dra_scheduling.charges.protected_pods.ProtectedPods"
 _REMAINDER = "dra_scheduling.jobs.members.remainder_terms"
 _IS_GUEST = RemainderTerms.is_guest
@@ -304,8 +303,6 @@ PLANTED = {
     "consolidated-bare-pod": Plant(
         "every pod is taken to come back", {"dra_scheduling.disruption.savings.return_risk": _nothing}
     ),
-    "silent-fraction": Plant("no fraction under Kueue gets a warning", {_IS_WARNED: _nothing}, FIRST_WITH_GUESTS),
-    "any-fraction": Plant("every pod gets the warning for fractions", {_IS_WARNED: lambda *_: True}, FIRST_WITH_GUESTS),
     "unrefused-fraction": Plant(
         "no fraction under Kueue is refused",
         {"dra_scheduling.cluster.admitted_devices.has_uncounted_fraction": _nothing},

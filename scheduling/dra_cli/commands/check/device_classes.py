@@ -43,7 +43,7 @@ def uncharged_remarks(
     """Yield a warning where a class or its extended resource gets around a quota. `offered` is by device plugins."""
     name = device_class.spec.extended_resource_name
     for one in (one for one in cluster.charges.measure().resources if cluster.queues and not one.is_model):
-        has_class, has_name = device_class.metadata.name in one.device_classes, counts_for(one, name)
+        has_class, has_name = one.lists_class(device_class.metadata.name), counts_for(one, name)
         listing = listing_advice(one.name)
         if has_name and not has_class:
             yield warning(EXTENDED_NAME, f"{name} counts as {one.name}, but claims for this class are free: {listing}")

@@ -1,4 +1,4 @@
-"""Finds the accelerators of device plugins, such as TPUs, that pass every quota and limit of the Queues."""
+"""Finds the unknown accelerators of device plugins, which pass every quota and limit of the Queues."""
 
 from collections.abc import Iterable
 
@@ -12,6 +12,8 @@ from dra_scheduling.queues.amounts import GPU, INFINITE
 SHOWN = 5
 ACCELERATORS = OptInTerms(resources=tuple(one for one in DEVICE_RESOURCES if one not in {"nvidia.com/*", "amd.com/*"}))
 """These two makers also name their network cards so."""
+_OTHER_WAYS = frozenset({"aws.amazon.com/neuroncore", "aws.amazon.com/neurondevice"})
+"""A pod asks for these in place of the counted name, not beside it."""
 
 
 def bounded_queues(cluster: Cluster) -> list[str]:
@@ -26,11 +28,15 @@ def uncounted_text(cluster: Cluster, resource_sets: Iterable[frozenset[str]]) ->
     Beside a name that is counted, others are taken for its memory or its cores. A DeviceClass has its own finding.
     """
     resources = cluster.charges.measure().resources
+
+    def is_counted(name: str) -> bool:
+        return any(counts_for(resource, name) for resource in resources)
+
     names = {
         name
         for some in (resource_sets if bounded_queues(cluster) else ())
-        if not any(counts_for(resource, name) for resource in resources for name in some)
-        for name in some
+        for name in (some & _OTHER_WAYS if any(map(is_counted, some)) else some)
+        if not is_counted(name)
         if ACCELERATORS.is_device(name) and not name.startswith(IMPLICIT_PREFIX) and not cluster.classes.serving(name)
     }
     if not names:

@@ -4,7 +4,6 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from dra_cli.commands.check.device_classes import uncounted_gpu_drivers
 from dra_cli.commands.check.offered_devices import OfferedDevices, selected
-from dra_cli.commands.check.partition_sizes import UNEQUAL_PARTITIONS, counter_advice
 from dra_cli.commands.check.resource_slices import SHARED_BY_DEFAULT, WHOLE_BY_DEFAULT, sharing_remarks
 from dra_cli.commands.check.two_ways import ONE_WAY, announcers
 from dra_cli.commands.check.uncounted_resources import uncounted_text
@@ -46,9 +45,7 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
     defined = {resource.name for one in queues for resource in terms_of(one).defined}
     state = cluster.derived(state_of, (installation, None, tuple(filter(cluster.objects, KINDS))))
     found += (*two_way_findings(state), *uncounted_gpu_findings(state))
-    if defined or any(isinstance(one, ResourceSlice) and one.spec.shared_counters for one in objects):
-        if advice := counter_advice(state):
-            found.append(Diagnosis(Health.WARNING, UNEQUAL_PARTITIONS, advice))
+    if defined:
         gaps = state.charges.model_gaps()
         unlisted = unlisted_classes(
             (one for one in state.charges.device_views() if one[0].name in defined), state.classes

@@ -29,7 +29,7 @@ def kinds_apart(names: Collection[str], drafts: Collection[QueueDraft], losses: 
         return []
     losses.add(
         " and ".join(kinds),
-        "each has an entry in deviceResources, and gpu is their sum, in which a partition counts 1; "
+        "each has an entry in deviceResources, in which a partition counts 1, and gpu is their sum in cards; "
         "other resources, and claims for classes that no entry lists, are bound only by that sum",
     )
     return kinds

@@ -1,7 +1,7 @@
 """Kueue's ClusterQueues and Cohorts as drafts. Source: `apis/kueue/v1beta2` and `v1beta1` of Kueue."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from math import inf
 
 from dra_cli.commands.import_queues.drafts import ImportLosses, QueueDraft, with_ancestors
@@ -153,26 +153,32 @@ def _draft(
         for quota in flavor.resources:
             if resource := losses.resource(subject, quota.name):
                 more = inf if quota.borrowing_limit is None else quota.borrowing_limit.nano
-                draft.quota[resource] = draft.quota.get(resource, 0) + quota.nominal_quota.nano
+                nominal, more = (losses.in_our_units(quota.name, one) for one in (quota.nominal_quota.nano, more))
+                draft.quota[resource] = draft.quota.get(resource, 0) + nominal
                 draft.limit[resource] = draft.limit.get(resource, 0) + more
                 by_flavor[flavor.name, resource].append(quota)
                 draft.kinds += (_flavor_quota(flavor.name, quota.name, [quota]),) * (resource == GPU)
             if quota.lending_limit is not None:
                 losses.add(subject, "lendingLimit is not exact: here others together may borrow more until reclaimed")
-    draft.flavors = tuple(_flavor_quota(*key, quotas) for key, quotas in by_flavor.items())
+    draft.flavors = tuple(_flavor_quota(*key, quotas, losses.in_our_units) for key, quotas in by_flavor.items())
     draft.annotations = KueueTerms(
-        quotas=draft.flavors,
+        # A replay admits jobs as Kueue does.
+        quotas=tuple(_flavor_quota(*key, quotas) for key, quotas in by_flavor.items()),
         node_labels={flavor: flavors[flavor] for flavor, _ in by_flavor if flavors.get(flavor)},
         is_strict=source.spec.queueing_strategy == _STRICT,
     ).annotations()
     return draft
 
 
-def _flavor_quota(flavor: str, resource: str, quotas: Sequence[_Quota]) -> FlavorQuota:
-    """Return the sum of the quotas that count for one of our resources."""
-    nominal = sum(one.nominal_quota.nano for one in quotas) / NANO_PER_UNIT
-    borrowed = sum(inf if one.borrowing_limit is None else one.borrowing_limit.nano for one in quotas)
-    lent = sum(inf if one.lending_limit is None else one.lending_limit.nano for one in quotas)
+def _flavor_quota(
+    flavor: str, resource: str, quotas: Sequence[_Quota], counted: Callable[[str, float], float] = lambda _, one: one
+) -> FlavorQuota:
+    """Return the sum of the quotas that count for one of our resources, each as it is `counted`."""
+    nominal = sum(counted(one.name, one.nominal_quota.nano) for one in quotas) / NANO_PER_UNIT
+    borrowed = sum(
+        inf if one.borrowing_limit is None else counted(one.name, one.borrowing_limit.nano) for one in quotas
+    )
+    lent = sum(inf if one.lending_limit is None else counted(one.name, one.lending_limit.nano) for one in quotas)
     return FlavorQuota(
         flavor, resource, nominal, *(None if one == inf else one / NANO_PER_UNIT for one in (borrowed, lent))
     )

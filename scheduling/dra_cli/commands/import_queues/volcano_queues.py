@@ -89,7 +89,7 @@ def _draft(queue: VolcanoQueue, losses: ImportLosses) -> QueueDraft:
         sums: dict[str, float] = {}
         for name, amount in amounts.items():
             if resource := losses.resource(subject, name):
-                sums[resource] = sums.get(resource, 0) + amount.nano
+                sums[resource] = sums.get(resource, 0) + losses.in_our_units(name, amount.nano)
         return sums
 
     for loss in _losses(queue):

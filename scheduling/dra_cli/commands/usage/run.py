@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from dra_cli.commands.command import DONE
 from dra_cli.reports.device_usage import UsagePeriod, hours_of, subtree_filter, today_of
-from dra_cli.simulation.job_tables.csv_and_sacct import names_mig
+from dra_cli.simulation.job_tables.csv_and_sacct import names_mig, part_named
 from dra_cli.simulation.job_tables.holdings import GpuHolding, HoldingDoubt
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobHolding, JobRow, JobTable, ReplayNote
@@ -32,11 +32,10 @@ NOT_COUNTED = (
     "default before 0.21.0. `dra doctor` checks the scheduler and its CRDs, "
     "and `dra queues --usage` has the total so far"
 )
-_OTHER_MAKES = "By default only NVIDIA's and AMD's devices are GPUs. To count others from now on, give {}."
+_OTHER_MAKES = "By default only the known accelerators are GPUs. To count others from now on, give {}."
 _ASKED = "Each job counts with all its GPUs for its whole run time."
 _HELD = "Each pod counts while it had its GPUs, and a fraction as its part."
-_MIG_ASKED = "A MIG device that a job asked for counts as a whole GPU."
-_MIG_HELD = "A MIG device counts as a whole GPU unless DRA_GPU has counter=."
+_MIG_ASKED = "A MIG device that a job asked for counts as a whole GPU, unless the table names its profile."
 _EARLIER = "Left out: {} GPU hours before {}. To count the whole table, pass --since {}."
 _WITHOUT_PODS = "No pods with GPUs are known of these jobs, so they count as they asked, for their whole run time: {}."
 _BEFORE_WINDOW = "sacct lists no job that had ended by its --starttime, which may be as late as about {}."
@@ -77,7 +76,8 @@ def _holdings_of(table: JobTable, rows: Iterable[JobRow]) -> Iterator[JobHolding
     yield from table.held
     for one in rows:
         start = one.submit if one.start is None else one.start
-        run = GpuHolding(one.name, start, one.gpus, start + one.duration, _model_of(one), queue=one.queue)
+        gpus = one.gpus * part_named(one)
+        run = GpuHolding(one.name, start, gpus, start + one.duration, _model_of(one), queue=one.queue)
         yield JobHolding(one.name, one.user, one.place, run)
 
 
@@ -122,22 +122,16 @@ def _notes_on_rows(table: JobTable, rows: Sequence[JobRow], by: Sequence[str]) -
     asked = [one.name for one in rows if one.gpus]
     if table.held:
         yield _HELD
-    # A device of an unknown model may be one too.
-    if any(map(_may_be_mig, {one.holding.model for one in table.held if one.holding.gpus})):
-        yield _MIG_HELD
     if asked or not table.held:
         yield _WITHOUT_PODS.format(some_of(asked)) if table.held else _ASKED
         # Those of sacct have a note of their own.
-        if not table.is_of_sacct and any(map(names_mig, {f"{_model_of(one)} {one.device_class}" for one in rows})):
+        unsized = {f"{_model_of(one)} {one.device_class}" for one in rows if part_named(one) == 1}
+        if not table.is_of_sacct and any(map(names_mig, unsized)):
             yield _MIG_ASKED
         if "model" in by:
             yield _MODEL_ASKED
     yield from table.bill_notes
     yield from (one for one in table.notes if not isinstance(one, ReplayNote))
-
-
-def _may_be_mig(model: str) -> bool:
-    return model in {"", UNKNOWN} or names_mig(model)
 
 
 def _before_period(held: Sequence[JobHolding], since: float, end: float) -> Iterator[str]:

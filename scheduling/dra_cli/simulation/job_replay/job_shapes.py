@@ -17,10 +17,11 @@ from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
-from dra_scheduling.charges.device_measure import DeviceMeasure
+from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, size_named
 from dra_scheduling.charges.model_match import has_labels
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.gpu_fractions import SharedGpus
+from dra_scheduling.devices.mig_profiles import MIG_CLASS
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
@@ -91,6 +92,12 @@ class JobShapes:
     def resources_of(self, device_class: str) -> list[str]:
         """Return the resources of Queues that count the GPUs of a class."""
         return [one.name for one in self._measure.counting(device_class, device_class)]
+
+    def charge_of(self, resource: str, row: JobRow, amount: int) -> int:
+        """Return what an amount of a job's devices counts in a resource of Queues, where they are MIG partitions."""
+        (counting,) = (one for one in self._measure.resources if one.name == resource)
+        name = self.class_of(row)
+        return amount * size_named(counting, row.gpu_type if name == MIG_CLASS else name) // ONE_DEVICE
 
     def notes(self) -> Iterator[str]:
         """Yield where the jobs get other GPUs than the table names."""
@@ -262,7 +269,7 @@ class JobShapes:
     def _gpu_names(self) -> list[str]:
         """Return the classes and extended resources with devices that count as GPUs, or else all with devices."""
         gpu, there = self._cluster.charges.gpu, [one for one, gpus in self._offered.items() if gpus]
-        return [one for one in there if one in gpu.device_classes or gpu.lists(one)] or there
+        return [one for one in there if gpu.lists_class(one) or gpu.lists(one)] or there
 
     def _default_class(self) -> str | None:
         """Return the one name that has all GPUs. A DeviceClass comes before the extended resource that it serves."""

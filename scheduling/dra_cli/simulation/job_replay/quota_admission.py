@@ -72,8 +72,10 @@ class QuotaAdmission:
         """Let a job wait for quota."""
         shapes, pods = self._shapes, self._shapes.pods_of(row)
         gpus = sum(exact(one.gpus) for one in pods)
-        models = [] if shapes.queues[row.queue] in self._imported else shapes.charged_models(row)
-        amounts = dict.fromkeys([*shapes.resources_of(shapes.class_of(row)), *models], gpus) | {
+        is_imported, device_class = shapes.queues[row.queue] in self._imported, shapes.class_of(row)
+        names = [*shapes.resources_of(device_class), *(() if is_imported else shapes.charged_models(row))]
+        # Kueue's own terms count each partition as 1.
+        amounts = {name: gpus if is_imported else shapes.charge_of(name, row, gpus) for name in names} | {
             CPU: sum(one.cpu for one in pods) * NANO_PER_MILLI,
             MEMORY: sum(one.memory for one in pods) * NANO_PER_UNIT,
         }

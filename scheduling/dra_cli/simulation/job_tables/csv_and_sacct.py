@@ -34,6 +34,7 @@ from dra_cli.simulation.job_tables.workload_flavors import flavors_in
 from dra_cli.terminal.label_selectors import parse_selector
 from dra_cli.terminal.output import counted, some_of
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.devices.mig_profiles import CARD_PARTS, parts_named
 from dra_scheduling.model.crds.podgroups import PREEMPTIBILITIES
 
 T = TypeVar("T")
@@ -83,6 +84,11 @@ class _RowError(Exception):
 def names_mig(text: str) -> bool:
     """Whether a model, a class or a selector names a MIG device."""
     return re.search(_MIG, text.lower()) is not None
+
+
+def part_named(job: JobRow) -> float:
+    """Return how much of a card each of the job's GPUs is: less than 1 if its class or type is a MIG profile."""
+    return parts_named(f"{job.device_class} {'' if '|' in job.gpu_type else job.gpu_type}".lower()) / CARD_PARTS
 
 
 def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str, shares: SharesPerGpu = ()) -> JobTable:
@@ -163,7 +169,8 @@ class _RowReader:
         self._first_moment: tuple[str, int] | None = None
         self._left_out: Counter[str] = Counter()
         self._running = self._deferred = 0
-        self._parts: Counter[str] = Counter()
+        self._parts: Counter[tuple[str, bool]] = Counter()
+        """By their kind, and by whether a bill knows their size."""
         self._has_clocks = False
         self._as_seconds: dict[JobField, None] = {}
         self._assumed: Counter[str] = Counter()
@@ -198,7 +205,7 @@ class _RowReader:
         if self._text(JobField.STATE).lower() == "vanished":
             self._assumed["vanished during a gap in the table: the run time until the gap is used"] += 1
         if not job.pod_sets and (part := _PART.search(self._text(JobField.TRES).lower())):
-            self._parts[part[1] or "MIG partitions"] += 1
+            self._parts[part[1] or "MIG partitions", not part[1] and part_named(job) < 1] += 1
         return job
 
     def _waiting_job(self) -> JobRow | None:
@@ -274,12 +281,13 @@ class _RowReader:
         if self._deferred:
             jobs = counted(self._deferred, "job")
             yield f"{sheet.columns[JobField.ELIGIBLE]} is the arrival of {jobs} that could not start at once"
-        for kind, count in self._parts.items():
+        for (kind, is_sized), count in self._parts.items():
             jobs = counted(count, "job")
             remedy = "a replay's --device-class maps their type"
             if kind in _SHARES:
                 remedy = f"--gres-per-gpu {kind.removeprefix('gres/')}=N says how many make a GPU"
-            yield f"{jobs} had parts of GPUs ({kind}), which count as whole ones unless {remedy}: figures are too high"
+            note = f"{jobs} had parts of GPUs ({kind}), which count as whole ones unless {remedy}: figures are too high"
+            yield ReplayNote(note) if is_sized else note
 
     def _notes_on_columns(self) -> Iterator[str]:
         sheet = self._sheet

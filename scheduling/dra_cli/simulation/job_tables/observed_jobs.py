@@ -22,6 +22,7 @@ from dra_cli.simulation.job_tables.workload_flavors import flavors_and_selector,
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.device_measure import alternatives_of, counts_for
+from dra_scheduling.devices.mig_profiles import MIG_RESOURCE
 from dra_scheduling.jobs.families.built_in import pods_at_start
 from dra_scheduling.jobs.families.family import whole_number
 from dra_scheduling.jobs.families.jobset import RESTART_ATTEMPT
@@ -37,7 +38,6 @@ from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.wire import InvalidObjectError
 
 _ENDS = ("Complete", "Failed")
-_PARTITION = "nvidia.com/mig-"
 
 
 class ObservedState(StrEnum):
@@ -308,13 +308,11 @@ class _JobReader:
 
     def _devices(self, pod: Pod) -> Iterator[tuple[str, int, str]]:
         """Yield each request for GPUs: its name if there may be several kinds, its number, and any named claim."""
-        served = {
-            one.spec.extended_resource_name for one in self._parts.classes() if one.name in self._gpu.device_classes
-        }
+        served = {one.spec.extended_resource_name for one in self._parts.classes() if self._gpu.lists_class(one.name)}
         for name, count in pod_requests(pod).items():
             if name in served or counts_for(self._gpu, name):
                 # Replayed as a whole card, a partition would be held against the wrong quota.
-                yield name if name in served or name.startswith(_PARTITION) else "", count, ""
+                yield name if name in served or name.startswith(MIG_RESOURCE) else "", count, ""
         for entry in pod.spec.resource_claims:
             claim = self._parts.find(ResourceClaim, self._namespace, claim_names(pod).get(entry.name, ""))
             template = self._parts.find(ResourceClaimTemplate, self._namespace, entry.resource_claim_template_name)
@@ -323,7 +321,7 @@ class _JobReader:
                 raise _NoShapeError(f"whose ResourceClaim{'' if entry.resource_claim_name else 'Template'} is missing")
             for request in spec.devices.requests:
                 _, asked = next(alternatives_of(request))
-                if asked.device_class_name not in self._gpu.device_classes:
+                if not self._gpu.lists_class(asked.device_class_name):
                     self._remark = f"with devices of {asked.device_class_name}, which --gpu does not list"
                 elif asked.mode == "All":
                     yield asked.device_class_name, _allocated(claim, request.name), entry.resource_claim_name

@@ -11,8 +11,16 @@ from dra_cli.simulation.job_tables.job_parts import JobParts, Kind
 from dra_cli.simulation.job_tables.observed_jobs import pod_times
 from dra_scheduling.basics.mappings import exchange, remove_member
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.charges.device_measure import ONE_DEVICE, ClaimResults, DeviceMeasure, alternatives_of
+from dra_scheduling.charges.device_measure import (
+    ONE_DEVICE,
+    ClaimResults,
+    DeviceMeasure,
+    alternatives_of,
+    size_named,
+    unit_of,
+)
 from dra_scheduling.charges.entries import labelled_queue
+from dra_scheduling.charges.model_match import expressions_of
 from dra_scheduling.devices.pool_index import PoolIndex
 from dra_scheduling.devices.product_names import device_model, model_label
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -108,9 +116,9 @@ class PodHoldings:
         for name, count in pod_requests(pod).without([one.resource_name for one in mappings]).items():
             serving = self._classes.serving(name)
             amounts = self._measure.of_requests([(name, count)], models)
-            if GPU in amounts or (serving and serving.name in self._gpu.device_classes and special):
+            if GPU in amounts or (serving and self._gpu.lists_class(serving.name) and special):
                 model = self._models_among(amounts) or labels.get(model_label(labels, name), "") or name
-                of_plugin[model, HoldingDoubt.NONE] += count * ONE_DEVICE
+                of_plugin[model, HoldingDoubt.NONE] += count * unit_of(self._gpu, name)
         yield "", of_plugin
         yield from self._of_claims(namespace, pod, models)
 
@@ -133,6 +141,7 @@ class PodHoldings:
             device = pools.device(one.device_id)
             model = self._models_among(amounts) or (device_model(device.attributes)[0] if device else "")
             may_be_part = self._gpu.counter or (self._gpu.capacity and one.consumed_capacity)
+            may_be_part = may_be_part or self._measure.names_partition(held, one)
             doubt = HoldingDoubt.SIZE if may_be_part and device is None else HoldingDoubt.NONE
             sizes[model or one.driver, doubt] += amounts.get(GPU, 0)
         return +sizes
@@ -143,8 +152,9 @@ class PodHoldings:
         for request in requests:
             for _, asked in list(alternatives_of(request))[:1]:
                 is_free = request.exactly is not None and request.exactly.admin_access
-                if asked.device_class_name in self._gpu.device_classes and not is_free:
-                    sizes[asked.device_class_name, HoldingDoubt.ASKED] += (asked.count or 1) * ONE_DEVICE
+                if self._gpu.lists_class(asked.device_class_name) and not is_free:
+                    each = size_named(self._gpu, " ".join(expressions_of(asked.selectors)))
+                    sizes[asked.device_class_name, HoldingDoubt.ASKED] += (asked.count or 1) * each
         return sizes
 
     def _models_among(self, amounts: Amounts) -> str:

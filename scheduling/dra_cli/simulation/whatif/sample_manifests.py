@@ -101,7 +101,7 @@ SAMPLES = {
 def sample_text(sample: SampleManifest, snapshot: Snapshot, queue: str = "") -> str:
     """Return the sample for the cluster's class of GPUs, in this queue or else in one that takes jobs."""
     classes = sorted(key.name for key in snapshot.by_key(DeviceClass))
-    gpus = [name for name in classes if name in snapshot.settings.gpu.device_classes]
+    gpus = [name for name in classes if snapshot.settings.gpu.lists_class(name)]
     queues = snapshot.by_key(Queue).values()
     leaves = sorted({one.metadata.name for one in queues} - {one.spec.parent_queue for one in queues})
     queue = queue or (DEFAULT_QUEUE if DEFAULT_QUEUE in leaves else next(iter(leaves), ""))

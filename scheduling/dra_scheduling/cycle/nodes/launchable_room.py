@@ -79,4 +79,4 @@ class LaunchableRoom:
             pools.apply(published)
         capacity = Capacity(measure, {node.name: NodeState(node, {})}, pools, self._cluster.classes)
         capacity.refresh()
-        return capacity.total | measure.of_requests(machine.allocatable.items(), measure.models_on(labels))
+        return capacity.total | measure.of_allocatable(machine.allocatable.items(), measure.models_on(labels))

@@ -106,7 +106,7 @@ def _starting_together(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Seque
 def gpu_resources(cluster: Cluster) -> tuple[str, ...]:
     """Return the extended resources that count as GPUs only by the DeviceClass that serves them."""
     gpu, classes = cluster.charges.gpu, cluster.classes
-    own = filter(None, map(classes.classes.get, gpu.device_classes))
+    own = (one for name, one in classes.classes.items() if gpu.lists_class(name))
     names = {name for one in own if (name := one.spec.extended_resource_name) and classes.serving(name) is one}
     return tuple(sorted(name for name in names if not counts_for(gpu, name)))
 

@@ -12,7 +12,6 @@ from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.card_index import CardIndex, Cards
-from dra_scheduling.charges.device_measure import ONE_DEVICE
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.fit.pod_class import PodClass
@@ -38,7 +37,7 @@ def usable_devices(
     if (index := cluster.charges.cards()) is None:
         return None
     usable = index.of(resource) & _union(_suiting(cluster, index, pods))
-    if not 0 < (count := index.count(usable)) < INFINITE:
+    if not 0 < (amount := index.amount(usable, resource)) < INFINITE:
         return None
     near = (one for one in occupants if one.hold is None and index.on(one.node) & usable)
     taken = ((one, usable & index.taken(one.node, one.devices, _asked_by(one.pod))) for one in near)
@@ -46,8 +45,8 @@ def usable_devices(
     for queue, some in grouped((one.job.queue, (one.pod, cards)) for one, cards in taken if cards).items():
         # A charge may be a part of a card, or include other cards.
         charged = cluster.charges.held_by(pod for pod, _ in some).get(resource, 0)
-        held[queue] = min(charged, index.count(_union(cards for _, cards in some)) * ONE_DEVICE)
-    return UsableDevices(count * ONE_DEVICE, held)
+        held[queue] = min(charged, index.amount(_union(cards for _, cards in some), resource))
+    return UsableDevices(amount, held)
 
 
 def _suiting(cluster: Cluster, index: CardIndex, pods: Sequence[Pod]) -> Iterator[Cards]:

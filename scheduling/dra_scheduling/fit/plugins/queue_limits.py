@@ -112,9 +112,12 @@ class LimitedClaims:
     def _least(self, alternative: Alternative) -> Amounts:
         resources = () if alternative.is_admin else self._headroom.measure.counting(alternative.class_name)
         is_share = bool(alternative.criteria.capacity)
-        return {
-            one.name: 1 if is_share and one.capacity else bounds_of(one, alternative.wanted)[0] for one in resources
-        }
+        return {one.name: 1 if is_share and one.capacity else self._least_of(one, alternative) for one in resources}
+
+    def _least_of(self, resource: DeviceResource, alternative: Alternative) -> int:
+        least, partitions = bounds_of(resource, alternative.wanted)[0], self._headroom.partitions
+        sizes = partitions.of(resource, alternative.criteria) if partitions else None
+        return min(least, (alternative.wanted or 1) * sizes.least) if sizes else least
 
 
 class QueueLimitsRule(ResourceRule[LimitedClaims]):

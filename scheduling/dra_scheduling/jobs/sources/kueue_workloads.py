@@ -125,6 +125,11 @@ class KueueWorkloads:
         found = (one.template for one in workload.spec.pod_sets if one.name == pod_set.name)
         return next((Pod(one.metadata, one.spec) for one in found if one.spec.containers), None)
 
+    def lacks_template(self, pod: ObjectKey) -> bool:
+        """Whether the pod's Workload is known, but shows nothing that Kueue could have counted for the pod."""
+        pod_set = self._pod_set_of(pod)
+        return pod_set is not None and pod_set.workload in self._workloads and self.template_of(pod) is None
+
     def flavors_of(self, pod: ObjectKey) -> list[str]:
         """Return the ResourceFlavors that Kueue has admitted the pod's set to."""
         pod_set = self._pod_set_of(pod)

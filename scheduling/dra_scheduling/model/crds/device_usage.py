@@ -1,11 +1,23 @@
 """The records of device time by queue and namespace: the running total, and that of each day."""
 
+import msgspec
+
 from dra_scheduling.model.base import ClusterScopedObject, Value
 
 RECORD_NAME = "default"
 """The name of the one DeviceUsage."""
 REMAINDER_SINCE = "dra-scheduler.dev/remainder-since"
 """On a DeviceUsage: since when work without a written quota can be reclaimed (RFC 3339). Older pods cannot."""
+EARLIER_GPU = "dra-scheduler.dev/earlier-gpu"
+"""On a DeviceUsage: the earlier values of `DRA_GPU` by the time until which each held, as a JSON object."""
+
+
+def earlier_gpu(annotations: dict[str, str]) -> dict[str, str]:
+    """Return what `EARLIER_GPU` says; nothing if it cannot be read."""
+    try:
+        return msgspec.json.decode(annotations.get(EARLIER_GPU, "{}"), type=dict[str, str])
+    except msgspec.DecodeError:
+        return {}
 
 
 class DeviceUsageEntry(Value, frozen=True):

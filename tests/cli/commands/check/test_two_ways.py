@@ -15,9 +15,9 @@ from dra_operator.settings import Settings
 from dra_scheduling.state.node_state import SEPARATE_DEVICES
 
 PLUGIN, HAMI, CHANNELS = "nvidia.com/gpu", "hami-core-gpu.project-hami.io", "compute-domain.nvidia.com"
-TPU = "google.com/tpu"
-TPU_QUEUE = team("b", 0) | {
-    "spec": {"deviceResources": [{"name": TPU, "deviceClasses": ["tpu.google.com"], "limit": 8}]}
+VGPU = "example.com/vgpu"
+VGPU_QUEUE = team("b", 0) | {
+    "spec": {"deviceResources": [{"name": VGPU, "deviceClasses": ["vgpu.example.com"], "limit": 8}]}
 }
 
 
@@ -68,11 +68,11 @@ def test_a_mistyped_annotation_is_named():
     [
         ([*of_driver(HAMI, "hami-gpu"), team("a", 1)], 1),
         (of_driver(HAMI, "hami-gpu"), 0),
-        ([*of_driver("neuron.aws.com", "neuron"), team("a", 1)], 1),
+        ([*of_driver("tpu.example.com", "tpu"), team("a", 1)], 1),
         ([*of_driver(CHANNELS, "channel"), team("a", 1)], 0),
         ([*gpu_node("n1"), gpu_class(), team("a", 1)], 0),
     ],
-    ids=["HAMi", "no queues", "Neuron", "channels", "counted"],
+    ids=["HAMi", "no queues", "unknown TPUs", "channels", "counted"],
 )
 async def test_both_commands_name_gpus_that_no_queue_counts(objects, count):
     parts = "no queue counts", "add it to DRA_GPU"
@@ -91,11 +91,12 @@ def with_plugin(*names):
 @pytest.mark.parametrize(
     ("objects", "count"),
     [
-        pytest.param([with_plugin(TPU), team("a", 4)], 1, id="TPUs"),
+        pytest.param([with_plugin(VGPU), team("a", 4)], 1, id="unknown"),
+        pytest.param([with_plugin("google.com/tpu"), team("a", 4)], 0, id="TPUs"),
         pytest.param([with_plugin("aws.amazon.com/neuron", "aws.amazon.com/neuroncore"), team("a", 4)], 1, id="Neuron"),
-        pytest.param([with_plugin(TPU)], 0, id="no queues"),
-        pytest.param([with_plugin(TPU), team("a", -1)], 0, id="no quota or limit"),
-        pytest.param([with_plugin(TPU), team("a", 4), TPU_QUEUE], 0, id="a resource of their own"),
+        pytest.param([with_plugin(VGPU)], 0, id="no queues"),
+        pytest.param([with_plugin(VGPU), team("a", -1)], 0, id="no quota or limit"),
+        pytest.param([with_plugin(VGPU), team("a", 4), VGPU_QUEUE], 0, id="a resource of their own"),
         pytest.param([with_plugin(PLUGIN, "nvidia.com/gpumem"), team("a", 4)], 0, id="the memory of counted GPUs"),
         pytest.param([with_plugin("nvidia.com/hostdev", "vpc.amazonaws.com/efa"), team("a", 4)], 0, id="network cards"),
     ],
@@ -107,10 +108,10 @@ async def test_both_commands_name_accelerators_of_device_plugins_that_no_queue_c
 
 
 def test_a_request_shows_uncounted_accelerators_without_any_node_and_the_advice_ends_the_warning():
-    objects = [manifests.pod("p", limits={TPU: 4}), team("a", 4)]
+    objects = [manifests.pod("p", limits={VGPU: 4}), team("a", 4)]
 
-    assert having(checked(objects), f"Queue a: no queue counts {TPU}", f"add {TPU} to DRA_GPU") == 1
-    assert not having(checked(objects, "--gpu", TPU), "no queue counts")
+    assert having(checked(objects), f"Queue a: no queue counts {VGPU}", f"add {VGPU} to DRA_GPU") == 1
+    assert not having(checked(objects, "--gpu", VGPU), "no queue counts")
 
 
 def load(first):

@@ -33,7 +33,7 @@ INVARIANTS = {
     "cooldown": "no device of a force-deleted pod is given out within its cool-down",
     "volume": "a pod is bound only where it can have its volumes, and no volume is given twice",
     "admitted": "a pod of Kueue is bound only while its Workload is admitted",
-    "fraction": "a fraction that Kueue does not count starts with a warning, or waits if the setting refuses it",
+    "fraction": "a fraction that Kueue does not count waits, unless the setting lets it start",
     "limit": "no queue and no NodePool exceeds its limit",
     "right": "every eviction has a right",
     "idle": "a pod is marked idle, and evicted for that, only if it is, and while Prometheus proves it",
@@ -68,7 +68,7 @@ class SoakChecker:
         """The loose ends of the last look, each with the time since which it is there."""
         self.safety = Safety(world, self.trouble, self.broken, counts)
         cooldown = float((settings or {}).get("DRA_COOLDOWN_SECONDS", COOLDOWN_SECONDS))
-        self._fractions = FractionJudge(world, self.trouble, settings or {}, counts)
+        self._fractions = FractionJudge(world, settings or {}, counts)
         for judge in (
             self._fractions,
             CooldownJudge(world, self.trouble, cooldown, counts),
@@ -119,7 +119,7 @@ class SoakChecker:
                 SHOWN_SECONDS if invariant in {"demand", "mark"} else LOOSE_SECONDS
             ):
                 self.broken(invariant, f"{text}, since {since:.0f}s")
-        for invariant, text in (*self._fractions.unwarned(), *(self.waiting.faults(now) if self.waiting else ())):
+        for invariant, text in self.waiting.faults(now) if self.waiting else ():
             self.broken(invariant, text)
         for fault in self._idleness.faults() if self._idleness else ():
             self.broken(*fault)

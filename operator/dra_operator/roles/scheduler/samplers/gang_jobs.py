@@ -1,17 +1,16 @@
-"""Warns of mistakes that keep no pod waiting: a gang's Job that evictions can fail, and a fraction in no quota."""
+"""Warns of a mistake that keeps no pod waiting: a gang's Job that evictions can fail."""
 
 from dra_operator.api.events import ReportEvent, warning
 from dra_operator.logs import log
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions
-from dra_scheduling.jobs.remedies import UNCOUNTED_FRACTION, has_uncounted_fraction, job_at_risk
+from dra_scheduling.jobs.remedies import job_at_risk
 
 NO_POLICY = "EvictionsCountAsFailures"
-OUTSIDE_QUOTA = "FractionOutsideQuota"
 
 
 class GangJobSampler:
-    """Records an Event on such a Job at its first decision, and on such a pod when it is placed. Runs on the thread."""
+    """Records an Event on such a Job at its first decision. Runs on the thread."""
 
     def __init__(self, cluster: Cluster, report_event: ReportEvent) -> None:
         self._jobs, self._report_event = cluster.jobs, report_event
@@ -30,9 +29,6 @@ class GangJobSampler:
             log("scheduler").exception("could not check the Jobs of gangs")
 
     def _check(self, decisions: Decisions) -> None:
-        for placed in decisions.assignments:
-            if has_uncounted_fraction(self._jobs, placed.pod):
-                self._report_event(warning(placed.pod, OUTSIDE_QUOTA, UNCOUNTED_FRACTION))
         for pod in (one.pod for one in decisions.outcomes):
             gang = self._jobs.group_of(pod)
             job = self._jobs.batch_job_of(pod) if gang and gang.is_gang else None

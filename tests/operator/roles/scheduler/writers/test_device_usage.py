@@ -1,5 +1,6 @@
 """Every second of use is stored once, whatever becomes of writes and leaders."""
 
+import json
 import random
 
 import pytest
@@ -10,10 +11,12 @@ from dra_operating.loop import run_briefly
 from dra_operator.metrics import REGISTRY
 from dra_operator.roles.scheduler.writers import device_usage
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageWriter
-from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage
-from dra_scheduling.settings.published import PUBLISHED_SETTINGS
-from dra_scheduling.wire import read_as
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.charges.gpu_setting import FORMER_GPU_TEXT
+from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage, earlier_gpu
+from dra_scheduling.settings.published import PUBLISHED_SETTINGS, published_text
+from dra_scheduling.settings.table import SchedulingOptions
+from dra_scheduling.wire import read, read_as
 
 PATH = "/apis/dra-scheduler.dev/v1alpha1/deviceusages/default"
 
@@ -116,6 +119,33 @@ async def test_the_time_of_the_first_takeover_is_stored_once(replicas, monkeypat
     assert await take_over(first, monkeypatch, 1000.5) == await take_over(second, monkeypatch, 2000) == [1000]
     assert not is_upgrade or stored(api) == 10
     assert seconds_of(api.objects[PATH]["status"]["since"]) == (900 if is_upgrade else 1000)
+
+
+@pytest.mark.parametrize(
+    ("published", "earlier"),
+    [
+        (json.dumps({"DRA_GPU": FORMER_GPU_TEXT.removesuffix(",partitions=whole")}), FORMER_GPU_TEXT),
+        ("", FORMER_GPU_TEXT),
+        (published_text(SchedulingOptions(gpu="a"), "", ""), "a,partitions=size"),
+        (published_text(SchedulingOptions(cycle_pods=7), "", ""), ""),
+    ],
+    ids=["0.31", "0.28", "another value", "another setting"],
+)
+async def test_a_setting_that_counted_otherwise_is_kept_with_its_end(replicas, monkeypatch, published, earlier):
+    api, first, second = replicas
+    first.writer.settings = published
+    await take_over(first, monkeypatch, 1000)
+    heard, expected = [], {time_of(2000): earlier} if earlier else {}
+
+    for replica, now in ((second, 2000), (Replica(api), 3000)):
+        monkeypatch.setattr(device_usage, "wall_time", lambda now=now: now)
+        replica.writer.settings = published_text(SchedulingOptions(), "", "")
+        replica.writer.on_since = lambda record: heard.append(earlier_gpu(record.metadata.annotations))
+        replica.writer.changed(read(api.objects[PATH]))
+        await replica.writer.take_over(lambda: True)
+        assert heard[-1] == expected, "before the first decision"
+        await replica.sample(now, 0)
+        assert earlier_gpu(api.objects[PATH]["metadata"]["annotations"]) == expected
 
 
 @pytest.mark.parametrize("fails", [False, True])
