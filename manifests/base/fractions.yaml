@@ -178,16 +178,17 @@ spec:
     - name: tenantLabel
       expression: >-
         "dra-scheduler.dev/queue"
+    # A list for each container, since CEL's flatten is missing in Kubernetes 1.34.
     - name: resourceNames
       expression: >-
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
-        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+        asked.filter(name, string(asked[name]) != '0'))).map(both, both[0] + both[1])
     # Beside a request for a GPU, such an annotation may be just a note.
     - name: needsFraction
       expression: >-
         ['gpu-fraction', 'gpu-memory'].exists(key, object.?metadata.?annotations[?key].orValue('') != '') &&
-        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+        !variables.resourceNames.exists(names, names.exists(name, name.matches('gpu|/mig-')))
     - name: isTenant
       expression: >-
         namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
@@ -197,7 +198,8 @@ spec:
       expression: >-
         namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
         (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
-        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+        variables.resourceNames.exists(names, names.exists(name,
+        name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
   validations:
     - expression: >-
         !variables.ours || variables.isGuest || variables.problem == ''

@@ -1305,16 +1305,17 @@ spec:
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
         asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    # A list for each container, since CEL's flatten is missing in Kubernetes 1.34.
     - name: resourceNames
       expression: >-
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
-        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+        asked.filter(name, string(asked[name]) != '0'))).map(both, both[0] + both[1])
     # Beside a request for a GPU, such an annotation may be just a note.
     - name: needsFraction
       expression: >-
         ['gpu-fraction', 'gpu-memory'].exists(key, object.?metadata.?annotations[?key].orValue('') != '') &&
-        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+        !variables.resourceNames.exists(names, names.exists(name, name.matches('gpu|/mig-')))
     - name: isTenant
       expression: >-
         namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
@@ -1324,7 +1325,8 @@ spec:
       expression: >-
         namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
         (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
-        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+        variables.resourceNames.exists(names, names.exists(name,
+        name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
     # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
     - name: asks
       expression: >-
@@ -1408,16 +1410,17 @@ spec:
         (variables.job.template.spec.?initContainers.orValue([]) + variables.job.template.spec.?containers.orValue([])).exists(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
         asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    # A list for each container, since CEL's flatten is missing in Kubernetes 1.34.
     - name: resourceNames
       expression: >-
         (variables.job.template.spec.?initContainers.orValue([]) + variables.job.template.spec.?containers.orValue([])).map(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
-        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+        asked.filter(name, string(asked[name]) != '0'))).map(both, both[0] + both[1])
     # Beside a request for a GPU, such an annotation may be just a note.
     - name: needsFraction
       expression: >-
         ['gpu-fraction', 'gpu-memory'].exists(key, variables.job.template.?metadata.?annotations[?key].orValue('') != '') &&
-        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+        !variables.resourceNames.exists(names, names.exists(name, name.matches('gpu|/mig-')))
     - name: isTenant
       expression: >-
         namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
@@ -1427,7 +1430,8 @@ spec:
       expression: >-
         namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
         (variables.job.template.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
-        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+        variables.resourceNames.exists(names, names.exists(name,
+        name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
     # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
     - name: asks
       expression: >-
@@ -1526,16 +1530,17 @@ spec:
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
         asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    # A list for each container, since CEL's flatten is missing in Kubernetes 1.34.
     - name: resourceNames
       expression: >-
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
-        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+        asked.filter(name, string(asked[name]) != '0'))).map(both, both[0] + both[1])
     # Beside a request for a GPU, such an annotation may be just a note.
     - name: needsFraction
       expression: >-
         ['gpu-fraction', 'gpu-memory'].exists(key, object.?metadata.?annotations[?key].orValue('') != '') &&
-        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+        !variables.resourceNames.exists(names, names.exists(name, name.matches('gpu|/mig-')))
     - name: isTenant
       expression: >-
         namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
@@ -1545,7 +1550,8 @@ spec:
       expression: >-
         namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
         (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
-        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+        variables.resourceNames.exists(names, names.exists(name,
+        name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
     # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
     - name: asks
       expression: >-
@@ -1702,16 +1708,17 @@ spec:
     - name: tenantLabel
       expression: >-
         "dra-scheduler.dev/queue"
+    # A list for each container, since CEL's flatten is missing in Kubernetes 1.34.
     - name: resourceNames
       expression: >-
         (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
-        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+        asked.filter(name, string(asked[name]) != '0'))).map(both, both[0] + both[1])
     # Beside a request for a GPU, such an annotation may be just a note.
     - name: needsFraction
       expression: >-
         ['gpu-fraction', 'gpu-memory'].exists(key, object.?metadata.?annotations[?key].orValue('') != '') &&
-        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+        !variables.resourceNames.exists(names, names.exists(name, name.matches('gpu|/mig-')))
     - name: isTenant
       expression: >-
         namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
@@ -1721,7 +1728,8 @@ spec:
       expression: >-
         namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
         (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
-        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+        variables.resourceNames.exists(names, names.exists(name,
+        name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
   validations:
     - expression: >-
         !variables.ours || variables.isGuest || variables.problem == ''
@@ -1797,16 +1805,17 @@ spec:
         (variables.job.template.spec.?initContainers.orValue([]) + variables.job.template.spec.?containers.orValue([])).exists(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
         asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    # A list for each container, since CEL's flatten is missing in Kubernetes 1.34.
     - name: resourceNames
       expression: >-
         (variables.job.template.spec.?initContainers.orValue([]) + variables.job.template.spec.?containers.orValue([])).map(one,
         [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
-        asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+        asked.filter(name, string(asked[name]) != '0'))).map(both, both[0] + both[1])
     # Beside a request for a GPU, such an annotation may be just a note.
     - name: needsFraction
       expression: >-
         ['gpu-fraction', 'gpu-memory'].exists(key, variables.job.template.?metadata.?annotations[?key].orValue('') != '') &&
-        !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+        !variables.resourceNames.exists(names, names.exists(name, name.matches('gpu|/mig-')))
     - name: isTenant
       expression: >-
         namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
@@ -1816,7 +1825,8 @@ spec:
       expression: >-
         namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
         (variables.job.template.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
-        variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+        variables.resourceNames.exists(names, names.exists(name,
+        name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
     # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
     - name: asks
       expression: >-

@@ -59,16 +59,17 @@ The definitions below take the expression for a pod or a pod template, and give 
 
 {{/* `needsFraction`: whether only an annotation asks for its GPU. `exempt`: whether it keeps its scheduler. They need `tenantLabel`. */}}
 {{- define "dra.fractionAndExemptVariables" -}}
+# A list for each container, since CEL's flatten is missing in Kubernetes 1.34.
 - name: resourceNames
   expression: >-
     ({{ . }}.spec.?initContainers.orValue([]) + {{ . }}.spec.?containers.orValue([])).map(one,
     [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked,
-    asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+    asked.filter(name, string(asked[name]) != '0'))).map(both, both[0] + both[1])
 # Beside a request for a GPU, such an annotation may be just a note.
 - name: needsFraction
   expression: >-
     ['gpu-fraction', 'gpu-memory'].exists(key, {{ . }}.?metadata.?annotations[?key].orValue('') != '') &&
-    !variables.resourceNames.exists(name, name.matches('gpu|/mig-'))
+    !variables.resourceNames.exists(names, names.exists(name, name.matches('gpu|/mig-')))
 - name: isTenant
   expression: >-
     namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
@@ -78,7 +79,8 @@ The definitions below take the expression for a pod or a pod template, and give 
   expression: >-
     namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant &&
     ({{ . }}.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' ||
-    variables.resourceNames.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+    variables.resourceNames.exists(names, names.exists(name,
+    name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
 {{- end }}
 
 {{/* `mark`: the annotation with which it goes from kube-scheduler to us, or none. It mirrors dra_scheduling/jobs/opt_in.py, and needs the options. */}}

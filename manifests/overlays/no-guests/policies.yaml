@@ -30,16 +30,17 @@ spec:
       && string(asked[name]) != '0')))
   - name: resourceNames
     expression: (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one, [one.?resources.limits.orValue({}),
-      one.?resources.requests.orValue({})].map(asked, asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+      one.?resources.requests.orValue({})].map(asked, asked.filter(name, string(asked[name]) != '0'))).map(both, both[0] +
+      both[1])
   - name: needsFraction
     expression: '[''gpu-fraction'', ''gpu-memory''].exists(key, object.?metadata.?annotations[?key].orValue('''') != '''')
-      && !variables.resourceNames.exists(name, name.matches(''gpu|/mig-''))'
+      && !variables.resourceNames.exists(names, names.exists(name, name.matches(''gpu|/mig-'')))'
   - name: isTenant
     expression: namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
   - name: exempt
     expression: namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant
-      && (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.resourceNames.exists(name,
-      name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+      && (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.resourceNames.exists(names,
+      names.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
   - name: asks
     expression: variables.hasDevices || has(object.spec.schedulingGroup)
   - name: isOperator
@@ -84,16 +85,16 @@ spec:
   - name: resourceNames
     expression: (variables.job.template.spec.?initContainers.orValue([]) + variables.job.template.spec.?containers.orValue([])).map(one,
       [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked, asked.filter(name, string(asked[name])
-      != '0')).flatten()).flatten()
+      != '0'))).map(both, both[0] + both[1])
   - name: needsFraction
     expression: '[''gpu-fraction'', ''gpu-memory''].exists(key, variables.job.template.?metadata.?annotations[?key].orValue('''')
-      != '''') && !variables.resourceNames.exists(name, name.matches(''gpu|/mig-''))'
+      != '''') && !variables.resourceNames.exists(names, names.exists(name, name.matches(''gpu|/mig-'')))'
   - name: isTenant
     expression: namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
   - name: exempt
     expression: namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant
-      && (variables.job.template.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.resourceNames.exists(name,
-      name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+      && (variables.job.template.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.resourceNames.exists(names,
+      names.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
   - name: asks
     expression: variables.hasDevices || has(variables.job.template.spec.schedulingGroup)
   - name: isOperator
@@ -143,16 +144,17 @@ spec:
       && string(asked[name]) != '0')))
   - name: resourceNames
     expression: (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).map(one, [one.?resources.limits.orValue({}),
-      one.?resources.requests.orValue({})].map(asked, asked.filter(name, string(asked[name]) != '0')).flatten()).flatten()
+      one.?resources.requests.orValue({})].map(asked, asked.filter(name, string(asked[name]) != '0'))).map(both, both[0] +
+      both[1])
   - name: needsFraction
     expression: '[''gpu-fraction'', ''gpu-memory''].exists(key, object.?metadata.?annotations[?key].orValue('''') != '''')
-      && !variables.resourceNames.exists(name, name.matches(''gpu|/mig-''))'
+      && !variables.resourceNames.exists(names, names.exists(name, name.matches(''gpu|/mig-'')))'
   - name: isTenant
     expression: namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
   - name: exempt
     expression: namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant
-      && (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.resourceNames.exists(name,
-      name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+      && (object.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.resourceNames.exists(names,
+      names.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
   - name: asks
     expression: variables.hasDevices || has(object.spec.schedulingGroup)
   - name: isOperator
@@ -211,16 +213,16 @@ spec:
   - name: resourceNames
     expression: (variables.job.template.spec.?initContainers.orValue([]) + variables.job.template.spec.?containers.orValue([])).map(one,
       [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].map(asked, asked.filter(name, string(asked[name])
-      != '0')).flatten()).flatten()
+      != '0'))).map(both, both[0] + both[1])
   - name: needsFraction
     expression: '[''gpu-fraction'', ''gpu-memory''].exists(key, variables.job.template.?metadata.?annotations[?key].orValue('''')
-      != '''') && !variables.resourceNames.exists(name, name.matches(''gpu|/mig-''))'
+      != '''') && !variables.resourceNames.exists(names, names.exists(name, name.matches(''gpu|/mig-'')))'
   - name: isTenant
     expression: namespaceObject.metadata.?labels[variables.tenantLabel].hasValue()
   - name: exempt
     expression: namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true' || !variables.isTenant
-      && (variables.job.template.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.resourceNames.exists(name,
-      name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores']))
+      && (variables.job.template.?metadata.?labels[?'dra-scheduler.dev/exempt'].orValue('') == 'true' || variables.resourceNames.exists(names,
+      names.exists(name, name in ['nvidia.com/gpumem', 'nvidia.com/gpumem-percentage', 'nvidia.com/gpucores'])))
   - name: asks
     expression: variables.hasDevices || has(variables.job.template.spec.schedulingGroup)
   - name: isOperator
