@@ -21,10 +21,9 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.cluster_charges import ClusterCharges
-from dra_scheduling.charges.demand import ChargeRange, sum_of
+from dra_scheduling.charges.demand import ChargeRange, PartitionEstimates, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure, alternatives_of
 from dra_scheduling.charges.entries import PodEntry, labelled_queue
-from dra_scheduling.charges.partition_estimates import PartitionEstimates
 from dra_scheduling.charges.queue_sums import (
     OTHER_SCHEDULERS,
     OUTSIDE_QUEUES,

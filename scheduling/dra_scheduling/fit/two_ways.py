@@ -14,13 +14,13 @@ from contextlib import suppress
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.charges.device_measure import classes_of, counts_for
-from dra_scheduling.charges.vendors import are_of_two_vendors
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.devices.ledger import Holder, Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
+from dra_scheduling.extended_resources.vendors import are_of_two_vendors
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import DeviceClass
