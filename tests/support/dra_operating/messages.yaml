@@ -105,6 +105,9 @@ waits:
     - reasons: [QueueDoesNotExist]
       says: ["queue … does not exist"]
       text: "Create or name a [queue](queue-rules.md#status)."
+    - reasons: [QueueNotAllowed]
+      says: ["belongs to other namespaces than"]
+      text: "Name a queue that [your namespace may use](queue-rules.md#who-may-use-a-queue), or have an administrator share this one."
     - reasons: [RunTimeTooLong]
       says: ["exceeds the maxRunTime of queue"]
       text: "Declare a shorter [run time](../use/waiting.md#set-run-times-for-a-whole-queue)."

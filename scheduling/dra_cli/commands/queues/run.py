@@ -53,7 +53,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     lines: dict[str, list[WaitingJob]] = {name: [] for name in labels}
     found = positions_of(snapshot)
     for one in found.jobs.values():
-        if one.job.queue in lines and arguments.namespace in {None, one.job.key.namespace}:
+        if one.position and one.job.queue in lines and arguments.namespace in {None, one.job.key.namespace}:
             lines[one.job.queue].append(one)
     records = {key: _line_record(one, found.places.get(key), snapshot) for key, one in found.jobs.items()}
     waiting = {name: {one.job.key: one.pods for one in line} for name, line in lines.items()}

@@ -39,7 +39,7 @@ class NamespaceLine(NamedTuple):
 
 def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, NamespaceLine]:
     """Return the line of each namespace in which a job waits."""
-    queues = {key: ordering_queue(cluster, one.job) for key, one in found.jobs.items()}
+    queues = {key: ordering_queue(cluster, one.job) for key, one in found.jobs.items() if one.position}
     lengths, places, lines = Counter(queues.values()), found.places, {}
     in_order = sorted(places, key=lambda key: (places[key].position, key))
     known: KnownRoom = {}

@@ -1,12 +1,16 @@
 """The commands know a namespace's queue, and which queue's turn comes first."""
 
+import argparse
 import json
 
 import pytest
 
 from dra_cases.command import as_list, dra
 from dra_cli.commands.doctor.job_checks import queue_findings
+from dra_cli.sources.snapshots import Snapshot
 from dra_histories.manifests import GPU, manifest
+from dra_scheduling.model.crds.device_usage import RECORD_NAME
+from dra_scheduling.settings.published import PUBLISHED_SETTINGS
 from dra_scheduling.wire import read
 
 REMEDY = "correct the label dra-scheduler.dev/queue of namespace a"
@@ -68,3 +72,63 @@ def test_the_commands_name_a_mistyped_label():
     assert REMEDY in dra("explain", "pod/a1", "-n", "a", "-f", "-", "-o", "table", text=as_list(objects)).out
     (finding,) = queue_findings(list(map(read, objects)), frozenset({"dra-scheduler"}), None)
     assert REMEDY in finding.remedy
+
+
+STRANGER = pod("c1", metadata={"labels": {"kai.scheduler/queue": "team-b"}})
+CLOSED = "queue team-b belongs to other namespaces than c"
+WITH_STRANGER = [node("n1"), *teams(), namespace("c", ""), STRANGER]
+
+
+@pytest.mark.parametrize("words", [("explain", "pod", "c1", "-n", "c", "-f"), ("simulate",), ("check",)])
+def test_the_commands_say_that_a_queue_is_closed_unless_it_is_shared_or_no_namespace_is_known(words):
+    def says_so(objects, *flags):
+        return CLOSED in json.dumps(output(objects, *words, "-", *flags))
+
+    assert says_so(WITH_STRANGER)
+    assert not says_so(WITH_STRANGER, "--shared-queues", "team-b")
+    assert not says_so([one for one in WITH_STRANGER if one["kind"] != "Namespace"])
+
+
+def test_check_does_not_judge_a_namespace_that_its_input_lacks():
+    assert output([node("n1"), node("n2"), *teams(), STRANGER], "check", "-") == []
+
+
+def test_a_stranger_has_no_position_and_is_not_listed_in_the_queue():
+    objects = [*WITH_STRANGER, pod("b1", metadata={"creationTimestamp": "2030-01-01T00:00:00Z"})]
+
+    jobs = output(objects, "jobs", "-A", "-f", "-")
+
+    assert {one["name"]: one["position"] for one in jobs} == {"b1": 1, "c1": None}
+    assert "c1" not in json.dumps(output(objects, "queues", "-f", "-"))
+
+
+def test_the_doctor_names_the_strangers():
+    (found,) = queue_findings(list(map(read, WITH_STRANGER)), frozenset({"dra-scheduler"}), None)
+
+    assert CLOSED in repr(found)
+    assert "c/c1" in repr(found)
+
+
+@pytest.mark.parametrize(
+    ("is_partial", "published", "is_closed"),
+    [
+        (False, {"DRA_SHARED_QUEUES": ""}, True),
+        (True, {"DRA_SHARED_QUEUES": ""}, False),
+        (False, {"DRA_SHARED_QUEUES": "team-b"}, False),
+        (False, {"DRA_EVICTION": "on"}, False),
+    ],
+    ids=["all is known", "user of one namespace", "shared", "earlier release"],
+)
+def test_there_is_no_verdict_that_the_scheduler_might_not_share(is_partial, published, is_closed):
+    meta = {"annotations": {PUBLISHED_SETTINGS: json.dumps(published)}}
+    objects = [
+        *map(read, WITH_STRANGER),
+        read(manifest("dra-scheduler.dev/v1alpha1", "DeviceUsage", RECORD_NAME, meta)),
+    ]
+    snapshot = Snapshot(argparse.Namespace(now=None), "cluster")
+    snapshot.is_partial = is_partial
+
+    snapshot.follow_settings(objects)
+    snapshot.add(objects)
+
+    assert bool(snapshot.cluster.blocked.reason(read(STRANGER))) == is_closed
