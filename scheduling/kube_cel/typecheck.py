@@ -32,9 +32,9 @@ class Typed(Struct, frozen=True, eq=False):
     """Calls and selections that are one dotted name, such as sets.contains, and that name."""
 
 
-def check(root: SyntaxNode) -> Typed:
+def check(root: SyntaxNode, device: Kind = types.DEVICE) -> Typed:
     """Return the types of the tree under `root`, or raise SourceError for the first thing that does not fit."""
-    checker = _Checker()
+    checker = _Checker(device)
     checker.check(root)
     kinds = {node: settled(checker.bindings, kind) for node, kind in checker.kinds.items()}
     return Typed(kinds, checker.overloads, checker.namespaced)
@@ -43,12 +43,12 @@ def check(root: SyntaxNode) -> Typed:
 class _Checker:
     __slots__ = ("bindings", "kinds", "namespaced", "overloads", "scopes", "variables_made")
 
-    def __init__(self) -> None:
+    def __init__(self, device: Kind) -> None:
         self.bindings: dict[str, Kind] = {}
         self.kinds: dict[SyntaxNode, Kind] = {}
         self.overloads: dict[SyntaxNode, tuple[Signature, ...]] = {}
         self.namespaced: dict[SyntaxNode, str] = {}
-        self.scopes: list[dict[str, Kind]] = [{"device": types.DEVICE}]
+        self.scopes: list[dict[str, Kind]] = [{"device": device}]
         self.variables_made = 0
 
     def check(self, node: SyntaxNode) -> Kind:

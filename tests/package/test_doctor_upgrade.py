@@ -8,6 +8,7 @@ from dra_apiserver.http_front import HttpFront
 from dra_builders.gpu_worlds import gpu_classes, gpu_manifests
 from dra_cases.command import dra
 from dra_cases.published import settings_record
+from dra_cases.upgrades import namespace, scheduler
 from dra_scheduling import __version__
 
 
@@ -20,20 +21,6 @@ def gpus(name, **terms):
     return queue(name, resources={"gpu": terms})
 
 
-def namespace(name, own_queue):
-    metadata = {"name": name, "labels": {"dra-scheduler.dev/queue": own_queue}}
-    return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}
-
-
-def scheduler(tag, **variables):
-    env = [{"name": name, "value": value} for name, value in variables.items()]
-    pod = {"containers": [{"name": "operator", "image": f"registry.example:5000/dra-scheduler:{tag}", "env": env}]}
-    labels = {"app.kubernetes.io/part-of": "dra-scheduler"}
-    metadata = {"name": "dra-scheduler", "namespace": "dra-scheduler-system", "labels": labels}
-    spec = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}
-    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": spec}
-
-
 @pytest.fixture
 def changes(tmp_path):
     def found(*objects, words=("--pre",)):
@@ -41,7 +28,8 @@ def changes(tmp_path):
             said = json.loads(dra("doctor", *words, "--kubeconfig", str(server.kubeconfig(tmp_path))).out)
         own = [one for one in said if one["check"] == "upgrade"]
         assert {one["status"] for one in own} <= {"warning", "note"}
-        return [one["message"] for one in own if one["status"] == "warning"]
+        # test_doctor_new_defaults.py has the changes of 0.32.
+        return [one["message"] for one in own if one["status"] == "warning" and "a tenant" not in one["message"]]
 
     return found
 

@@ -1,131 +1,32 @@
 """The Queues and namespaces whose meaning an upgrade to this release changes, as `docs/operate/upgrading.md` tells."""
 
 import re
-from collections.abc import Callable, Iterable, Iterator
-from typing import NamedTuple
 
+from msgspec.structs import replace
+
+from dra_cli.commands.doctor.changes.gpu_charges import CHARGE_CHANGES, recounts
+from dra_cli.commands.doctor.changes.new_pods import ADMISSION_CHANGES, REFUSING, refusals
+from dra_cli.commands.doctor.changes.outlook import InstalledAdmission, Outlook, Release
+from dra_cli.commands.doctor.changes.queue_terms import QUEUE_CHANGES
+from dra_cli.commands.doctor.changes.queue_users import USER_CHANGES
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.job_checks import live_state
+from dra_cli.commands.install.target_cluster import serves_mutating_policies
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
+from dra_cli.sources.live_workloads import workloads_in
+from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
 from dra_cli.sources.published_settings import published_in
 from dra_cli.terminal.output import some_of
+from dra_operator.api_resources import BIND_REQUESTS
 from dra_operator.settings import Role
 from dra_scheduling import __version__
-from dra_scheduling.cluster import Cluster
-from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY
 from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage
-from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
-from dra_scheduling.model.crds.queues import Queue, QueueResource, is_omitted
-from dra_scheduling.model.namespaces import NAMESPACE_QUEUE_LABEL, Namespace
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE
+from dra_scheduling.model.crds.queues import Queue
 
-Release = tuple[int, int]
 _TAG = re.compile(r":v?(\d+)\.(\d+)\.\d+[^/]*$")
-
-
-class Tenancy(NamedTuple):
-    """The Queues and jobs as this release reads them, and the Namespaces."""
-
-    state: Cluster
-    namespaces: list[Namespace]
-
-    def namespaces_with(self, is_meant: Callable[[Job], bool]) -> set[str]:
-        """Return the namespaces that have a waiting or running pod of such a job."""
-        jobs, pods = self.state.jobs, self.state.placements.pods.values()
-        return {pod.metadata.namespace for pod in pods if not pod.is_finished and is_meant(jobs.job_of(pod))}
-
-
-class ChangedMeaning(NamedTuple):
-    """A change in release `since`. `find` names the objects that it concerns, which stand for `{}` in `effect`."""
-
-    since: Release
-    find: Callable[[Tenancy], Iterable[str]]
-    effect: str
-    way_back: str
-
-
-def _without_quota(found: Tenancy) -> Iterable[str]:
-    tree = found.state.queues
-    is_unwritten = (
-        DEFAULT_QUEUE not in tree.objects or tree.stated_terms(DEFAULT_QUEUE).allowance(GPU).quota >= INFINITE
-    )
-    if not (tree.objects and found.state.jobs.remainder.is_on):
-        return ()
-    return found.namespaces_with(lambda job: job.is_guest or (is_unwritten and job.charged_queue == DEFAULT_QUEUE))
-
-
-def _with_placeholders(found: Tenancy) -> Iterable[str]:
-    return found.namespaces_with(lambda job: job.is_placeholder)
-
-
-def _without_limit(found: Tenancy) -> Iterator[str]:
-    tree = found.state.queues
-    for name, queue in tree.objects.items():
-        if (own := queue.spec.resources) is not None:
-            written = {one: getattr(own, one) for one in BUILT_IN_RESOURCES} | {GPU: own.gpu or QueueResource()}
-            omitted = (one for one, terms in written.items() if terms is not None and is_omitted(terms.limit))
-            yield from _named(name, [one for one in omitted if tree.stated_terms(name).allowance(one).limit])
-
-
-def _without_weight(found: Tenancy) -> Iterator[str]:
-    for name in found.state.queues.objects:
-        terms = found.state.queues.stated_terms(name)
-        allowances = {one: terms.allowance(one) for one in terms.unweighted}
-        yield from _named(name, [one for one, (quota, limit, weight) in allowances.items() if weight and quota < limit])
-
-
-def _named(queue: str, resources: list[str]) -> list[str]:
-    return [f"{queue} ({', '.join(resources)})"] if resources else []
-
-
-def _with_queue(found: Tenancy) -> Iterator[str]:
-    for one in (one for one in found.namespaces if one.queue not in {"", DEFAULT_QUEUE}):
-        missing = "" if one.queue in found.state.queues.objects else ", which is missing"
-        yield f"{one.metadata.name} (queue {one.queue}{missing})"
-
-
-def _paused(found: Tenancy) -> Iterable[str]:
-    return (name for name, one in found.state.queues.objects.items() if one.spec.stop_policy == "Hold")
-
-
-def _sparing_moves(found: Tenancy) -> Iterable[str]:
-    return (name for name, one in found.state.queues.objects.items() if one.spec.consolidation_min_runtime)
-
-
-CHANGES = (
-    ChangedMeaning(
-        (0, 20),
-        _without_quota,
-        "in namespace {}, new pods without a quota of their own have only what the quotas leave, and borrow the rest",
-        "give them a queue with a quota, or set DRA_QUOTA_REMAINDER=false",
-    ),
-    ChangedMeaning(
-        (0, 20),
-        _with_placeholders,
-        "in namespace {}, pods of negative priority are placeholders, which no quota protects",
-        "give them a priority of 0, or make them non-preemptible",
-    ),
-    ChangedMeaning(
-        (0, 21), _without_limit, "the omitted limit of Queue {} is no limit instead of 0", "write `limit: 0`"
-    ),
-    ChangedMeaning(
-        (0, 21),
-        _without_weight,
-        "the omitted weight of Queue {} is 1 instead of 0, so it can reclaim what others borrow",
-        "write `overQuotaWeight: 0`",
-    ),
-    ChangedMeaning(
-        (0, 21),
-        _with_queue,
-        f"in namespace {{}}, the label {NAMESPACE_QUEUE_LABEL} is the queue of waiting and new pods that name none",
-        f"name {DEFAULT_QUEUE} in the label of those pods",
-    ),
-    ChangedMeaning(
-        (0, 22), _paused, "the stopPolicy Hold of Queue {} also stops a rollout to larger pods", "resume it"
-    ),
-    ChangedMeaning((0, 23), _sparing_moves, "the consolidationMinRuntime of Queue {} applies", "remove it"),
-)
+_NEW_DEFAULTS = ("gpu", "budgets", "kueue_fractions", "shared_queues")
+"""The settings whose published value may only be the default of the running release."""
 
 
 async def check_upgrade(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
@@ -136,11 +37,23 @@ async def check_upgrade(cluster: ExaminedCluster, installation: Installation) ->
     least = release or _least_release(cluster, installation)
     if least is None or least >= tuple(map(int, __version__.split(".")[:2])):
         return []
+    # The GPU hours outlive an installation, and with them the signs of its release.
+    if not installation.deployments and await cluster.find(BIND_REQUESTS.path.rpartition("/")[0]) is None:
+        return []
+    outlook = await _outlook(cluster, installation)
+    changes = (
+        *QUEUE_CHANGES,
+        *ADMISSION_CHANGES,
+        *refusals(outlook),
+        *USER_CHANGES,
+        *recounts(outlook),
+        *CHARGE_CHANGES,
+    )
     found: list[Diagnosis] = []
-    for change in (one for one in CHANGES if one.since > least):
-        if names := tuple(sorted(change.find(cluster.derived(_tenancy, installation)))):
+    for change in (one for one in changes if one.since > least):
+        if names := tuple(sorted(set(change.find(outlook)))):
             when = "after the upgrade" if release else "if you upgrade from before {}.{}.0".format(*change.since)
-            message = f"{when}, {change.effect.format(some_of(names))}"
+            message = f"{when}, {change.effect.replace('{}', some_of(names), 1)}"
             found.append(Diagnosis(Health.WARNING, message, f"unless you want that, {change.way_back}", names))
     origin = "{}.{}".format(*release) if release else "an unknown release"
     message = f"an upgrade from {origin} to {__version__} also changes defaults that no Queue or namespace shows"
@@ -156,8 +69,8 @@ def _tagged_release(installation: Installation) -> Release | None:
 def _least_release(cluster: ExaminedCluster, installation: Installation) -> Release | None:
     """Return the oldest release that can have written what is there; None without any sign of a scheduler."""
     records = cluster.objects(DeviceUsage)
-    if published_in(records):
-        return 0, 29
+    if texts := published_in(records).values():
+        return (0, 32) if all("DRA_SHARED_QUEUES" in text for text in texts) else (0, 29)
     shown = [one.status.gpus for one in cluster.objects(Queue) if isinstance(one, Queue) and one.status.gpus]
     if any(one.quota for one in shown):
         return 0, 21
@@ -166,8 +79,23 @@ def _least_release(cluster: ExaminedCluster, installation: Installation) -> Rele
     return (0, 0) if shown or records or installation.of_role(Role.SCHEDULER) else None
 
 
-def _tenancy(cluster: ExaminedCluster, installation: Installation) -> Tenancy:
-    settings = installation.settings_of(Role.SCHEDULER)
-    state = cluster.derived(live_state, settings.scheduler_name)
-    state.use_remainder(is_on=settings.quota_remainder)
-    return Tenancy(state, [one for one in cluster.objects(Namespace) if isinstance(one, Namespace)])
+async def _outlook(cluster: ExaminedCluster, installation: Installation) -> Outlook:
+    written = replace(installation, published=None).settings_of(Role.SCHEDULER)
+    chosen = replace(installation.settings_of(Role.SCHEDULER), **{one: getattr(written, one) for one in _NEW_DEFAULTS})
+    admission = await _admission(cluster, is_deployed=bool(installation.deployments))
+    return Outlook(cluster, await workloads_in(cluster), admission, present=installation.published, chosen=chosen)
+
+
+async def _admission(cluster: ExaminedCluster, *, is_deployed: bool) -> InstalledAdmission:
+    validating = {
+        name: policy
+        for name in REFUSING
+        if await cluster.find(f"{POLICIES}/validatingadmissionpolicybindings/{name}")
+        and (policy := await cluster.find(f"{POLICIES}/validatingadmissionpolicies/{name}"))
+    }
+    if not await serves_mutating_policies(cluster):
+        return InstalledAdmission(validating, None, None)
+    terms = terms_in_force(cluster.live)
+    ahead = terms or BY_LABEL_ONLY
+    # An operator outside the cluster takes no guests.
+    return InstalledAdmission(validating, terms, replace(ahead, all_devices=True) if is_deployed else ahead)

@@ -11,12 +11,12 @@ from urllib.parse import quote
 import yaml
 
 from dra_cli.commands.install.run import KubectlDumper
-from dra_cli.commands.uninstall.dependent_workloads import WORKLOAD_PATHS, PodSource, pod_sources
 from dra_cli.manifests.shipped_files import DEFINITION, INSTALLED, other_owner, owner_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.helm_releases import TAKE_OWNERSHIP, HelmRelease, is_offered_to_helm, release_of
 from dra_cli.sources.installation import installation_in
 from dra_cli.sources.live_cluster import LiveCluster
+from dra_cli.sources.live_workloads import WORKLOAD_PATHS, PodSource, pod_sources
 from dra_cli.terminal.output import some_of
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_kube.api import Json
