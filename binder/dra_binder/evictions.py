@@ -5,8 +5,8 @@ victims are of no use. Each victim has its own grace period, and a new pod of th
 eviction starts once the promise is withdrawn or has expired, or its pod or node is deleted. After a restart the
 remaining victims are evicted, but a crash right after an eviction loses its Events and its count.
 
-With `DRA_BUDGETS=best-effort`, a victim marked `violatesBudget` is deleted if its eviction is refused. Its dry run is a
-deletion, so a binder without that permission evicts nobody.
+Only a victim that the promise marks for it is deleted if its eviction is refused, whatever the binder's own settings.
+Its dry run is a deletion, so a binder without that permission evicts nobody.
 """
 
 from collections.abc import Awaitable, Callable, Sequence
@@ -31,7 +31,7 @@ from dra_scheduling.model.pods import Pod
 
 EPOCH = "1970-01-01T00:00:00Z"
 NOBODY_EVICTED = "nobody is evicted, since the pod could not be bound afterwards"
-NEEDS_DELETE = "DRA_BUDGETS=best-effort needs a binder that may delete pods (manifests/overlays/best-effort-budgets)"
+NEEDS_DELETE = "to pass a PodDisruptionBudget, the binder needs the right to delete pods"
 
 
 class Evicted(msgspec.Struct, frozen=True):
@@ -127,7 +127,7 @@ class EvictionAttempt:
         return None if is_idle else GiveUp(f"the GPUs of {victim.key} are no longer known to be idle")
 
     async def _dry_run(self, victim: Victim, pod: Pod) -> None:
-        if victim.violates_budget:
+        if victim.may_be_deleted:
             await self._ports.evictions.dry_run_delete(pod)
         else:
             await self._ports.evictions.dry_run(pod)
@@ -138,7 +138,7 @@ class EvictionAttempt:
             await self._ports.evictions.evict(pod)
         except (BudgetError, UnclearError) as error:
             # The server answers with 500 for a pod that two budgets protect.
-            if victim.violates_budget:
+            if victim.may_be_deleted:
                 await self._ports.evictions.delete(pod)
             elif isinstance(error, BudgetError) or _is_running(await self._read(victim)):
                 raise
@@ -155,7 +155,7 @@ def _stop_at(victim: Victim, error: ApiError) -> Stop:
     stop = stop_after(error)
     if not error.code or error.code in TRANSIENT:
         return stop
-    hint = f"; {NEEDS_DELETE}" if victim.violates_budget and error.code == HTTPStatus.FORBIDDEN else ""
+    hint = f"; {NEEDS_DELETE}" if victim.may_be_deleted and error.code == HTTPStatus.FORBIDDEN else ""
     answer = f"{error.code} {error.message or error.reason}"
     return msgspec.structs.replace(stop, reason=f"{victim.refusal_prefix}{answer}{hint}")
 

@@ -46,6 +46,7 @@ def reserved(pod):
 
 NEW = waiting("new", "a", 2)
 LENT = running("old", "b", 1, 1, 1, 1)
+GUARDED = running("old", "b", 1, 1, 1, 1, budget=3)
 LARGE_AND_SMALL = [B._replace(quota=3), A._replace(quota=1), *running("big", "b", 3), *running("small", "b", 1)]
 SCATTERED = [SECOND, A._replace(quota=4), *running("x", "b", 1), *running("y", "b", 1, on="m"), *waiting("new", "a", 4)]
 MOVE = [*SCATTERED, *evicting("x0", reason=ev.MOVED), ev.Created("x1", "x", "x1", 1)]
@@ -178,6 +179,11 @@ def behind(*sizes, **terms):
 
 
 PLANTED = {
+    "a budget keeps borrowed GPUs": ("late", [*GUARDED, *NEW]),
+    "a budget is broken where another borrower would do": (
+        "budget",
+        [*running("old", "b", 1, 1, budget=2), *running("x", "b", 2), *NEW, *evicting("old0", "old1")],
+    ),
     "a service stops though the other victim would not come back to reclaim": ("outage", stopping(is_bare=True)),
     "a service stops though work without a Queue is above its share": ("outage", stopping_beside_no_queue(5)),
     "it does so though that work would not come back": ("outage", stopping_beside_no_queue(4, is_bare=True)),
@@ -457,7 +463,8 @@ RIGHT = {
         10,
         *waiting("new", "a", 1),
     ],
-    "a budget": [*running("old", "b", 1, 1, 1, 1, budget=3), *NEW],
+    "a budget is broken as the last resort": [*GUARDED, *NEW, *evicting("old0", "old1")],
+    "a budget keeps a placeholder": [*running("old", "b", 1, 1, 1, 1, budget=3, priority=-1), *NEW],
     "a minimum runtime": [B._replace(reclaim_after=3000), *LENT, *NEW],
     "a pause": [A._replace(stop_policy=ev.HOLD), *LENT, *NEW],
     "a limit": [A._replace(limit=1), *LENT, *NEW],

@@ -44,7 +44,7 @@ def search_of(seed: int) -> tuple[Books, Grants, Borrowed]:
     for at in range(size):
         books.add(ev.Created(f"new{at}", "new", "new", gpus))
     grants, room = Grants(books), Room(books, ask_of(books, books.gangs["new"]))
-    terms = Terms(keep_quotas=dice.random() < 0.5, outages=dice.choice([0, 9]))
+    terms = Terms(keep_quotas=dice.random() < 0.5, outages=dice.choice([0, 9]), keep_budgets=seed % 2 == 0)
     return books, grants, Borrowed(books, Quotas(books), grants, room, terms)
 
 

@@ -68,6 +68,7 @@ def crashed_with_tainted(*gpus):
 
 
 GANG = running("v", 2, queue="a")
+GUARDED = running("v", 3, minimum=1, queue="a", budget=3)
 RAISED = [*running("v", 2, minimum=1), 10, ev.Needs("v", {"": 2})]
 BROKEN = [*GANG, 10, ev.Acted("lose", "m"), ev.Gone("v1")]
 CRASHED = [*GANG, 10, ev.Acted("crash", "v1"), ev.Gone("v1")]
@@ -382,6 +383,9 @@ CASES = SERVICE_CASES | {
     "a whole job goes after it": ("", [*YOUNG, 100, *preempted("v0", "v1", queue="a")]),
     "a budget allows one victim": ("", [*running("v", 3, minimum=1, budget=2), *preempted("v2")]),
     "it does not allow two": ("right", [*running("v", 3, minimum=1, budget=2), *preempted("v1", "v2")]),
+    "a budget keeps no borrowed GPUs": ("", [A, B, *GUARDED, *reclaimed("v2")]),
+    "it keeps them from a job above its quota": ("right fair", [A, B._replace(quota=0), *GUARDED, *reclaimed("v2")]),
+    "it keeps them from a move": ("right", [A, B, *GUARDED, *pending("p", queue="b"), *evicted("v2", reason=ev.MOVED)]),
     "a queue above its quota loses a gang": ("", [A, B, *running("v", 3, queue="a"), *reclaimed("v0", "v1", "v2")]),
     "a queue within its quota does": ("quota", [A, B, *GANG, *reclaimed("v0", "v1")]),
     "it is promised more": (
@@ -689,6 +693,10 @@ CASES = SERVICE_CASES | {
         [A._replace(quota=0), B, *running("v", gpus=4, queue="a"), *pending("p", queue="b"), 200, LATER],
     ),
     "a budget protects the victim": ("", [*running("v", gpus=4, budget=1), *FULL[4:], 200, LATER]),
+    "a budget does not protect a borrower": (
+        "invert",
+        [A._replace(quota=0), B, *running("v", gpus=4, queue="a", budget=1), *pending("p", queue="b"), 200, LATER],
+    ),
     "a min-runtime does": (
         "",
         [

@@ -1,4 +1,4 @@
-"""What the Queue, the pod and the metrics say of a job that a budget keeps from its quota."""
+"""What the Queue, the pod and the metrics say of a job that a budget keeps from its quota, if it is respected."""
 
 from asyncio import sleep
 
@@ -69,7 +69,7 @@ def test_the_cause_comes_after_five_minutes_outlasts_a_crash_without_a_write_and
         await sleep(100)
         assert (site.bound(), condition(site), metric()) == ({"job"}, None, None)
 
-    SmallSite(DRA_LEASE_SECONDS="90").run(story)
+    SmallSite(DRA_LEASE_SECONDS="90", DRA_BUDGETS="respect").run(story)
 
 
 def test_the_time_above_quota_does_not_count_and_a_lower_quota_takes_the_cause_away() -> None:
@@ -86,4 +86,4 @@ def test_the_time_above_quota_does_not_count_and_a_lower_quota_takes_the_cause_a
         await sleep(90)
         assert (condition(site), metric(), "waits within quota" in message(site)) == (None, None, False)
 
-    SmallSite(DRA_LEASE_SECONDS="90").run(story)
+    SmallSite(DRA_LEASE_SECONDS="90", DRA_BUDGETS="respect").run(story)

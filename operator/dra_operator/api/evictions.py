@@ -1,12 +1,16 @@
 """Ends pods through the Eviction API, or by deletion. Never another pod of the same name. Logs and counts them."""
 
 from dra_kube.api import Api, Json
+from dra_operator.api.object_requests import patch_status
 from dra_operator.api_resources import PODS
+from dra_operator.host import wall_time
 from dra_operator.logs import log
 from dra_operator.metrics import EVICTIONS, start_at_zero
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.eviction_events import AGAINST_BUDGET, EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import write_value
 
 _log = log("evictions")
 start_at_zero(EVICTIONS, EvictionCause)
@@ -41,7 +45,13 @@ class KubeEvictions:
         await self._api.request("DELETE", PODS.object_path(pod.key), _only(pod) | {"dryRun": ["All"]})
 
     async def delete(self, pod: Pod) -> None:
-        """Delete the pod, whatever budgets say; it has its grace period."""
+        """Delete the pod, whatever budgets say; it has its grace period.
+
+        Without the condition, a Job's `podFailurePolicy` would take the pod for failed. If the deletion fails,
+        Kubernetes' disruption controller takes the condition back.
+        """
+        condition = write_value(AGAINST_BUDGET) | {"lastTransitionTime": time_of(wall_time() // 1)}
+        await patch_status(self._api, pod, {"conditions": [condition]})
         await self._api.request("DELETE", PODS.object_path(pod.key), _only(pod))
 
     async def _post(self, pod: Pod, query: str, version: str = "") -> None:

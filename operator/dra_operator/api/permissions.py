@@ -58,7 +58,7 @@ def needed(settings: Settings, served: Iterable[Resource] = kinds.WATCHED) -> tu
         wanted += _on(kinds.PODS, "get", "patch status", "create binding")
         wanted += _on(kinds.VOLUMES, "get", "patch") + _on(kinds.VOLUME_CLAIMS, "get", "patch")
         wanted += _on(kinds.PODS, "create eviction")
-        if settings.budgets is BudgetPolicy.BEST_EFFORT:
+        if settings.budgets is not BudgetPolicy.RESPECT:
             wanted += _on(kinds.PODS, "delete")
         wanted += _on(kinds.BIND_REQUESTS, "patch status", "delete")
     if Role.NODECLAIMS in settings.roles:

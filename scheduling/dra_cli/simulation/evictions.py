@@ -101,7 +101,7 @@ class SimulatedEvictions:
         for requests in self._promises():
             victims = self._victims(requests)
             terms = (one.spec.promise for one in requests if one.spec.promise)
-            forced = {victim.uid for one in terms for victim in one.victims if victim.violates_budget}
+            forced = {victim.uid for one in terms for victim in one.victims if victim.may_be_deleted}
             is_allowed = self._budgets_allow([one.pod for one in victims if one.pod.metadata.uid not in forced])
             for one in victims if is_allowed else ():
                 self._evict(one)

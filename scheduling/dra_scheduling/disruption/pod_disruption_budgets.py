@@ -80,6 +80,12 @@ class PodBudgets:
                 found[pod.key] = BudgetRefusal(budgets)
         return found
 
+    def refusals_in_any_order(self, pods: Sequence[Pod]) -> dict[ObjectKey, BudgetRefusal]:
+        """Return the pods whose eviction the server may refuse: all of each budget that refuses any."""
+        exceeded = {one.key for refusal in self.refusals(pods).values() for one in refusal.budgets}
+        at_risk = (pod for pod in filter(is_guarded, pods) if any(one.key in exceeded for one in self.of(pod)))
+        return {pod.key: BudgetRefusal(self.of(pod)) for pod in at_risk} if exceeded else {}
+
     @cached_property
     def _promised(self) -> list[Pod]:
         return list(self._promised_pods)

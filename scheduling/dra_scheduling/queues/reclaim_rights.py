@@ -224,6 +224,18 @@ class ReclaimRights:
         kept = self._kept(victim, other.name, other.deserved)
         return rests, {name: amount for name, amount in left if amount > kept[name]}
 
+    def is_owed(self, victim: VictimCharge, taken: Amounts) -> bool:
+        """Whether the payer has borrowed the victim's devices, and both the job's queue and its side have quota left.
+
+        The other victims go for a fair share, for cpu or memory, or because they strand devices. `taken` is as for
+        `protection`.
+        """
+        over = self._above_quota(victim, taken)[1] if self.refusal is None else NO_AMOUNTS
+        if _OF_NODES.issuperset(over):
+            return False
+        own = self._pairs[victim.queue][0]
+        return all(self._is_within_quota(one, over.keys() - _OF_NODES) for one in (own, self._leaf or own))
+
     def _is_unwritten(self, victim: VictimCharge, names: Iterable[str]) -> bool:
         return victim.queue in self._unwritten and self._unwritten[victim.queue].issuperset(names)
 
@@ -505,6 +517,15 @@ class VictimTally:
         for charge in charges:
             for queue in self._rights.charged_for(charge):
                 self._taken[queue] = plus(self._taken.get(queue, NO_AMOUNTS), charge.amounts, sign)
+
+    def take_owed(self, victim: VictimCharge) -> bool:
+        """Count the victim as gone, and return whether it `is_owed` to the job."""
+        rights = self._rights
+        is_owed = rights.is_owed(victim, rights.taken_from(rights.payer(victim), self._taken))
+        if is_owed and self.take(victim) is None:
+            return True
+        self.write_off((victim,))
+        return False
 
     def take_above_quota(self, victim: VictimCharge) -> Refusal | None:
         """Like `take`, but refuse a victim that causes a `shortfall`."""

@@ -153,10 +153,11 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     budgets: Annotated[
         BudgetPolicy,
         described(
-            "PodDisruptionBudgets of victims. best-effort: violate one if there is no other way, as kube-scheduler; "
-            "the binder must then be allowed to delete pods."
+            "When a PodDisruptionBudget is violated, if there are no other victims. within-quota: to get borrowed GPUs "
+            "for a job within its quota; respect: never; best-effort: also for any preemption or reclaim, as "
+            "kube-scheduler."
         ),
-    ] = BudgetPolicy.RESPECT
+    ] = BudgetPolicy.WITHIN_QUOTA
     pod_consolidation: Annotated[
         bool, described("In a cluster with Queues, move preemptible pods to other nodes to make room for a job.")
     ] = True

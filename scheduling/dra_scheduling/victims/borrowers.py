@@ -20,7 +20,10 @@ def inform_reservations(cluster: Cluster) -> None:
 
 
 def is_protected(cluster: Cluster, pod: Pod, now: float) -> bool:
-    """Whether the pod is another scheduler's, a budget selects it, its job is spared, or its eviction was refused."""
+    """Whether the pod is another scheduler's, a budget selects it, its job is spared, or its eviction was refused.
+
+    A budget counts even for borrowed GPUs: lending room to such a pod would plan for the last resort.
+    """
     if pod.spec.scheduler_name not in cluster.scheduler_names:
         return True
     if cluster.budgets and PodBudgets(cluster.budgets, ()).of(pod):

@@ -15,7 +15,6 @@ from dra_scheduling.queues.reclaim_rights import ReclaimRights
 from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Tier, Unit, occupants_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.protections import Budgets
 from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.rights import EvictOverruns, Preempt, Rights
 
@@ -85,7 +84,7 @@ class CombinedRights(Reclaim):
         reclaimed = self.reclaimed(units)
         overruns = [unit for unit in units if self.reason_for(unit) in OVERRUNS]
         refused = self._kept_from_borrower([unit for unit in units if unit not in overruns])
-        refused = refused or self._beside_overruns(units, overruns, reclaimed)
+        refused = refused or self._beside_overruns(overruns, reclaimed)
         return self._refused(self._with_own(units, reclaimed), reclaimed) if reclaimed and not refused else refused
 
     def exceeds_share(self, units: Sequence[Unit]) -> bool:
@@ -114,19 +113,14 @@ class CombinedRights(Reclaim):
         queues = frozenset(unit.job.queue for unit in reclaimed)
         return ReclaimRights(self._table, replace(self._reclaimer, released=released), queues)
 
-    def _beside_overruns(
-        self, units: Sequence[Unit], overruns: Collection[Unit], reclaimed: Sequence[Unit]
-    ) -> dict[Unit, str]:
+    def _beside_overruns(self, overruns: Collection[Unit], reclaimed: Sequence[Unit]) -> dict[Unit, str]:
         """Return the units that may not go in one plan with these overruns.
 
-        An overrun never violates a budget. And a job above its quota does not also reclaim from an overrun's queue: the
-        two losses could take that queue below its share, and its replacements would take the place back.
+        A job above its quota does not also reclaim from an overrun's queue: the two losses could take that queue below
+        its share, and its replacements would take the place back.
         """
         if not overruns:
             return {}
-        violating = Budgets(self._occupants).violations(occupants_of(sorted(units, key=overruns.__contains__)))
-        if kept := {unit: violating[one] for unit in overruns for one in unit.occupants if one in violating}:
-            return kept
         queues = () if self._own_rank == OWN_WORK_RANK else {unit.job.queue for unit in overruns}
         return {unit: LOSES_OVERRUN for unit in reclaimed if unit.job.queue in queues}
 

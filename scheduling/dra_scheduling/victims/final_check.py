@@ -35,11 +35,13 @@ from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.reclaim import GUESSED, Reclaim
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove, reclaim_of
 from dra_scheduling.victims.rights import FOREIGN, EvictOverruns, Preempt, Rights, preemption_rights
+from dra_scheduling.victims.search.budget_rule import BudgetRule
 from dra_scheduling.victims.search.undone_moves import UNDONE, undone_moves
 from dra_scheduling.victims.search.victim_search import Victims
-from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 NOT_REPLACED = "no controller would replace it"
+NOT_AGAINST_BUDGET = "it may not be deleted against a PodDisruptionBudget"
 CLAIM_SHARED = "its claim is shared, and would keep the device"
 
 
@@ -224,9 +226,23 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     yield from (f"{pod.key} is not idle for its maxIdleTime" for pod in cluster.idle_jobs.not_over(idle, now))
     for job, pods in _by_job(running):
         yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
-    may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and not rights.keeps_budgets
-    unasked = found.later.union(one.uid for one in found.violating if may_violate)
+    if cluster.budgets or found.violating:
+        yield from _against_budgets(eviction, rights, due, settings)
+    unasked = found.later.union(one.uid for one in found.violating)
     yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in unasked))
+
+
+def _against_budgets(eviction: ForJob, rights: Rights, units: list[Unit], settings: EvictionSettings) -> Iterator[str]:
+    """Yield why the binder may not delete the victims that are marked for it, or why further ones would need that."""
+    found = eviction.found
+    rule = BudgetRule(
+        eviction.occupants, _as_placed(eviction), rights, settings.budgets, is_last_resort=found.is_last_resort
+    )
+    kept = rule.kept(rights, units, found.assignments)
+    yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in kept.items())
+    marked, allowed = {one.uid for one in found.violating}, rule.may_delete(rights, units, found.assignments)
+    refused = (one for one in occupants_of(units) if one.uid in marked and one not in allowed)
+    yield from (f"{one.pod.key}: {NOT_AGAINST_BUDGET}" for one in refused)
 
 
 def _guessed_full(cluster: Cluster, eviction: ForJob, rights: Rights, units: Sequence[Unit]) -> Iterator[str]:
@@ -345,10 +361,13 @@ def _of_budgets(cluster: Cluster, pods: Iterable[Pod]) -> Iterator[str]:
     return (f"{key}: {refusal}" for key, refusal in refusals.items())
 
 
+def _as_placed(eviction: ForJob) -> Preemptor:
+    return replace(eviction.preemptor, minimum=[one.pod for one in eviction.found.assignments])
+
+
 def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
     """Return the rights that the victims' grounds claim, for the pods that are really placed."""
-    occupants, found = eviction.occupants, eviction.found
-    preemptor = replace(eviction.preemptor, minimum=[one.pod for one in found.assignments])
+    occupants, preemptor, found = eviction.occupants, _as_placed(eviction), eviction.found
     claimed = {found.ground_of(one.uid) for one in victims}
     if found.reason == CONSOLIDATE:
         return Consolidate(occupants, preemptor)

@@ -1,7 +1,7 @@
 """Why pods stay although their queue and priority would allow an eviction, and the messages for that."""
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from math import inf
 from typing import Any
 
@@ -9,10 +9,12 @@ from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.protection import Protection
 from dra_scheduling.disruption.do_not_disrupt import stays_until, unmovable_until
-from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
+from dra_scheduling.disruption.pod_disruption_budgets import BudgetRefusal, budgets_left
 from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.bindrequests import EVICTION_REFUSED
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, record_key, spared_message
 from dra_scheduling.victims.eviction_units import FREE, AllowanceDraw, Tier, Unit
@@ -248,6 +250,10 @@ class Budgets:
             return False
         return bool(one.pod.spec.node_name and self._budgets.of(one.pod))
 
+    def selects(self, one: Occupant) -> bool:
+        """Whether any budget selects the pod."""
+        return self._budgets is not None and bool(self._budgets.of(one.pod))
+
     def draws(self, units: Iterable[Unit]) -> Iterator[AllowanceDraw]:
         """Yield what the units take from budgets."""
         pods = ((unit, one) for unit in units for one in unit.occupants) if (budgets := self._budgets) else ()
@@ -261,10 +267,15 @@ class Budgets:
 
     def violations(self, victims: Iterable[Occupant]) -> dict[Occupant, str]:
         """Return the victims whose eviction, in this order, the API server would refuse, each with the reason."""
-        if self._budgets is None:
-            return {}
-        running = {
-            one.pod.key: one for one in victims if one.attributes.state is OccupantState.RUNNING and not one.hold
-        }
-        refusals = self._budgets.refusals(one.pod for one in running.values())
-        return {running[key]: str(refusal) for key, refusal in refusals.items()}
+        return {} if self._budgets is None else _refused(self._budgets.refusals, victims)
+
+    def at_risk(self, victims: Iterable[Occupant]) -> dict[Occupant, str]:
+        """Return the same for any order. The members of a gang evict their victims in parallel."""
+        return {} if self._budgets is None else _refused(self._budgets.refusals_in_any_order, victims)
+
+
+def _refused(
+    refusals: Callable[[Sequence[Pod]], Mapping[ObjectKey, BudgetRefusal]], victims: Iterable[Occupant]
+) -> dict[Occupant, str]:
+    running = {one.pod.key: one for one in victims if one.attributes.state is OccupantState.RUNNING and not one.hold}
+    return {running[key]: str(refusal) for key, refusal in refusals([one.pod for one in running.values()]).items()}

@@ -25,8 +25,13 @@ class Prefer(StrEnum):
 
 
 class BudgetPolicy(StrEnum):
-    """How PodDisruptionBudgets count. `BEST_EFFORT` violates one if there is no other way, as kube-scheduler does."""
+    """Which victims go against a PodDisruptionBudget if there is no other way.
 
+    With `WITHIN_QUOTA` those with borrowed GPUs, for a job within its quota. With `BEST_EFFORT` also those of any
+    preemption or reclaim, as under kube-scheduler.
+    """
+
+    WITHIN_QUOTA = "within-quota"
     RESPECT = "respect"
     BEST_EFFORT = "best-effort"
 
@@ -36,7 +41,7 @@ class EvictionSettings(Value, frozen=True, kw_only=True):
 
     mode: EvictionMode = EvictionMode.ON
     prefer: Prefer = Prefer.PROVISION
-    budgets: BudgetPolicy = BudgetPolicy.RESPECT
+    budgets: BudgetPolicy = BudgetPolicy.WITHIN_QUOTA
     consolidation: bool = True
     steps: int = 100_000
     brake: bool = True

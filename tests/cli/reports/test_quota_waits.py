@@ -8,6 +8,7 @@ from dra_builders.gpu_worlds import GPU_NAME, NOW, gpu_manifests
 from dra_builders.shorthand import merged
 from dra_builders.timed_worlds import HOUR, maintenance, timed
 from dra_cases.command import as_list, dra
+from dra_cases.published import settings_record
 from dra_cases.web_sites import site_of_objects
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.job_checks import quota_findings
@@ -15,6 +16,7 @@ from dra_cli.reports.explain import quota_waits
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.wire import read
 
+RESPECT = "--budgets=respect"
 WORLD = {
     "pools": {},
     "types": {},
@@ -51,7 +53,7 @@ def manifests(change=None, stored=None):
 
 
 def output(found, *words):
-    ended = dra(*words, "-f", "-", text=as_list(found))
+    ended = dra(*words, "-f", "-", text=as_list([*found, settings_record(DRA_BUDGETS="respect")]))
     assert ended.code == 0, ended.err
     return ended.out
 
@@ -115,7 +117,7 @@ def test_explain_advises_to_loosen_just_the_budget_in_the_way(change, is_advised
 
 
 def test_the_pages_of_the_queue_and_of_the_job_name_the_cause():
-    site = site_of_objects(map(read, manifests()))
+    site = site_of_objects(map(read, manifests()), RESPECT)
     paths = ("/", "/queues", "/queues/b", "/pods/default/job", "/queues/a")
 
     assert ["DisruptionBudget<" in (html := site.get(one).html) or "(DisruptionBudget" in html for one in paths] == [
@@ -219,7 +221,7 @@ def table(found, *words):
 
 
 def test_quotas_that_count_on_unusable_devices_are_blamed_with_a_remedy():
-    nodes = {"m": {"has": {"nvidia.com/mig-1g.10gb": 2}}}
+    nodes = {"m": {"has": {"nvidia.com/mig-7g.80gb": 2}}}
     x = {"gpus": 2, "runs": {"n": 4}, "budget": "none"}
 
     found = table(manifests({"nodes": nodes, "quotas": {"a": 6}, "pods": {"x": x}}), "pod", "job")
@@ -267,7 +269,7 @@ def test_a_budget_whose_status_is_behind_is_among_the_remedies():
     budget["metadata"]["generation"], budget["status"]["observedGeneration"] = 2, 1
 
     # Not as files, whose budgets get a new status.
-    page = site_of_objects(map(read, found)).get("/pods/default/job").html
+    page = site_of_objects(map(read, found), RESPECT).get("/pods/default/job").html
 
     assert "let PodDisruptionBudget default/all allow more disruptions" in page
 
@@ -282,3 +284,36 @@ def test_explain_points_to_the_command_for_queues():
     ended = dra("explain", "queue", "b", "-f", "-", text=as_list(manifests()))
 
     assert (ended.code, "see `dra queues b`" in ended.err) == (2, True)
+
+
+def test_by_default_only_the_budget_is_blamed_that_keeps_no_borrowed_gpus():
+    spare = {"gpus": 2, "by": "plugin", "queue": "b", "runs": "n", "priority": -10, "budget": "own"}
+    found = manifests(
+        {
+            "budgets": {"own": 0},
+            "quotas": {"a": 0, "b": 8},
+            "pods": {"x": {"gpus": 6}, "spare": spare, "job": {"gpus": 8}},
+        }
+    )
+
+    said = " ".join(dra("explain", "pod", "job", "-o", "table", "-f", "-", text=as_list(found)).out.split())
+
+    assert "pod default/spare is protected by PodDisruptionBudget default/own (DisruptionBudget" in said
+    assert "let PodDisruptionBudget default/own allow more disruptions" in said
+
+
+@pytest.mark.parametrize(
+    ("policy", "quota", "text"),
+    [
+        ("within-quota", 4, ", unless a job within its quota has no other victims."),
+        ("within-quota", 8, "."),
+        ("respect", 4, "."),
+        ("best-effort", 8, ", unless a job has no other victims."),
+    ],
+)
+def test_a_running_pod_is_told_how_far_its_budget_protects_it(policy, quota, text):
+    found = as_list(manifests({"quotas": {"a": quota}}))
+
+    said = dra("explain", "pod", "x", f"--budgets={policy}", "-o", "table", "-f", "-", text=found).out
+
+    assert f"a PodDisruptionBudget limits that{text}" in " ".join(said.split())

@@ -87,7 +87,7 @@ GRANTED = {"annotations": {"dra-scheduler.dev/granted": "preemptible", "dra-sche
 WORKER = {"runs": "n1", "gpus": 4, "group": "g", "queue": "a", "priority": 0, "metadata": GRANTED}
 VALUES = ("true", "false", "9", "head", "driver")
 ROWS = [one for one in TENANT_INPUTS if one.check is Guard.SCHEDULER and one.place is not Where.FIELD]
-"""`test_added_members.py` has the field."""
+"""`test_added_members.py` and `victims/last_resort.yaml` have the fields."""
 PASSING = [(one.place, key) for one in ROWS for key in one.keys.split()]
 
 

@@ -139,11 +139,34 @@
   nodes: *nodes
   quotas: {<<: *quotas, q: {quota: 4, spec: {consolidationMinRuntime: 1h}}}
   pods: *full
-- name: no borrower goes if one budget has to cover both
+- name: no borrower goes if one budget has to cover both, and is respected
   nodes: *nodes
   quotas: *quotas
   budgets: {b: 1}
-  pods: {<<: *full, x: {<<: *x, budget: b}, y: {<<: *y, budget: b}}
+  eviction: {budgets: respect}
+  pods: &guarded {<<: *full, x: {<<: *x, budget: b}, y: {<<: *y, budget: b}}
+- name: by default both go against it
+  nodes: *nodes
+  quotas: *quotas
+  budgets: {b: 1}
+  pods: *guarded
+  victims: [k, x, y]
+  borrowed: [x, y]
+  moves: {k: b}
+- name: so they do if budgets are best effort
+  nodes: *nodes
+  quotas: *quotas
+  budgets: {b: 1}
+  eviction: {budgets: best-effort}
+  pods: *guarded
+  victims: [k, x, y]
+  borrowed: [x, y]
+  moves: {k: b}
+- name: no pod moves against its budget, even beside a borrower that goes against it
+  nodes: *nodes
+  quotas: *quotas
+  budgets: {b: 0}
+  pods: {<<: *lent, k: {<<: *k, budget: b}, l: {<<: *l, budget: b}, x: {<<: *x, budget: b}}
 - name: no borrower goes if consolidation is off
   nodes: *nodes
   quotas: *quotas

@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
-from dra_cases.gpu_clusters import objects_of
+from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
@@ -14,7 +14,7 @@ from dra_scheduling.victims.eviction_units import FREE, Unit
 from dra_scheduling.victims.final_check import ForJob, Stranded, eviction_refusal
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import preemptor_of
-from dra_scheduling.victims.settings import DEFAULT_EVICTION
+from dra_scheduling.victims.settings import DEFAULT_EVICTION, BudgetPolicy
 
 OWN = {"runs": "a", "gpus": 1, "queue": "q", "moves": True}
 WORLD = {
@@ -81,6 +81,34 @@ def test_victims_pass_only_with_a_right_as_whole_units_and_within_budgets(cluste
 
     assert said.startswith(refusal), said
     assert bool(said) == bool(refusal), said
+
+
+@pytest.mark.parametrize(
+    ("marked", "change", "policy", "refusal"),
+    [
+        ("x y", {}, BudgetPolicy.WITHIN_QUOTA, ""),
+        ("x y", {}, BudgetPolicy.RESPECT, "protected by PodDisruptionBudget"),
+        ("x", {}, BudgetPolicy.WITHIN_QUOTA, "default/y: protected by PodDisruptionBudget"),
+        ("x y", {"quotas": {"p": 1}}, BudgetPolicy.WITHIN_QUOTA, "protected by PodDisruptionBudget"),
+        ("x y", {"quotas": {"p": 1}, "budgets": {"b": 2}}, BudgetPolicy.WITHIN_QUOTA, "may not be deleted"),
+    ],
+    ids=["as found", "respected", "not all marked", "the quota is lowered", "the budget allows it only for now"],
+)
+def test_a_last_resort_passes_only_for_marked_borrowers_of_a_job_within_quota(marked, change, policy, refusal):
+    lent = {**OWN, "budget": "b"}
+    pods = {"x": lent, "y": lent, "h": {"gpus": 2, "queue": "p"}}
+    quotas = {"p": 2, "q": {"quota": 0, "weight": 0}}
+    world = VictimWorld(objects_of({"nodes": {"a": {"gpus": 2}}, "quotas": quotas, "budgets": {"b": 0}, "pods": pods}))
+    occupants = Occupants(cluster := world.scheduler.cluster)
+    preemptor = preemptor_of(cluster, decide_pods(cluster, pods_named(cluster, "h")).outcomes)
+    found = find_victims(occupants, preemptor, DEFAULT_EVICTION, NOW).victims
+    proposal = replace(found, violating=frozenset(occupants.of(pods_named(cluster, marked))))
+    world.put(*objects(change))
+
+    settings = replace(DEFAULT_EVICTION, budgets=policy)
+    said = eviction_refusal(cluster, ForJob(occupants, preemptor, proposal), settings, NOW)
+
+    assert (refusal in said, bool(said)) == (True, bool(refusal)), said
 
 
 @pytest.mark.parametrize(

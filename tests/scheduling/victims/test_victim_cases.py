@@ -1,7 +1,8 @@
 """The YAML files beside this one: a world, its `victims`, who is `placed` once they are gone, and what pod h `says`.
 
 `placed` is a list of pods, or their nodes; by default it is h if there are victims. `eviction` holds settings.
-`moves` has the new nodes of the pods that move during a reclaim.
+`moves` has the new nodes of the pods that move during a reclaim. `borrowed` are those that go against a budget
+as the last resort, and `violations` counts those that do so by best effort.
 """
 
 from pathlib import Path
@@ -39,6 +40,7 @@ def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
         one for request in world.requests.values() if request.spec.promise for one in request.spec.promise.victims
     ]
     assert sum(one.violates_budget for one in listed) == case.get("violations", 0)
+    assert sorted(one.name for one in listed if one.borrowed) == case.get("borrowed", [])
     held = {one.id: one.node for one in world.scheduler.cluster.holds.of_kind(MOVE)}
     assert {one.name: held[one.uid] for one in listed if one.reason} == case.get("moves", {})
     world.assert_consistent()

@@ -4,7 +4,7 @@ Room, charges and rights follow the documentation and share no code with the sch
 """
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from itertools import combinations, combinations_with_replacement, pairwise
 from random import Random
 
@@ -187,14 +187,34 @@ class VictimOracle:
             if not any(one <= gone for one in self.irreducible) and self._fits(gone):
                 self.irreducible.append(gone)
 
-    def solutions_within(self, pods: Pods) -> list[Pods]:
+    def solutions_within(self, pods: Pods, is_permitted: Callable[[Pods], bool]) -> list[Pods]:
         """Return the allowed subsets that make room. A pod of the job's own queue may be needed for the share alone."""
         sets = (one for one in self._sets() if one <= pods)
-        return [one for one in sets if self.keeps_budget(one) and self.keeps_rights(one) and self._fits(one)]
+        return [one for one in sets if is_permitted(one) and self.keeps_rights(one) and self._fits(one)]
 
     def keeps_budget(self, gone: Pods) -> bool:
         """Whether the PodDisruptionBudget allows the set."""
-        return bool(sum(self._cluster.pods[name]["budget"] == "b" for name in gone) <= self._cluster.budget)
+        return not self.beyond_budget(gone)
+
+    def beyond_budget(self, gone: Pods) -> int:
+        """Return how many more of its pods the set has than the budget allows."""
+        return max(sum(self._cluster.pods[name]["budget"] == "b" for name in gone) - self._cluster.budget, 0)
+
+    def may_pass_budget(self, gone: Pods) -> bool:
+        """Whether the budget allows the set, or all that it selects there is borrowed from a job within its quota."""
+        cluster = self._cluster
+        if self.keeps_budget(gone):
+            return True
+        if not cluster.quotas or self._held(OWN, Pods()) + self._demand > self._quota(OWN):
+            return False
+        guarded = Pods(name for name in gone if cluster.pods[name]["budget"] == "b")
+        if OWN in cluster.queues_of(guarded) or not all(map(self._has_devices, guarded)):
+            return False
+        for queue in cluster.queues_of(guarded):
+            own = next(one for one in cluster.path(OWN) if one not in cluster.path(queue))
+            if self._held(own, Pods()) + self._demand > self._quota(own) and not self._is_guaranteed(own, Pods()):
+                return False
+        return True
 
     def keeps_rights(self, gone: Pods) -> bool:
         """Whether the job may take these pods from their queues, judged by this set alone."""

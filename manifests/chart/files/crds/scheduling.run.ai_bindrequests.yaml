@@ -977,6 +977,9 @@ spec:
                           violatesBudget:
                             description: The pod is deleted even if a PodDisruptionBudget forbids its eviction.
                             type: boolean
+                          borrowed:
+                            description: The same, because the pod has borrowed GPUs that a job within its quota needs.
+                            type: boolean
                     victimClaims:
                       description: The ResourceClaims of the victims, as namespace/name.
                       type: array

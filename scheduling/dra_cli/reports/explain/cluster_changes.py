@@ -82,7 +82,14 @@ def looser_budgets(trial: JobTrial) -> Iterator[Proposal]:
     edits = {key: Edit(one, _allowing_all(one, len(cluster.placements.pods))) for key, one in cluster.budgets.items()}
     victims = trial.victims(TrialChange(list(edits.values()))) if edits else ()
     refusals = budgets_left(cluster).refusals(victims).values()
-    if keys := sorted({one.key for refusal in refusals for one in refusal.budgets}):
+    keys = sorted({one.key for refusal in refusals for one in refusal.budgets})
+    for key in keys[:SHOWN]:
+        # The scheduler passes a budget of borrowed GPUs by itself.
+        if (others := [one for one in keys if one != key]) and trial.victims(
+            TrialChange([edits[one] for one in others])
+        ):
+            keys = others
+    if keys:
         names = in_short([str(key) for key in keys], SHOWN)
         text = f"let PodDisruptionBudget{'s' if keys[1:] else ''} {names} allow more disruptions"
         yield Proposal(RemedyKind.ALLOW_DISRUPTION, text, TrialChange([edits[key] for key in keys]))

@@ -18,7 +18,7 @@ from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE
 from dra_scheduling.model.crds.queue_views import ViewedQueue
 from dra_scheduling.model.metadata.grant import grant_of
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.victims.settings import EvictionMode
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode
 
 BORROWS_TITLE = "Borrows, may be evicted"
 _OF_EQUALS = "a service or a higher priority in its own queue"
@@ -138,7 +138,14 @@ def _guards(snapshot: Snapshot, pods: Sequence[Pod], job: Job, queue: ViewedQueu
             what = "it" if len(pods) == 1 else "its minimum of pods"
             yield f"a minimum runtime protects {what} from {whom} until {time_of(started + seconds)}"
     if cluster.budgets and any(map(budgets_left(cluster).of, pods)):
-        yield "a PodDisruptionBudget limits that"
+        policy = snapshot.settings.eviction.budgets
+        is_borrowed = queue and queue.borrowing and not all(map(is_cpu_pod, pods))
+        if policy is BudgetPolicy.BEST_EFFORT:
+            yield "a PodDisruptionBudget limits that, unless a job has no other victims"
+        elif policy is BudgetPolicy.WITHIN_QUOTA and is_borrowed:
+            yield "a PodDisruptionBudget limits that, unless a job within its quota has no other victims"
+        else:
+            yield "a PodDisruptionBudget limits that"
 
 
 def _limits(snapshot: Snapshot, pods: Sequence[Pod], queue: ViewedQueue | None) -> Iterator[str]:

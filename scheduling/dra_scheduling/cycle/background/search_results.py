@@ -48,6 +48,7 @@ class FoundVictims(Value, frozen=True, kw_only=True):
     reason: str = ""
     units: tuple[FoundUnit, ...] = ()
     violating: tuple[str, ...] = ()
+    is_last_resort: bool = False
     moved: tuple[str, ...] = ()
     """The victims of a reclaim that need another place. In a consolidation all do."""
     grounds: dict[str, str] | None = None

@@ -41,12 +41,16 @@ class NodesAndVictims:
         self._sparing: dict[str, ProvisioningResult] = {}
         """By the UID of a job's first pod, the plan that spares some of its victims."""
 
-    def nodes_come_first(self, job: Preemptor, found: Victims, now: float) -> bool:
+    def nodes_come_first(self, refused: Refused, job: Preemptor, found: Victims, now: float) -> bool:
         """Whether the job has to leave these victims alone for now, since new nodes will spare some of them."""
         provisioner, may_need_both = self._provisioner, job.count > 1 or job.is_over_limit
-        if not may_need_both or self._preemption.settings.prefer is Prefer.EVICT:
-            return False
-        if not provisioner.may_launch_for(job.pods):
+        if self._preemption.settings.prefer is Prefer.EVICT:
+            # Even then a budget is violated only if no node can be had. A plan that refuses the job wakes it.
+            if not found.is_last_resort:
+                return False
+            if not provisioner.has_given_up(refused, now):
+                return True
+        if not (may_need_both and provisioner.may_launch_for(job.pods)):
             return False
         if (end := self._arrival_end(job, found)) > now:
             self._retry(job.uid, end)

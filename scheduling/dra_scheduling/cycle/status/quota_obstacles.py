@@ -6,10 +6,10 @@ after which there is room, free or by victims. So it is really in the way, altho
 `jobs_within_quota.py` says which jobs count.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from copy import copy
-from functools import cache
+from functools import cache, partial
 from math import inf
 from typing import NamedTuple
 
@@ -65,6 +65,7 @@ from dra_scheduling.victims.actions import SearchAttempt, find_victims, ineligib
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_preemptor
+from dra_scheduling.victims.search.budget_rule import borrowed_pods
 from dra_scheduling.victims.search.trials import EVICTION_STEPS
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
@@ -84,6 +85,8 @@ class _Room(NamedTuple):
 
     nodes: frozenset[str]
     victims: Sequence[Occupant] = ()
+    borrowed: Callable[[], Collection[Occupant]] = tuple
+    """Returns the victims that their budgets would not keep."""
 
     @property
     def running(self) -> list[Occupant]:
@@ -142,7 +145,10 @@ def _decided(cluster: Cluster, waiting: JobWithinQuota) -> _Obstacle | None:
         return None
     victims = list(filter(None, map(placements.pod_with, {uid for one in promises for uid in one.victims})))
     running = [pod for pod in victims if not pod.metadata.is_deleting]
-    refusal = _refused_eviction(cluster.refused_evictions, running) or _budget(PodBudgets(cluster.budgets), running)
+    terms = filter(None, (one.assignment.promise for one in promises))
+    deleted = {victim.uid for one in terms for victim in one.victims if victim.may_be_deleted}
+    asked = [pod for pod in running if pod.metadata.uid not in deleted]
+    refusal = _refused_eviction(cluster.refused_evictions, running) or _budget(PodBudgets(cluster.budgets), asked)
     return refusal or _terminating(victims)
 
 
@@ -288,7 +294,9 @@ class _Trial:
             self._finder.steps += result.steps + len(self._cluster.nodes)
             self._retry_at, gave_up = result.retry_at, gave_up or result.gave_up
             if found := result.victims:
-                return _Room(frozenset(one.node for one in found.assignments), found.pods)
+                policy, placed = self._settings.budgets, found.assignments
+                borrowed = partial(borrowed_pods, self._occupants, job, policy, found.lost, placed)
+                return _Room(frozenset(one.node for one in placed), found.pods, borrowed)
             if not (attempt := SearchAttempt(searched=result.searched)).searched:
                 break
         self._is_cut = bool(attempt.searched) or job.is_undecided or gave_up
@@ -435,7 +443,9 @@ class _Trial:
         gone = self._remove(self._undrained.__contains__) if self._undrained else None
 
         def blame(room: _Room) -> _Obstacle:
-            found = _budget(budgets, [one.pod for one in room.running])
+            borrowed = room.borrowed()
+            found = _budget(budgets, [one.pod for one in room.running if one not in borrowed])
+            found = found or (None if gone else _budget(budgets, [one.pod for one in room.running]))
             return found or (self._undrained[gone(room)[0]] if gone else self._as_it_is(room))
 
         return blame

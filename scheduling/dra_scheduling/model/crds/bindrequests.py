@@ -68,7 +68,7 @@ class VolumeBinding(Value, frozen=True):
 
 
 class Victim(Value, frozen=True):
-    """A pod that has to go. With `violates_budget` it goes even if a PodDisruptionBudget forbids its eviction."""
+    """A pod that has to go."""
 
     namespace: str
     name: str
@@ -76,6 +76,14 @@ class Victim(Value, frozen=True):
     violates_budget: bool = False
     reason: str = ""
     """Why it goes, if not for the reason of the promise: `CONSOLIDATE` or one of `OVERRUNS` beside others."""
+    borrowed: bool = False
+    """Like `violates_budget`, for borrowed GPUs. Binders of 0.31.0 ignore it, as they must: they would delete the pod
+    without the condition that keeps its Job from failing."""
+
+    @property
+    def may_be_deleted(self) -> bool:
+        """Whether it goes even if a PodDisruptionBudget forbids its eviction."""
+        return self.violates_budget or self.borrowed
 
     @property
     def key(self) -> ObjectKey:

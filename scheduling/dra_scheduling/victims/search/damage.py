@@ -29,7 +29,7 @@ class Damage(NamedTuple):
     """What a plan does to others. Less is better, and the first field that differs decides."""
 
     violations: int = 0
-    """Of PodDisruptionBudgets."""
+    """Of PodDisruptionBudgets. A last resort counts as one, so that quotas and services come before their number."""
     own_work: bool = False
     """Whether the job preempts running work of its own queue. The order of the rights avoids that, not a limit."""
     short: bool = False
@@ -77,7 +77,7 @@ def plan_of(cluster: Cluster, job: Preemptor, rights: Rights, found: Victims, no
     # If nobody has to go, the wait must outweigh the restart of a victim.
     is_slow = (seconds := seconds_to_leave(found, now)) > (SLOW_SECONDS if found.cost.pods else RESTART_SECONDS)
     damage = Damage(
-        violations=len(found.violating),
+        violations=1 if found.is_last_resort else found.cost.violations,
         own_work=bool(_preempted(found)),
         short=bool(short),
         outages=0 if job.job.is_guest else len(found.outages),
@@ -109,13 +109,16 @@ def is_better(cluster: Cluster, other: VictimPlan, first: VictimPlan) -> bool:
     if mine.outages < theirs.outages:
         spared = [one for one in _stopped(cluster, first.victims) if one not in after]
         return not _is_too_dear_for_service(cluster, other, first, spared)
-    # A wait or a share is not worth more of the own queue's work, nor a higher priority even if it has no replacement.
+    # A wait or a share is not worth more violated budgets or more of the own queue's work, nor a higher priority even
+    # if it has no replacement.
     spared = [one for one in before.union(first.replaced) - after if not (one.is_leaving or one.job.is_placeholder)]
     if mine.slowness < theirs.slowness:
         # The slow plan also had victims that stop quickly, and the faster plan happens to spare them. If they could
         # veto it, the job would wait for the slow victims, although its quota promises a prompt start.
         spared = [one for one in spared if one.pod.grace_seconds > SLOW_SECONDS]
-    return len(_preempted(other.victims)) <= len(_preempted(first.victims)) and not _outrank(taken, spared)
+    is_dearer = other.victims.cost.violations > first.victims.cost.violations
+    is_dearer |= len(_preempted(other.victims)) > len(_preempted(first.victims))
+    return not (is_dearer or _outrank(taken, spared))
 
 
 def narrowings(

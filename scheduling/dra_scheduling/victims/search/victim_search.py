@@ -39,18 +39,18 @@ from dra_scheduling.victims.eviction_units import (
 from dra_scheduling.victims.lost_work import SLOW_SECONDS, end_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.protections import Budgets, Protections
+from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove, reclaim_of
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.allowances import AllowanceSearch
 from dra_scheduling.victims.search.bounds import NOT_HELPFUL
+from dra_scheduling.victims.search.budget_rule import BudgetRule
 from dra_scheduling.victims.search.candidates import FEW_NODES, Candidates, Domain
 from dra_scheduling.victims.search.domain_search import FEW_UNITS, DomainSearch, Solution
 from dra_scheduling.victims.search.move_room import MoveRoom
 from dra_scheduling.victims.search.shortlist import Shortlist
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.undone_moves import UNDONE, undone_moves
-from dra_scheduling.victims.settings import BudgetPolicy
 
 COMPARED_DOMAINS = 8
 """The search ends after so many different solutions, even if the bounds leave room for a better one."""
@@ -88,6 +88,8 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     """Why pods go that neither move nor go for the `reason`, by UID."""
     later: frozenset[str] = frozenset()
     """The UIDs of the replicas that are not evicted yet. Each moves in its turn."""
+    is_last_resort: bool = False
+    """Whether the `violating` pods go because they are borrowed, and not by `BudgetPolicy.BEST_EFFORT`."""
 
     def ground_of(self, uid: str) -> str:
         """Return the right by which one of the pods goes."""
@@ -130,7 +132,7 @@ class VictimSearch:
         preemptor: Preemptor,
         rights: Rights,
         trials: Trials,
-        policy: BudgetPolicy,
+        rule: BudgetRule,
         now: float,
         *,
         brake: bool = True,
@@ -139,9 +141,10 @@ class VictimSearch:
         self._candidates = Candidates(occupants, preemptor, rights, trials.check)
         self._protections = Protections(occupants, preemptor, rights, now, brake=brake)
         self._occupants, self._on, self._now = occupants, occupants.on, now
-        self._budgets = Budgets(occupants)
+        self._rule, self._budgets = rule, rule.budgets
         self._is_moving = rights.reason == CONSOLIDATE
-        self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not rights.keeps_budgets
+        self._unavoidable = int(rule.is_last_resort)
+        """The violations of budgets that every solution has, since the search for one without any has failed."""
         self._move_room: MoveRoom | None = None
         self._without_room: set[frozenset[Unit]] = set()
         self._lone_tier: Tier | None = None
@@ -170,7 +173,7 @@ class VictimSearch:
         for least, nodes in islice(self._candidates.domains(), skip, None):
             if found:
                 is_enough = len(different) >= COMPARED_DOMAINS or self._trials.is_spent
-                if is_enough or min(one.cost for one in found) <= least:
+                if is_enough or min(map(self._avoidable, found)) <= least:
                     break
             elif self._trials.is_spent or self._trials.steps >= share:
                 self._is_limited = True
@@ -179,15 +182,20 @@ class VictimSearch:
             result = self._among_cheapest(nodes) or self._in_domain(self._worth_reading(nodes), least)
             if isinstance(result, Victims):
                 found = self._sparing_gangs([*found, result])
-                different.update(() if result.violating else (frozenset(result.pods),))
+                different.update(() if self._avoidable(result).violations else (frozenset(result.pods),))
             else:
                 self._candidates.refused.append((nodes, result))
-            if found and not self._candidates.may_undercut(min(one.cost for one in found), read):
+            if found and not self._candidates.may_undercut(min(map(self._avoidable, found)), read):
                 break
         best = min(found, key=lambda one: one.cost) if found else self._freeing_quota()
         if best is None:
             return self._failure(skip + len(read))
         return msgspec.structs.replace(best, spared=self._protections.spared(best.pods, best.cost.tier))
+
+    def _avoidable(self, found: Victims) -> Cost:
+        """Return the cost that is compared with bounds, which know no budgets."""
+        cost = found.cost
+        return cost._replace(violations=max(cost.violations - self._unavoidable, 0)) if cost.violations else cost
 
     def _sparing_gangs(self, found: list[Victims]) -> list[Victims]:
         """Return the solutions so far, without those that stop a gang where evicting one pod would do.
@@ -206,7 +214,7 @@ class VictimSearch:
         return [lone, *(one for one in found if not one.stops_gang or one.cost.tier < lone.cost.tier)]
 
     def _lone_victim(self, tier: Tier) -> Victims | None:
-        """Return the cheapest single pod up to this tier that makes room and violates no budget."""
+        """Return the cheapest single pod up to this tier that makes room and violates no budget needlessly."""
         best: Victims | None = None
         for rough, nodes in self._candidates.domains():
             least = rough if rough.pods > 1 else self._candidates.closest(nodes, rough)
@@ -219,7 +227,7 @@ class VictimSearch:
             lone = (unit for unit in units if FREE < unit.tier <= tier and not unit.occupants[1:])
             sets = ([*free, unit] for unit in lone)
             found = self._first_of(search, (one for one in sets if not search.unmet_bound(one)))
-            if found is not None and not found.violating:
+            if found is not None and not self._avoidable(found).violations:
                 best = found if best is None or found.cost < best.cost else best
         return best
 
@@ -292,7 +300,7 @@ class VictimSearch:
         """Return victims from a part of the domain, if it is large and the first set will do. Else no steps count."""
         candidates, trials = self._candidates, self._trials
         # Which pods violate a budget depends on all that come before them.
-        if not candidates.is_large(nodes) or (self._may_violate and self._occupants.cluster.budgets):
+        if not candidates.is_large(nodes) or (self._rule.may_violate and self._occupants.cluster.budgets):
             return None
         before = trials.steps, trials.placements, trials.undecided, candidates.steps
         bounds = candidates.bounds(nodes)
@@ -388,7 +396,7 @@ class VictimSearch:
         if len(nodes) > 1 and len(units) > FEW_UNITS:
             return found
         if isinstance(found, Victims):
-            is_settled = found.cost.major <= self._candidates.closest(nodes, least).major
+            is_settled = self._avoidable(found).major <= self._candidates.closest(nodes, least).major
         else:
             is_settled = found is not NOT_TOGETHER and self._preemptor.is_monotone
         if is_settled:
@@ -434,7 +442,7 @@ class VictimSearch:
         )
         if reclaim := reclaim_of(self._rights):
             yield from reclaim.draws([unit for unit in paid if not self._rights.must_move(unit)])
-        yield from () if self._may_violate else self._budgets.draws(paid)
+        yield from self._rule.draws(paid)
         surplus = grouped((unit.job.key, unit) for unit in paid if unit.is_surplus)
         for key, some in surplus.items():
             spare = len(some) - len(list(beyond_surplus(self._occupants, some)))
@@ -484,11 +492,11 @@ class VictimSearch:
             return units
         if any(map(self._budgets.is_about_to_guard, occupants_of(units))):
             units = sorted(units, key=self._budgets.order)
-        if self._may_violate:
-            violating = self._budgets.violations(occupants_of(units))
-            return sorted(units, key=lambda unit: any(one in violating for one in unit.occupants))
-        forbidden = {unit: why for unit in units for why in self._budgets.violations(unit.occupants).values()}
-        return self._protections.without(units, forbidden)
+        units = self._protections.without(units, self._rule.forbidden(units))
+        if not self._rule.may_violate:
+            return units
+        violating = self._budgets.violations(occupants_of(units))
+        return sorted(units, key=lambda unit: any(one in violating for one in unit.occupants))
 
     def _irreducible(
         self, search: DomainSearch, units: list[Unit], nodes: Domain, *, frees_quota: bool = False
@@ -568,25 +576,30 @@ class VictimSearch:
                     refused.append((units, exhausted))
 
     def _offenders(self, units: Sequence[Unit], placed: Sequence[Assignment] = ()) -> dict[Unit, str]:
-        return self._offenders_under(self._rights_for(placed), units)
+        return self._offenders_under(self._rights_for(placed), units, placed)
 
     def _rights_for(self, placed: Sequence[Assignment]) -> Rights:
         return self._rights.at(placed) if placed else self._rights
 
-    def _offenders_under(self, rights: Rights, units: Sequence[Unit]) -> dict[Unit, str]:
+    def _offenders_under(
+        self, rights: Rights, units: Sequence[Unit], placed: Sequence[Assignment] = ()
+    ) -> dict[Unit, str]:
         found = dict.fromkeys(beyond_surplus(self._occupants, units), OF_MINIMUM)
         paid = [unit for unit in units if unit.tier != FREE and unit not in found]
         later = rights.later_among(paid)
         due = [unit for unit in paid if unit not in later] if later else paid
-        violating = {} if self._may_violate else self._budgets.violations(occupants_of(due))
-        found |= {unit: violating[one] for unit in due for one in unit.occupants if one in violating}
+        found |= {} if self._rule.is_last_resort else self._rule.kept(rights, due)
         found |= rights.against_services([unit for unit in due if unit not in found])
-        return found | dict(rights.unjustified([unit for unit in paid if unit not in found]))
+        found |= rights.unjustified([unit for unit in paid if unit not in found])
+        if self._rule.is_last_resort:
+            # What takes too much from its queue is not borrowed either, but the budget would be the wrong reason.
+            found |= self._rule.kept(rights, [unit for unit in due if unit not in found], placed)
+        return found
 
     def _accepted(self, solution: Solution) -> Victims | Mapping[Unit, str]:
         """Return the solution as victims, or the units that may not be among them."""
         rights = self._rights_for(solution.assignments)
-        if offenders := self._offenders_under(rights, solution.units):
+        if offenders := self._offenders_under(rights, solution.units, solution.assignments):
             return offenders
         moved = rights.moved_among(solution.units)
         if pinned := {unit: why for unit in moved if (why := self._protections.pin(unit))}:
@@ -607,7 +620,7 @@ class VictimSearch:
         due = [one for one in pods if one.uid not in later] if later else pods
         if later and (blocked := _awaiting_later(moved, moves, later)):
             return dict.fromkeys(blocked, NO_PLACE)
-        violating = frozenset(self._budgets.violations(due))
+        violating = self._rule.violating(due)
         reason, grounds = rights.grounds_of([unit for unit in solution.units if unit not in moved])
         return Victims(
             reason=reason,
@@ -615,11 +628,12 @@ class VictimSearch:
             pods=pods,
             units=solution.units,
             assignments=solution.assignments,
-            cost=cost_of(solution.units, self._now, len(violating)),
+            cost=cost_of(solution.units, self._now, len(self._budgets.violations(due)) if violating else 0),
             violating=violating,
             moves=moves,
             outages=rights.outages.caused_by_victims(one.pod for one in due),
             later=later,
+            is_last_resort=self._rule.is_last_resort and bool(violating),
         )
 
     def _rearranged(self, moved: Sequence[Unit], solution: Solution) -> tuple[Solution, dict[str, Assignment]] | None:
@@ -636,7 +650,8 @@ class VictimSearch:
             return None
         placed, moves = found
         rights = self._rights_for(placed)
-        is_allowed = rights.moved_among(solution.units) == moved and not self._offenders_under(rights, solution.units)
+        is_same = rights.moved_among(solution.units) == moved
+        is_allowed = is_same and not self._offenders_under(rights, solution.units, placed)
         return (Solution(solution.units, placed), moves) if is_allowed else None
 
     def _places_of(self, moved: Sequence[Unit], solution: Solution) -> dict[str, Assignment]:
@@ -658,7 +673,8 @@ class VictimSearch:
 
         self._move_room = self._move_room or MoveRoom(self._occupants, rights.reclaim, self._trials, reclaimable)
         settled = rights.moving({one.uid for one in occupants_of(moved)})
-        if (found := self._move_room.added_to(solution, moved, partial(self._offenders_under, settled))) is None:
+        offenders = partial(self._offenders_under, settled, placed=solution.assignments)
+        if (found := self._move_room.added_to(solution, moved, offenders)) is None:
             self._without_room.add(tried)
         return found
 

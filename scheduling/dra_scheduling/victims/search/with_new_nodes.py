@@ -24,10 +24,12 @@ from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.protections import Budgets, Protections
+from dra_scheduling.victims.protections import Protections
+from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.search.budget_rule import BudgetRule, has_last_resort
 from dra_scheduling.victims.search.victim_search import Victims
-from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
+from dra_scheduling.victims.settings import EvictionSettings
 
 MOST_CANDIDATES = 2_000
 ROUNDS = 3
@@ -44,7 +46,6 @@ class NodesWithVictims:
     ) -> None:
         self._occupants, self._cluster, self._preemptor = occupants, occupants.cluster, preemptor
         self._settings, self._options, self._now = settings, options, now
-        self._may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT
         self._gone: Sequence[Occupant] = ()
         self.victims: Victims | None = None
         """Those of the last plan."""
@@ -58,7 +59,7 @@ class NodesWithVictims:
             self._retry(refused.retry_at)
             return None
         launched = self._on_new_nodes()
-        return self._with_any_victims(launched) if launched else None
+        return self._with_any_victims(launched, may_resort=True) if launched else None
 
     def instead_of(self, found: Victims) -> ProvisioningResult | None:
         """Return a plan whose new nodes spare running work or a long wait, compared with the victims without any."""
@@ -81,7 +82,7 @@ class NodesWithVictims:
             return None
         # A gang that is a victim cannot be spared in part. Beside a new node, a smaller job or placeholders may do.
         self._gone = ()
-        result, other = self._with_any_victims(launched), self.victims
+        result, other = self._with_any_victims(launched, may_resort=found.is_last_resort), self.victims
         if not (other and any(self._is_worth_a_node(unit, other) for unit in other.units)):
             return result
         return result if other.cost.major < found.cost.major and other.reason in {found.reason, RECLAIM} else None
@@ -93,12 +94,18 @@ class NodesWithVictims:
         # Any other job would still wait for the slow pod, beside an unused node.
         return is_slow_to_leave(first.pod, self._now) and self._preemptor.is_within_quota(self._cluster)
 
-    def _with_any_victims(self, launched: Sequence[Pod]) -> ProvisioningResult | None:
+    def _with_any_victims(self, launched: Sequence[Pod], *, may_resort: bool) -> ProvisioningResult | None:
         self._occupants.refresh(self._now)
         # New nodes raise the fair shares, without which the job might have no right to reclaim.
         with self._cluster.shares.assuming(self._cluster.charges.demand(launched)):
+            reclaiming: list[Reclaim] = []
             for rights in rights_of(self._occupants, self._preemptor, self._settings):
-                if not (rights.refusal or rights.has_moves) and (found := self._under(rights)):
+                if not (rights.refusal or rights.has_moves) and (found := self._under(rights, is_last_resort=False)):
+                    return found
+                reclaiming += (rights,) if may_resort and isinstance(rights, Reclaim) else ()
+            for rights in reclaiming:
+                is_useful = has_last_resort(self._occupants, self._preemptor, self._settings.budgets, rights)
+                if is_useful and (found := self._under(rights, is_last_resort=True)):
                     return found
         return None
 
@@ -113,24 +120,25 @@ class NodesWithVictims:
         self.plans += 1
         return [one.pod for one in verdicts.values() if isinstance(one, Nomination) and one.node_claim]
 
-    def _under(self, rights: Rights) -> ProvisioningResult | None:
-        left = self._candidates(rights)
+    def _under(self, rights: Rights, *, is_last_resort: bool) -> ProvisioningResult | None:
+        policy = self._settings.budgets
+        rule = BudgetRule(self._occupants, self._preemptor, rights, policy, is_last_resort=is_last_resort)
+        left = self._candidates(rights, rule)
         for _ in range(ROUNDS):
             found = self._fewest(left)
             if found is None:
                 return None
             units, result = found
             offenders = {*rights.unjustified(units), *rights.against_services(units)}
-            may_violate = self._may_violate and not rights.keeps_budgets
-            violating = {} if may_violate else Budgets(self._occupants).violations(occupants_of(units))
-            offenders.update(unit for unit in units if any(one in violating for one in unit.occupants))
+            offenders.update(rule.kept(rights, units))
             if not offenders:
-                is_of_use = units and result.created and self._is_permitted(self._as_victims(rights, units), result)
+                victims = self._as_victims(rights, rule, units)
+                is_of_use = units and result.created and self._is_permitted(victims, result)
                 return result if is_of_use else None
             left = [unit for unit in left if unit not in offenders]
         return None
 
-    def _candidates(self, rights: Rights) -> list[Unit]:
+    def _candidates(self, rights: Rights, rule: BudgetRule) -> list[Unit]:
         tiers = {one: tier for one, tier in rights.tiers.items() if tier.state is OccupantState.RUNNING}
         if not tiers:
             return []
@@ -140,10 +148,8 @@ class NodesWithVictims:
             [one for one in units_of(self._occupants, pods, tiers) if not one.is_substitute]
         )
         self._retry(protections.retry_at)
-        if self._may_violate and not rights.keeps_budgets:
-            return units
-        budgets = Budgets(self._occupants)
-        return [unit for unit in units if not budgets.violations(unit.occupants)]
+        forbidden = rule.forbidden(units)
+        return [unit for unit in units if unit not in forbidden]
 
     def _on_useful_nodes(self) -> Iterator[Occupant]:
         preemptor, jobs = self._preemptor, self._cluster.jobs
@@ -187,17 +193,18 @@ class NodesWithVictims:
             result = Planner(cluster, self._options).run(pods)
         return result if len(result.nominations) >= self._preemptor.count else None
 
-    def _as_victims(self, rights: Rights, units: Sequence[Unit]) -> Victims:
+    def _as_victims(self, rights: Rights, rule: BudgetRule, units: Sequence[Unit]) -> Victims:
         pods = occupants_of(units)
-        reason, grounds = rights.grounds_of(units)
+        (reason, grounds), violating = rights.grounds_of(units), rule.violating(pods)
         return Victims(
             reason=reason,
             grounds=grounds,
             pods=pods,
             units=units,
             assignments=(),
-            cost=cost_of(units, self._now),
-            violating=frozenset(Budgets(self._occupants).violations(pods)),
+            cost=cost_of(units, self._now, len(rule.budgets.violations(pods)) if rule.is_last_resort else 0),
+            violating=violating,
+            is_last_resort=rule.is_last_resort and bool(violating),
             moves={},
         )
 

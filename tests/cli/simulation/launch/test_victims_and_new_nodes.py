@@ -23,7 +23,16 @@ pods: {lent: {queue: a, runs: {"n*": 1}, gpus: 2}, g: {group: g, count: 4, gpus:
 as few victims as possible: {ends: [2, 2, 4]}
 small victims of two nodes: {world: {pods: {lent: {runs: {"n*": 2}, gpus: 1}}}, ends: [2, 4, 4]}
 victims within their quota: {world: {quotas: {a: 4}}, ends: [0, 0, 0]}
-a budget allows too few: {world: {budgets: {one: 1}, pods: {lent: {budget: one}}}, ends: [0, 0, 0]}
+a budget allows too few borrowers: {world: &guarded {budgets: {one: 1}, pods: {lent: {budget: one}}}, ends: [2, 2, 4]}
+that budget is respected: {world: *guarded, flags: [--budgets=respect], ends: [0, 0, 0]}
+new nodes spare a budget, even where victims are preferred:
+  world: &pair {budgets: {one: 0}, groups: {g: {min: 2}}, pods: {lent: {budget: one}, g: {count: 2}}}
+  flags: [--prefer=evict]
+  ends: [2, 0, 2]
+without new nodes it is violated then:
+  world: {<<: *pair, pools: {default: {limits: {nodes: 0}}}}
+  flags: [--prefer=evict]
+  ends: [0, 2, 2]
 both together are too little: {world: {groups: {g: {min: 6}}, quotas: {b: 12}, pods: {g: {count: 6}}}, ends: [0, 0, 0]}
 no right even with the new nodes: {world: {quotas: {b: 0}}, ends: [0, 0, 0]}
 eviction is off: {flags: [--no-evict], ends: [0, 0, 0]}

@@ -70,6 +70,7 @@
   cause: ProtectedAboveQuota
   mended: {pods: {x: {metadata: {annotations: {dra-scheduler.dev/granted: preemptible}}}}}
 - name: a budget for guests
+  settings: &respect {budgets: respect}
   world: {budgets: {all: 0}, pods: {x: {gpus: 8, runs: n, metadata: *guest, budget: all}}}
   cause: DisruptionBudget
   mended: {budgets: {all: 1}}
@@ -177,11 +178,30 @@
   detail: node n has a maintenance from
   mended: {nodes: {n: {metadata: null}}}
 - name: a budget
+  settings: *respect
   world: {budgets: {all: 0}, pods: {x: {<<: *eight, budget: all}}}
   cause: DisruptionBudget
   detail: is protected by PodDisruptionBudget default/all
   mended: {budgets: {all: 4}}
+- name: the budget of a pod without GPUs, and not that of the borrower beside it
+  world:
+    budgets: {all: 0, web: 0}
+    pods:
+      a: {gpus: 8, queue: a, runs: n, budget: all}
+      z: {cpu: 30, queue: a, runs: n, budget: web, is: preemptible}
+      job: {cpu: 4}
+  cause: DisruptionBudget
+  detail: pod default/z is protected by PodDisruptionBudget default/web
+  mended: {budgets: {web: 1}}
+- name: a minimum runtime, and not the budget of the borrowers
+  world: {budgets: {all: 0}, quotas: {a: {quota: 4, spec: {reclaimMinRuntime: 2h}}}, pods: {x: {<<: *eight, budget: all}}}
+  cause: MinRuntime
+  mended: {quotas: {a: {spec: {reclaimMinRuntime: 1m}}}}
+- name: the grace period of a borrower that goes against its budget
+  world: {budgets: {all: 0}, pods: {x: {gpus: 8, queue: a, runs: n, grace: 3600, budget: all}}}
+  cause: GracePeriod
 - name: a budget that allows too few
+  settings: *respect
   world: {budgets: {all: 3}, pods: {x: {<<: *eight, budget: all}}}
   cause: DisruptionBudget
   mended: {budgets: {all: 4}}

@@ -21,7 +21,7 @@ from dra_scheduling.model.crds.holds import COOLDOWN, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.quota_waits import QuotaWaitCause
 from dra_scheduling.victims.eviction_backoff import job_reference, record_key
-from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
 
 CASES = yaml.safe_load(
     Path(__file__).with_name("quota_obstacles.yaml").read_text().replace("SOON", f'"{time_of(NOW + 3600)}"')
@@ -46,11 +46,12 @@ def patched(world, patch):
     }
 
 
-def loop_of(*worlds, mode="on", remainder=True):
+def loop_of(*worlds, mode="on", remainder=True, budgets="within-quota"):
     world = BASE
     for one in worlds:
         world = patched(world, one)
-    settings = replace(DEFAULT_SETTINGS, gpu=gpu_resource(), eviction=EvictionSettings(mode=EvictionMode(mode)))
+    eviction = EvictionSettings(mode=EvictionMode(mode), budgets=BudgetPolicy(budgets))
+    settings = replace(DEFAULT_SETTINGS, gpu=gpu_resource(), eviction=eviction)
     settings = replace(settings, plan=PlanSettings() if world["pools"] else None, quota_remainder=remainder)
     upgrade = ObjectMeta(name="default", annotations={REMAINDER_SINCE: time_of(NOW - 5000)})
     return Loop([DeviceUsage(metadata=upgrade), *objects_of(world)], settings, NOW)
@@ -142,6 +143,7 @@ def test_room_that_an_earlier_job_within_quota_has_reserved_is_named():
     loop = loop_of(
         {"nodes": {"m": {"gpus": 4, "taints": ["other:NoSchedule"]}}, "budgets": {"all": 0}},
         {"quotas": {"a": 8, "c": 0}, "pods": pods},
+        budgets="respect",
     )
     list(loop.due(1200))
     loop.put(*objects({"pools": {}, "types": {}, "pods": BASE["pods"]}))

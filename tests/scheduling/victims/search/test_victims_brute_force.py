@@ -74,6 +74,7 @@ def features_of(cluster: RandomCluster, oracle: VictimOracle, victims: Pods) -> 
         "reclaimed with preemption": others and OWN in cluster.queues_of(victims),
         "reclaimed from another department": any(cluster.path(one)[:-1] != cluster.path(OWN)[:-1] for one in others),
         "a set ruled out by the budget": not all(map(oracle.keeps_budget, oracle.irreducible)),
+        "borrowers taken against the budget": not oracle.keeps_budget(victims),
         "a set ruled out by shares": not all(map(oracle.keeps_rights, oracle.irreducible)),
     }
 
@@ -85,7 +86,9 @@ def verdict_on(seed: int, features: Counter[str]) -> str:
     world = VictimWorld(shuffled(objects_of(cluster.world())), SETTINGS)
     table = world.scheduler.cluster.shares.current()
     oracle = VictimOracle(cluster, {queue: gpus(table.fair_share(queue)) for queue in cluster.quotas})
-    allowed = [one for one in oracle.irreducible if oracle.keeps_budget(one) and oracle.keeps_rights(one)]
+    rightful = list(filter(oracle.keeps_rights, oracle.irreducible))
+    is_permitted = oracle.keeps_budget if any(map(oracle.keeps_budget, rightful)) else oracle.may_pass_budget
+    allowed = list(filter(is_permitted, rightful))
     world.run()
     world.assert_consistent()
     victims = Pods(world.victims)
@@ -96,7 +99,11 @@ def verdict_on(seed: int, features: Counter[str]) -> str:
     if not victims:
         assert not allowed or "no victims found" in world.says["h-00"], (seed, allowed, world.says["h-00"])
         return "missed" if allowed else "impossible"
-    assert oracle.solutions_within(victims) == [victims], seed
+    assert is_permitted(victims), seed
+    is_permitted = oracle.keeps_budget if oracle.keeps_budget(victims) else is_permitted
+    assert oracle.solutions_within(victims, is_permitted) == [victims], seed
+    # Fewer pods against the budget come before all that follows.
+    allowed = [one for one in allowed if oracle.beyond_budget(one) <= oracle.beyond_budget(victims)]
     assert not any(spares_gang(cluster, one, victims) for one in allowed), seed
     sparing = (one for one in allowed if spares_services(cluster, one, victims))
     assert all(takes_place_back(cluster, oracle, one, victims) for one in sparing), seed

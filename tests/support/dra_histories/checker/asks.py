@@ -179,7 +179,7 @@ def victims_of(books: Books, ask: Ask, running: list[Member]) -> list[Member]:
         victim, pods = gang.workload, gang.running
         path = books.path(victim.queue)
         is_young = books.now < max(one.bound_at for one in pods) + min_runtime(books, victim, job)
-        if victim.budget or is_young or may_be_safe(books, gang) or not gang.is_whole:
+        if is_young or may_be_safe(books, gang) or not gang.is_whole:
             continue
         left = [one for one in running if one not in found and one not in pods]
         is_borrowed = victim.queue != job.queue and all(
@@ -187,7 +187,12 @@ def victims_of(books: Books, ask: Ask, running: list[Member]) -> list[Member]:
             for one in path
             for account in books.accounts_of(pods)
         )
-        if books.outranks(job, victim) or (may_reclaim and is_borrowed and not victim.is_guest):
+        is_owed = may_reclaim and is_borrowed and not victim.is_guest
+        if (
+            (is_owed and gpus(pods) and victim.priority >= 0)
+            if victim.budget
+            else (books.outranks(job, victim) or is_owed)
+        ):
             found += pods
     return found
 

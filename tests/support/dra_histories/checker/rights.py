@@ -70,8 +70,46 @@ class Evictions:
         started = (one for one in (*self._victims, *self._faulty) if one not in self._books.colliding)
         for workload in dict.fromkeys(pod.gang.workload for pod in started):
             pods = [one for one in self._books.pods.values() if one.runs and one.gang.workload == workload]
-            if len({*pods} - {*self._victims, *self._faulty}) < workload.budget:
-                yield "right", f"the evictions break the budget of {workload.workload}"
+            gone = [one for one in (*self._victims, *self._faulty) if one.gang.workload == workload]
+            if len({*pods} - {*gone}) < workload.budget and (why := max(map(self.why_budget_holds, gone))):
+                yield "right", f"the evictions break the budget of {workload.workload}, though {why}"
+
+    def why_budget_holds(self, pod: Member) -> str:
+        """Return why the victim may not go against a budget; empty if it has borrowed GPUs from a job within quota."""
+        books, victim, eviction = self._books, pod.gang.workload, self._victims.get(pod)
+        if not (eviction and eviction.reason != ev.MOVED and (by := books.known.get(eviction.preemptor))):
+            return f"{pod.made.pod} is not reclaimed"
+        job = by.gang.workload
+        if job.is_system or job.is_kueues or job.is_guest or job.queue == victim.queue or not books.queues:
+            return f"{pod.made.pod} is only preempted"
+        if not (gpus(pod.gang.members) and gpus(by.gang.members)):
+            return "no GPUs change hands"
+        if job.queue in books.queues and not self._may_be_in_quota(by):
+            return f"{by.made.pod} is above its quota"
+        if victim.queue in books.queues and not self._may_have_borrowed(pod, by):
+            return f"{pod.made.pod} is within its quota"
+        return ""
+
+    def _may_be_in_quota(self, by: Member) -> bool:
+        books, gang, job = self._books, by.gang, by.gang.workload
+        # A pod that starts at this moment may have borrowed after the decision.
+        older = (one for one in books.pods.values() if one.runs and one.bound_at < books.now)
+        staying = [one for one in older if one.gang.workload.priority >= 0]
+        lacking = sum(gang.needs.minimum.values()) - len(gang.running)
+        asked = max(by.made.gpus, lacking * min((one.made.gpus for one in gang.members), default=0))
+        queue = books.queues[job.queue]
+        accounts = books.accounts(job.model)
+        left = (books.quota(queue, one) - gpus(books.below(queue, staying, one)) for one in accounts)
+        return queue.quota == ev.UNLIMITED or asked <= sum(max(one, 0) for one in left)
+
+    def _may_have_borrowed(self, pod: Member, by: Member) -> bool:
+        books, queue = self._books, _side(self._books, pod.gang.workload, by.gang.workload)[0]
+        placed = {*(one for one in books.pods.values() if one.runs or one.is_nominated), *books.displaced_by(by.gang)}
+        held = books.held_for_later(queue) + books.held_for_lost(queue)
+        return queue.quota == ev.UNLIMITED or any(
+            gpus(books.below(queue, placed, one)) + held > books.quota(queue, one)
+            for one in books.accounts_of(pod.gang.running)
+        )
 
     def _left(self, gang: Gang) -> list[Member]:
         return [one for one in gang.running if one not in self._victims]

@@ -36,8 +36,17 @@ class Victims:
         others = (
             books.queues.keys() - {ask.job.queue} if ask.job.queue in books.queues and ask.job.priority >= 0 else ()
         )
-        foreign = [one for one in exposed if one.workload.queue in others and not books.has_only_cpus(ask.job)]
+        others = () if books.has_only_cpus(ask.job) else others
+        foreign = [one for one in exposed if one.workload.queue in others]
         self._foreign = [one for one in foreign if gpus(one.running) and ask.account in books.accounts_of(one.running)]
+        guarded = (one for one in gangs if one not in exposed and one.workload.queue in others and gpus(one.running))
+        self._borrowers = self._foreign + [
+            one
+            for one in guarded
+            if ask.account in books.accounts_of(one.running) and self._is_exposed(one, has_budget=False)
+            if not is_sure or (one.workload.priority >= 0 and is_in_quota(books, ask, staying))
+        ]
+        """Those too that only a budget protects, which is of no use against a job within its quota."""
         self._without_gpus = [one for one in foreign if books.has_only_cpus(one.workload)]
 
     def by_priority(self) -> bool:
@@ -47,11 +56,11 @@ class Victims:
         books, ask = self._books, self._ask
         if self.by_priority():
             return True
-        if not self._foreign or not is_in_quota(books, ask, self._charged):
+        if not self._borrowers or not is_in_quota(books, ask, self._charged):
             return False
         above = {one.gang for one in victims_of(books, ask, [one for one in self._staying if one.runs])}
         quotas = {name: books.quota(one, ask.account) for name, one in books.queues.items()}
-        return self._makes_room(above & {*self._foreign}) or self._reclaims(quotas, books.nodes)
+        return self._makes_room(above & {*self._borrowers}) or self._reclaims(self._borrowers, quotas, books.nodes)
 
     def by_missing_node(self) -> bool:
         """Whether it is a service within its quota, and other queues hold more than their part of what is left."""
@@ -60,7 +69,9 @@ class Victims:
             return False
         parts = sure_parts(books, ask.job, sum(ask.sizes))
         return (
-            bool(parts) and not any(one.workload.serves for one in self._foreign) and self._reclaims(parts, books.nodes)
+            bool(parts)
+            and not any(one.workload.serves for one in self._foreign)
+            and self._reclaims(self._foreign, parts, books.nodes)
         )
 
     def by_stranded_gpus(self) -> bool:
@@ -85,9 +96,9 @@ class Victims:
         if any(gpus(books.below(one, held, ask.account)) + sum(ask.sizes) > own[one.name] for one in path):
             return False
         bounds = {name: max(books.quota(one, ask.account), other[name]) for name, one in books.queues.items()}
-        return self._reclaims(bounds, parts.nodes, sum(ask.sizes) if self._is_sure else inf)
+        return self._reclaims(self._foreign, bounds, parts.nodes, sum(ask.sizes) if self._is_sure else inf)
 
-    def _is_exposed(self, gang: Gang) -> bool:
+    def _is_exposed(self, gang: Gang, *, has_budget: bool = True) -> bool:
         books, victim, pods = self._books, gang.workload, gang.running
         is_kept = may_be_safe(books, gang) if self._is_sure else is_safe(books, gang, self._ask.gang)
         if is_kept and not (self._ask.job.is_system and books.outranks(self._ask.job, victim)):
@@ -95,16 +106,19 @@ class Victims:
         if books.is_spared(victim.workload) and victim.workload in books.looping():
             return False
         is_young = books.now < max(one.bound_at for one in pods) + min_runtime(books, victim, self._ask.job)
+        budget = victim.budget * has_budget
         if self._is_sure:
-            return gang.is_whole and not (victim.budget or is_young)
+            return gang.is_whole and not (budget or is_young)
         running = sum(one.runs and one.gang.workload is victim for one in books.pods.values())
         least = 1 if _has_surplus(gang) else len(pods)
-        return running - least >= victim.budget and (not is_young or _has_surplus(gang) or not gang.is_whole)
+        return running - least >= budget and (not is_young or _has_surplus(gang) or not gang.is_whole)
 
     def _makes_room(self, victims: Container[Gang]) -> bool:
         return can_start(self._books, self._ask, _without(self._staying, victims), self._kept)
 
-    def _reclaims(self, bounds: Mapping[str, float], nodes: Container[str], gain: float = inf) -> bool:
+    def _reclaims(
+        self, gangs: list[Gang], bounds: Mapping[str, float], nodes: Container[str], gain: float = inf
+    ) -> bool:
         """Whether jobs would make room, whose queues are above their bounds on these nodes until the last one goes.
 
         Together, their branches must end less than `gain` below the bounds.
@@ -113,7 +127,7 @@ class Victims:
         account = self._ask.account
         excess = {one: gpus(books.below(one, running, account)) - bounds[name] for name, one in books.queues.items()}
         own = books.path(self._ask.job.queue)
-        sides = {gang: [one for one in books.path(gang.workload.queue) if one not in own] for gang in self._foreign}
+        sides = {gang: [one for one in books.path(gang.workload.queue) if one not in own] for gang in gangs}
         above = [gang for gang, side in sides.items() if all(excess[one] > 0 for one in side)]
         if gain < inf:
             above = [one for one in above if not any(_may_pass_on(one, other) for other in self._preemptible)]

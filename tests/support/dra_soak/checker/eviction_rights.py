@@ -24,6 +24,8 @@ class Promise(NamedTuple):
     """By the name of each victim."""
     victims: dict[str, str]
     """Their names, by UID."""
+    deletable: frozenset[str]
+    """The UIDs of those that may go against a budget."""
 
 
 class EvictionRights:
@@ -41,7 +43,9 @@ class EvictionRights:
             decision = new["spec"].get("gang", {}).get("id") or str(key)
             preemptor = promise.get("spareFor") or new["spec"]["podName"]
             reasons = {one["name"]: one.get("reason", promise["reason"]) for one in promise.get("victims", ())}
-            self._promises[key] = Promise(now, decision, preemptor, reasons, victims)
+            marked = (one for one in promise.get("victims", ()) if one.get("borrowed") or one.get("violatesBudget"))
+            deletable = frozenset(one["uid"] for one in marked)
+            self._promises[key] = Promise(now, decision, preemptor, reasons, victims, deletable)
 
     def judge(self, pod: Member, uid: str) -> tuple[ev.Evicted, str]:
         """Return the eviction with the reason that justifies it; else also what is wrong."""
@@ -57,6 +61,19 @@ class EvictionRights:
                     return eviction, ""
         why = why or f"{pod.made.pod} is evicted, though no promise names it and neither its gang nor its GPUs failed"
         return ev.Evicted(pod.made.pod, "NoRight"), why
+
+    def deletion_fault(self, pod: Member, uid: str) -> str:
+        """Return why the pod may not be deleted, which passes any budget; empty if a promise rightly allows it."""
+        name, oldest, why = pod.made.pod, self._trouble.oldest_view(self._books.now), "no promise allows that"
+        for key, promise in self._promises.items():
+            if uid in promise.deletable and self._ended.get(key, inf) >= oldest:
+                eviction = ev.Evicted(name, promise.reasons[name], promise.preemptor)
+                for books in moments(self._history, self._books, self._trouble.oldest_view(promise.time)):
+                    if _runs(books, pod.made) and not (
+                        why := Evictions(books, [eviction], books.now).why_budget_holds(books.pods[name])
+                    ):
+                        return ""
+        return f"{name} is deleted against its budget, though {why}"
 
     def promised(self, pod: Member, time: float) -> ev.Evicted | None:
         """Return the pod's eviction, if a promise that is open at this time names it and no earlier pod of its name."""
@@ -119,7 +136,7 @@ def _unpromised(made: ev.Created) -> Iterator[ev.Evicted]:
 
 
 def _fault(books: Books, evicted: list[ev.Evicted], name: str, is_in_way: InWay = never_in_way) -> str:
-    """Return why this one of the victims may not be evicted. Budgets are the API server's matter."""
+    """Return why this one of the victims may not be evicted. The API server keeps the budgets for an eviction."""
     now = books.now
     books.now += 2 * LONGEST_SKEW
     try:

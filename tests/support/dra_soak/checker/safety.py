@@ -100,6 +100,12 @@ class Safety:
             eviction, why = ev.Evicted(pod.made.pod, DRAINED), ""
         else:
             eviction, why = self.rights.judge(pod, raw["metadata"]["uid"])
+            said = {one["reason"] for one in raw["status"].get("conditions", ()) if one["type"] == "DisruptionTarget"}
+            if not said:
+                why = why or f"{pod.made.pod} is deleted without the condition DisruptionTarget"
+            elif "EvictionByEvictionAPI" not in said:
+                self._counts["evictions against a budget"] += 1
+                why = why or self.rights.deletion_fault(pod, raw["metadata"]["uid"])
         self._counts["evictions"] += 1
         if why:
             self._broken("outage" if why.endswith(OUTAGE) else "right", why)

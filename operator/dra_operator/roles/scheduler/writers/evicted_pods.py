@@ -82,7 +82,7 @@ class EvictedPods:
         for one in promise.victims:
             reason = promise.reason_for(one)
             message = (reason == PREEMPT and self._preemptions.get(one.uid)) or events.MEANINGS.get(reason, "")
-            self._intents[one.uid] = _Intent(reason, message, preemptor, float("inf"), one.violates_budget)
+            self._intents[one.uid] = _Intent(reason, message, preemptor, float("inf"), one.may_be_deleted)
 
     def removed(self, pod: Pod) -> None:
         """Forget a pod."""
@@ -108,7 +108,10 @@ class EvictedPods:
         said = said if said is not None and said.status == "True" else None
         if not is_fresh and (not pod.metadata.is_deleting or pod.status.phase == "Succeeded"):
             return None
-        if intent is not None and (said.reason == events.BY_EVICTION_API if said else intent.may_delete):
+        # Binders of 0.31.0 delete without a condition.
+        is_deleted = said is None or said.reason == events.AGAINST_BUDGET.reason
+        is_by_api = said is not None and said.reason == events.BY_EVICTION_API
+        if intent is not None and (is_by_api or (is_deleted and intent.may_delete)):
             reason, message, preemptor = intent.reason, intent.message, intent.preemptor
         elif said is not None:
             (reason, message), preemptor, intent = self._outside_cause(pod, said, is_fresh=is_fresh), None, None

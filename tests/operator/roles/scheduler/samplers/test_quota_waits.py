@@ -9,8 +9,9 @@ from dra_operator.roles.scheduler.samplers.queue_positions import FEW_PODS
 from dra_operator.roles.scheduler.samplers.quota_waits import RENEW_SECONDS, SCAN_SECONDS, QuotaWaitSampler
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.quota_waits import PATIENCE_SECONDS, QuotaWaitCause
-from dra_scheduling.victims.settings import DEFAULT_EVICTION
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
 
+RESPECTING = EvictionSettings(budgets=BudgetPolicy.RESPECT)
 WORLD = {
     "nodes": {"n": {"gpus": 8}},
     "quotas": {"a": 4, "b": 4},
@@ -45,7 +46,7 @@ class Rig:
     def __init__(self, *more, background=None) -> None:
         self.cluster, self.now, self.is_leading, self.marks = cluster_of(WORLD, *more), NOW, True, []
         self.sampler = QuotaWaitSampler(
-            self.cluster, DEFAULT_EVICTION, lambda: self.is_leading, self.marks.append, background, lambda: 0.0
+            self.cluster, RESPECTING, lambda: self.is_leading, self.marks.append, background, lambda: 0.0
         )
         self.after(0)
 

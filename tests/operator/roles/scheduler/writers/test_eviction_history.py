@@ -151,6 +151,14 @@ async def test_a_victim_is_deleted_without_a_condition_only_against_its_budget(v
         assert len(await one.history()) == violates_budget
 
 
+@pytest.mark.parametrize("violates_budget", [False, True])
+@on_virtual_clock
+async def test_the_binders_deletion_is_told_from_a_preemption_by_kube_scheduler(violates_budget):
+    async with replica() as one:
+        one.see(promise(pod("a"), violates_budget=violates_budget), deleted(pod("a"), "PreemptionByScheduler"))
+        assert [bool(entry.made_room_for) for entry in await one.history()] == [violates_budget]
+
+
 @on_virtual_clock
 async def test_the_rest_of_a_gang_names_the_drain_that_broke_it():
     async with replica() as one:

@@ -24,9 +24,13 @@ Pods = tuple[Member, ...]
 
 
 class Terms(NamedTuple):
-    """With `keep_quotas` no pool may end below its own. At most `outages` services stop, and no `spared` pod goes."""
+    """With `keep_quotas` no pool may end below its own. At most `outages` services stop, and no `spared` pod goes.
+
+    Without `keep_budgets`, no budget holds for a workload that may have borrowed GPUs.
+    """
 
     keep_quotas: bool = False
+    keep_budgets: bool = True
     outages: float = inf
     spared: Callable[[Member], bool] = lambda _: False
 
@@ -126,7 +130,7 @@ class Borrowed:
         for job in dict.fromkeys(one.gang.workload for one in goes):
             pods = [one for one in self._running if one.gang.workload is job] if job.budget or job.serves else []
             ready = [one for one in pods if one.is_ready]
-            if job.budget:
+            if self._budget(job):
                 counted = ready if len(ready) >= job.budget else pods
                 program.at_most(((goes[one], 1) for one in counted if one in goes), max(len(ready) - job.budget, 0))
             if job.serves and (gangs := _serving(ready)):
@@ -135,6 +139,13 @@ class Borrowed:
                     if variables and None not in variables:
                         program.at_most([*((one, 1) for one in variables), (stops[-1], -1)], len(variables) - 1)
         program.at_most(((one, 1) for one in stops), self._terms.outages)
+
+    def _budget(self, job: ev.Submitted) -> int:
+        """Return how many pods have to stay. An overrun or a placeholder could go without being borrowed."""
+        if self._terms.keep_budgets or not job.budget:
+            return job.budget
+        pods = [one for one in self._running if one.gang.workload is job]
+        return job.budget if any(self._is_unwanted(one) or not gpus(one.gang.running) for one in pods) else 0
 
     def _add_numbers(self, program: Program, choice: Choice, goes: dict[Member, int]) -> None:
         """Keep enough equal replicas wherever a safe one goes."""
@@ -209,7 +220,7 @@ class Borrowed:
         for gang in {one.gang for one in gone}:
             if (rest := [one for one in left if one.gang is gang]) and not has(rest, gang.floor):
                 return False
-            if sum(one.is_ready for one in left if one.gang.workload is gang.workload) < gang.workload.budget:
+            if sum(one.is_ready for one in left if one.gang.workload is gang.workload) < self._budget(gang.workload):
                 return False
         return len(stopped(self._running, gone)) <= self._terms.outages and all(
             self._can_spare(quotas, pool, wanted, left)
@@ -265,6 +276,12 @@ def stopped(running: Collection[Member], gone: Collection[Member]) -> list[ev.Su
     ready = {job: [one for one in running if one.gang.workload is job and one.is_ready] for job in jobs}
     left = {job: [one for one in pods if one not in gone] for job, pods in ready.items() if _serving(pods)}
     return [job for job, pods in left.items() if not _serving(pods) or (gpus(ready[job]) and not gpus(pods))]
+
+
+def broken_budgets(running: Collection[Member], gone: Collection[Member]) -> list[ev.Submitted]:
+    """Return the workloads that lose one of these pods, and keep fewer than their budget demands."""
+    jobs = dict.fromkeys(one.gang.workload for one in gone if one.gang.workload.budget and one.is_ready)
+    return [job for job in jobs if sum(one.gang.workload is job for one in running if one not in gone) < job.budget]
 
 
 def _serving(ready: list[Member]) -> list[Gang]:

@@ -7,7 +7,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, ask_of, can_start
 from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gpus
 from dra_histories.checker.exemptions import troubled_nodes
-from dra_histories.checker.promise.borrowed import ANY, ROUNDING, Borrowed, Pods, Terms, names, overrun_at
+from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, Terms, names, overrun_at
 from dra_histories.checker.promise.grants import Grants
 from dra_histories.checker.promise.quotas import Quotas
 from dra_histories.checker.promise.room import Room
@@ -218,7 +218,8 @@ class Lateness:
 
     def victims_for(self, gang: Gang, quotas: Quotas) -> Pods | None:
         """Return the borrowed pods, perhaps none, whose room the job is owed now."""
-        return self._borrowed_for(gang, quotas, ANY)
+        has_other_way = any(one.is_nominated for one in gang.members)
+        return self._borrowed_for(gang, quotas, Terms(keep_budgets=has_other_way or not quotas.fit))
 
     def _borrowed_for(self, gang: Gang, quotas: Quotas, terms: Terms) -> Pods | None:
         if (room := self._room_for(gang, quotas)) is None:

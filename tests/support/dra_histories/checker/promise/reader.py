@@ -16,6 +16,7 @@ FINDINGS = {
     "needless": "no victim could have stayed",
     "protected": "no pod is evicted that is non-preemptible, or that a quota has granted",
     "quota": "a queue falls below its quota only by its own priorities, or by one job when nothing else would do",
+    "budget": "a budget is broken only if no other victims would do",
     "own": "a job within its quota preempts its queue's work only if borrowed work would not do",
     "outage": "no service stops where other victims would do",
     "unbought": "a new node comes before victims",

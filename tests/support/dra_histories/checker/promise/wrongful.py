@@ -11,7 +11,16 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
 from dra_histories.checker.exemptions import troubled_nodes
-from dra_histories.checker.promise.borrowed import ROUNDING, Borrowed, Pods, Terms, lost_work, names, stopped
+from dra_histories.checker.promise.borrowed import (
+    ROUNDING,
+    Borrowed,
+    Pods,
+    Terms,
+    broken_budgets,
+    lost_work,
+    names,
+    stopped,
+)
 from dra_histories.checker.promise.grants import Grants, asks_to_be_safe, core_of, pieces_of
 from dra_histories.checker.promise.late import (
     is_within_quota,
@@ -266,8 +275,13 @@ class Decision:
             working = (one for one in self._units() if one[0] in wrongs.wanted)
             if unit := next((one for one in working if self._is_needless(one, self._books.unordered)), None):
                 yield "unbought", f"{name} evicts {names(unit)}, though a new node would spare that"
+        if self._broken and (instead := self._instead(Terms())) is not None:
+            yield (
+                "budget",
+                f"{name} breaks the budget of {self._broken[0].workload}, though {names(instead) or 'nobody'} would do",
+            )
         for finding, harm, terms in self._harms():
-            if (instead := self._instead(terms)) is not None:
+            if (instead := self._instead(terms._replace(keep_budgets=not self._broken))) is not None:
                 yield finding, f"{harm}, though {names(instead) or 'nobody'} would do"
 
     def _harms(self) -> Iterator[tuple[str, str, Terms]]:
@@ -294,7 +308,8 @@ class Decision:
         is_plain = self._lost and not (wrongs.moved or wrongs.untold or any(map(wrongs.is_own, self._lost)))
         if not (is_plain and wrongs.quotas.fit and self.is_within_quota and (ours := lost_work(books, self._victims))):
             return None
-        borrowed = self._beside([], Terms(keep_quotas=not self._fallen, outages=len(self._stopped)))
+        terms = Terms(keep_quotas=not self._fallen, keep_budgets=not self._broken, outages=len(self._stopped))
+        borrowed = self._beside([], terms)
         if (least := borrowed and borrowed.victims(is_least=True)) is None:
             return None
         # The judge allows only the victims that are beyond doubt, so the scheduler may know cheaper ones.
@@ -303,6 +318,12 @@ class Decision:
     @cached_property
     def _lost(self) -> list[Member]:
         return [one for one in self._victims if one in self._wrongs.lost]
+
+    @cached_property
+    def _broken(self) -> list[ev.Submitted]:
+        """The workloads whose budgets it breaks. Other jobs' victims of this moment may have been chosen first."""
+        ready = [one for one in self._books.pods.values() if one.runs and one.is_ready and one not in self._others]
+        return broken_budgets(ready, self._victims)
 
     @cached_property
     def _stopped(self) -> list[ev.Submitted]:
