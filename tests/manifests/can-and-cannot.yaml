@@ -83,8 +83,8 @@ dra-binder:
     - [watch, "", persistentvolumeclaims]
     - [patch, "", persistentvolumes]
     - [patch, "", persistentvolumeclaims]
-  cannot:
     - [delete, "", pods]
+  cannot:
     - [create, "", persistentvolumes]
     - [create, "", persistentvolumeclaims]
     - [delete, "", persistentvolumes]

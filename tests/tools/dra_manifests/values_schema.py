@@ -29,7 +29,7 @@ FIXED = frozenset(
 )
 """Settings that the chart or the pod decides."""
 FLAG: Json = {"type": "boolean"}
-FLAG_OR_AUTO: Json = {"enum": [True, False, "auto"]}
+FLAG_OR_AUTO: Json = {"type": ["boolean", "string"], "enum": [True, False, "auto"]}
 TEXT: Json = {"type": "string"}
 NAME: Json = {"type": "string", "minLength": 1}
 REPOSITORY: Json = {"type": "string", "pattern": "^([^/@ ]+/)*[^/:@ ]+$"}

@@ -56,8 +56,6 @@ metadata:
 {labels}  annotations: {{kai.scheduler/batch-min-member: "2"}}
 spec:
   parallelism: 2
-  podFailurePolicy:
-    rules: [{{action: Ignore, onPodConditions: [{{type: DisruptionTarget}}]}}]
   template:
     spec:
 """
