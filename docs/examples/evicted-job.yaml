@@ -40,7 +40,7 @@ status:
       until: "2026-05-04T09:30:00Z"
       reason: Reclaim
       message: Its queue had borrowed, and another queue took back its share.
-      madeRoomFor: Job speech/asr
-      preemptor: speech/asr-0
+      madeRoomFor: Job 6f1c0b52-7d3e-4a8f-9c21-5b0e8d4a7f13 of queue speech
+      preemptor: 0d9a4c17-2be5-4f60-8a3d-c47e1f92b6a8
       pods: [{name: train-0, uid: train-0, node: gpu-1, owner: Job train}]
       resumedAt: "2026-05-04T11:00:00Z"

@@ -10,6 +10,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from dra_cli.sources.known_uids import stored_pod, with_known_names
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -24,7 +25,6 @@ from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.eviction_events import MEANINGS, victim_annotations
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
-from dra_scheduling.victims.eviction_backoff import key_in
 from dra_scheduling.wire import KubernetesObject
 
 MOST_KEPT = 5_000
@@ -47,7 +47,8 @@ class Eviction(msgspec.Struct, frozen=True, kw_only=True):
     """One evicted pod. `owner` is `Kind/name` of its controller; `group` is the PodGroup that it named.
 
     `job` and `queue` are empty if nothing is left of the job. While it `is_under_way`, the pod still exists.
-    Only a record names the pod's `workload` (`Kind/name`), and the one that it `made_room_for`.
+    Only a record names the pod's `workload` (`Kind/name`), and the one that it `made_room_for`. A preemptor of another
+    namespace is `stored_as` its UID, and known only to those who may read it.
     """
 
     pod: ObjectKey
@@ -66,6 +67,7 @@ class Eviction(msgspec.Struct, frozen=True, kw_only=True):
     workload: str = ""
     made_room_for: str = ""
     is_preemptor_gone: bool = False
+    stored_as: str = ""
 
 
 class EvictionHistory:
@@ -100,7 +102,8 @@ class EvictionHistory:
         """Return all that are known, each with its job as that is now."""
         jobs: dict[object, Job | None] = {}
         pods, found = self._snapshot.by_key(Pod), []
-        for one in sorted(self._seen.values(), key=lambda one: (one.time, one.pod, one.uid), reverse=True):
+        for seen in sorted(self._seen.values(), key=lambda one: (one.time, one.pod, one.uid), reverse=True):
+            one = self._with_names(seen)
             pod = pods.get(one.pod)
             whose = one.pod if pod else (one.pod.namespace, one.group, one.owner)
             if whose not in jobs:
@@ -115,6 +118,13 @@ class EvictionHistory:
     def pods_of(self, namespace: str, owner: str) -> list[ObjectKey]:
         """Return the pods that a controller (`Kind/name`) has now."""
         return sorted(self._by_owner.get((namespace, owner), ()))
+
+    def _with_names(self, one: Eviction) -> Eviction:
+        preemptor = one.preemptor or stored_pod(self._snapshot, one.stored_as)
+        # An Event names only the pod.
+        whom = one.made_room_for or (f"pod {one.stored_as}" if one.stored_as and not preemptor else "")
+        whom, message = (with_known_names(self._snapshot, text) for text in (whom, one.message))
+        return replace(one, preemptor=preemptor, made_room_for=whom, message=message)
 
     def _job_of(self, one: Eviction) -> Job | None:
         cluster, namespace = self._snapshot.cluster, one.pod.namespace
@@ -163,7 +173,7 @@ class EvictionHistory:
         known = self._seen.get((one.pod, one.uid), one)
         best, other = (one, known) if one.source > known.source else (known, one)
         places = {name: getattr(best, name) or getattr(other, name) for name in ("node", "owner", "group")}
-        self._seen[one.pod, one.uid] = replace(best, **places)
+        self._seen[one.pod, one.uid] = replace(best, preemptor=best.preemptor or other.preemptor, **places)
         self.by_source.setdefault((one.pod, one.uid), {}).setdefault(one.source, one)
         if len(self._seen) > MOST_KEPT + MOST_KEPT // 10:
             self._seen = dict(sorted(self._seen.items(), key=lambda item: item[1].time)[-MOST_KEPT:])
@@ -214,7 +224,7 @@ def _of_record(record: EvictionRecord) -> Iterator[Eviction]:
                 time=entry.time,
                 reason=entry.reason,
                 message=entry.message,
-                preemptor=key_in(entry.preemptor) if entry.preemptor else None,
+                stored_as=entry.preemptor,
                 node=pod.node,
                 owner=pod.owner,
                 group=pod.group,
@@ -228,14 +238,14 @@ def _of_event(event: KubernetesEvent) -> Iterator[Eviction]:
     about = event.involved_object
     if about.kind != LONE_POD or event.reason not in REASONS:
         return
-    preemptor, reason = events.read_preemption(event) or (None, REASONS[event.reason])
+    preemptor, reason = events.read_preemption(event) or ("", REASONS[event.reason])
     yield Eviction(
         pod=ObjectKey(about.namespace or event.metadata.namespace, about.name),
         uid=about.uid,
         time=event.last_timestamp or event.metadata.creation_timestamp,
         reason=reason,
         message=MEANINGS.get(reason, event.message) if preemptor else event.message,
-        preemptor=preemptor,
+        stored_as=preemptor,
         **_places(event.metadata.annotations),
     )
 

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.ignored_input import left_to_others
 from dra_cli.reports.fault_rows import FaultRecord, fault_records
+from dra_cli.sources.known_uids import with_known_names
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason, written_state
 from dra_scheduling.basics.mappings import grouped
@@ -108,11 +109,17 @@ def job_state(snapshot: Snapshot, key: JobKey) -> GangState | None:
     pending = list(filter(cluster.is_pending, jobs.members(job))) if job and job.key == key else []
     if job is None or not pending:
         return None
-    state = state_of_pods(cluster, job, pending)
+    state = as_seen(snapshot, state_of_pods(cluster, job, pending))
     return state if job.fault is None else replace(state, status=job.fault.reason, message=job.fault.message)
 
 
 def as_seen(snapshot: Snapshot, state: GangState) -> GangState:
+    """Return a group as this user may know it, with the names that the user may read."""
+    state = _as_written(snapshot, state)
+    return replace(state, message=with_known_names(snapshot, state.message))
+
+
+def _as_written(snapshot: Snapshot, state: GangState) -> GangState:
     """Return a group with what the scheduler wrote in place of what follows from objects that the user may not read."""
     jobs = snapshot.cluster.jobs
     job = jobs.get(state.key)

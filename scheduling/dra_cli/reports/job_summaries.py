@@ -8,9 +8,10 @@ from typing import NamedTuple
 
 from dra_cli.reports.gang_states import job_state
 from dra_cli.reports.selected_devices import Selectors, claim_selectors, extended_selectors, selected_devices
-from dra_cli.reports.wait_causes import PendingCause, asked_devices, cause_of
+from dra_cli.reports.wait_causes import BEING_BOUND, PendingCause, asked_devices, cause_of
+from dra_cli.sources.known_uids import with_known_names
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import published, written_reason
+from dra_cli.sources.written_state import awaited_bind, published, written_reason
 from dra_scheduling.basics.mappings import exchange, grouped, move_member
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import sum_of
@@ -25,6 +26,7 @@ from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.pods import Node, Pod, claim_keys
@@ -197,6 +199,9 @@ class JobSummaries:
         elif kind is Pod:
             # Pods and groups come and go while nobody asks for a page.
             self._stale_pods.discard(key)
+        elif isinstance(now, KubernetesEvent) and self._snapshot.is_partial:
+            job = self.of_pod.get(ObjectKey(key.namespace, now.involved_object.name))
+            self._stale_jobs.update([job] if job is not None and job in self.waiting else ())
         elif kind is QueueView and self._snapshot.is_partial:
             listed = (job for one in (before, now) if isinstance(one, QueueView) for job in one.status.jobs)
             self._stale_jobs.update(JobKey(key.namespace, one.name, one.kind) for one in listed if one.too_large)
@@ -254,6 +259,8 @@ class JobSummaries:
         return JobSummary(key, known.name, known.kind, queue, job.priority, *state, workload=workload)
 
     def _why(self, key: JobKey, pending: Sequence[Pod]) -> tuple[PendingCause, str]:
+        if bind := awaited_bind(self._snapshot, pending):
+            return BEING_BOUND, bind.message
         state, written = job_state(self._snapshot, key), written_reason(pending)
         if state is not None and state.status not in {SCHEDULED, PENDING}:
             reason, message = state.status, state.message
@@ -264,7 +271,8 @@ class JobSummaries:
         if listed and listed.too_large and not (written and stored_nomination(written.message)):
             return TOO_LARGE, listed.too_large
         asked = partial(asked_devices, self._cluster, pending[0])
-        return cause_of(reason, self._cluster.jobs.named(message), lambda: self._has_devices(pending[0]), asked)
+        message = self._cluster.jobs.named(with_known_names(self._snapshot, message))
+        return cause_of(reason, message, lambda: self._has_devices(pending[0]), asked)
 
     def _has_devices(self, pod: Pod) -> bool:
         """Whether each request of the pod selects a device. That is assumed where devices are hidden."""

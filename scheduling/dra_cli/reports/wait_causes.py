@@ -31,6 +31,7 @@ class PendingCause(NamedTuple):
     tone: str = "warn"
 
 
+BEING_BOUND = PendingCause("BeingBound", "It is being bound", "info")
 _DEVICES = PendingCause(refusals.NOT_ENOUGH, "Too few free devices")
 _NO_MATCH = PendingCause(refusals.NO_MATCH, "No device matches", "bad")
 _UNSERVED = PendingCause(NOT_SERVED, "Nothing serves its resource", "bad")

@@ -24,7 +24,7 @@ from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.eviction_events import EVENT_SELECTOR
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kinds import REGISTRY, ApiKind
+from dra_scheduling.model.kinds import KIND_OF, REGISTRY, ApiKind
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, read
 
@@ -186,8 +186,11 @@ class LiveCluster:
         self, only: tuple[type[KubernetesObject], ...], namespace: str | None, *, partial: bool
     ) -> Iterator[tuple[ListedCollection, list[Change]]]:
         for kind in REGISTRY:
-            # The views come after all kinds that they stand in for.
-            if not (kind.model in only if only else kind.roles or (kind.model is QueueView and self.is_partial)):
+            # Views and Events come after all kinds that they stand in for.
+            stands_in = kind.model is QueueView or (
+                kind.model is KubernetesEvent and KIND_OF[BindRequest] in self.unseen
+            )
+            if not (kind.model in only if only else kind.roles or (stands_in and self.is_partial)):
                 continue
             try:
                 yield from self._widest(kind, namespace if kind.is_namespaced else None, partial=partial)

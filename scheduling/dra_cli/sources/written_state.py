@@ -15,9 +15,11 @@ from dra_scheduling.cycle.status.wait_messages import without_pointer
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QueuePosition
 from dra_scheduling.model.crds.queue_views import QueueView, ViewedJob, ViewedQueue
 from dra_scheduling.model.crds.queues import Queue, QueueStatus
+from dra_scheduling.model.events import BIND_FAILED, BINDING_TO, KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
@@ -33,6 +35,23 @@ def written_reason(pods: Iterable[Pod]) -> PodCondition | None:
     conditions = (one for pod in pods for one in pod.status.conditions)
     found = next((one for one in conditions if one.type == "PodScheduled" and one.status == "False"), None)
     return found and replace(found, message=without_pointer(found.message))
+
+
+def awaited_bind(snapshot: Snapshot, pods: Iterable[Pod]) -> PodCondition | None:
+    """Return what the bind of one of these pending pods waits for, to a user who may not read BindRequests."""
+    if BindRequest not in snapshot.unseen or not (last := snapshot.kept(_last_of_binds, KubernetesEvent)):
+        return None
+    events = filter(None, (last.get(pod.metadata.uid) for pod in pods))
+    waits = (PodCondition("PodScheduled", "False", one.reason, one.message) for one in events)
+    return next((one for one in waits if one.reason != BIND_FAILED), None)
+
+
+def _last_of_binds(snapshot: Snapshot) -> dict[str, KubernetesEvent]:
+    """Return by UID the last Event that says that a pod's bind waits or has failed."""
+    every = snapshot.by_key(KubernetesEvent).values()
+    events = (one for one in every if one.reason == BIND_FAILED or one.message.startswith(BINDING_TO))
+    in_order = sorted(events, key=lambda one: (one.last_timestamp, one.reason == BIND_FAILED))
+    return {one.involved_object.uid: one for one in in_order}
 
 
 def written_state(cluster: Cluster, job: Job) -> Condition:

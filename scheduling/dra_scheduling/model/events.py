@@ -1,6 +1,10 @@
-"""Events (v1): ours about evicted pods, and those of Cluster Autoscaler."""
+"""Events (v1): ours about evicted pods and binds, and those of Cluster Autoscaler."""
 
 from dra_scheduling.model.base import NamespacedObject, Value
+
+BIND_FAILED = "BindFailed"
+BINDING_TO = "Binding to "
+"""How the message of a bind that waits begins, whatever it waits for."""
 
 
 class InvolvedObject(Value, frozen=True):

@@ -42,4 +42,5 @@ def _is_idle(cluster: Cluster, claim: ResourceClaim, own: JobKey) -> bool:
 
 
 def _kept(claim: ResourceClaim) -> str:
-    return f"ResourceClaim {claim.key} stays allocated until PodGroup {claim.reserving_group} is deleted"
+    group = JobKey(claim.key.namespace, claim.reserving_group)
+    return f"ResourceClaim {claim.key} stays allocated until {group} is deleted"

@@ -16,7 +16,7 @@ from dra_scheduling.model.crds.bindrequests import EVICTION_REFUSED
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
-from dra_scheduling.victims.eviction_backoff import EvictionBackoff, record_key, spared_message
+from dra_scheduling.victims.eviction_backoff import EvictionBackoff, record_alias, record_key, spared_message
 from dra_scheduling.victims.eviction_units import FREE, AllowanceDraw, Tier, Unit
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.handover import evicting_nominees
@@ -111,7 +111,8 @@ class Protections:
         }
         freed = freed_group_claims(self._cluster, allowed, self._preemptor.pods)
         shared.update(
-            f"PodGroup {claim.reserving_group} keeps ResourceClaim {claim.key} unless all its pods are evicted"
+            f"PodGroup {claim.key.namespace}/{claim.reserving_group} keeps ResourceClaim {claim.key} "
+            "unless all its pods are evicted"
             for claim in claims
             if claim.reserving_group and claim.key not in freed
         )
@@ -183,7 +184,7 @@ class Protections:
         """
         if not (ends := self._preemptor.evicted_for):
             return 0.0
-        end = ends.get(str(record_key(self._cluster, unit.occupants[0].pod)), 0.0)
+        end = ends.get(record_alias(self._cluster, record_key(self._cluster, unit.occupants[0].pod)), 0.0)
         return 0.0 if end and self._preemptor.is_within_quota(self._cluster) else end
 
     def _spared(self, unit: Unit) -> str:

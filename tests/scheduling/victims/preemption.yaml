@@ -171,7 +171,7 @@
   native: *sharing
   claims: *of-group
   pods: {p1: *in-g, p2: {in: g, spec: {schedulerName: other}}, h: *gpu}
-  says: PodGroup g keeps ResourceClaim default/c unless all its pods are evicted
+  says: PodGroup default/g keeps ResourceClaim default/c unless all its pods are evicted
 - name: a PodGroup whose pods end by themselves keeps its claim
   nodes: {a: {gpus: 1}}
   native: *sharing
@@ -189,7 +189,7 @@
   native: {g: {}}
   claims: *of-group
   pods: {h: *gpu}
-  says: ResourceClaim default/c stays allocated until PodGroup g is deleted
+  says: ResourceClaim default/c stays allocated until PodGroup default/g is deleted
 - name: a device that two nodes reach
   nodes: {a: {}, b: {labels: {zone: z}}}
   slices: [{devices: [d]}]

@@ -148,7 +148,7 @@ spec:
                     type: object
                     properties:
                       record:
-                        description: The namespace and name of that job's EvictionRecord, which may be stored in that of its workload.
+                        description: The namespace and name of that job's EvictionRecord, which may be stored in that of its workload. For another namespace, a hash of them.
                         type: string
                       time:
                         description: When the job was evicted for that one.
@@ -166,7 +166,7 @@ spec:
                       type: object
                       properties:
                         record:
-                          description: The namespace and name of that job's EvictionRecord, which may be stored in that of its workload.
+                          description: The namespace and name of that job's EvictionRecord, which may be stored in that of its workload. For another namespace, a hash of them.
                           type: string
                         time:
                           description: When the job was evicted for that one.
@@ -176,7 +176,7 @@ spec:
                           description: Whether that job had been evicted for this one before.
                           type: boolean
                     pods:
-                      description: The namespace and name of some of its pods.
+                      description: The namespace and name of some of its pods, or their UIDs if they are in another namespace.
                       type: array
                       items: {type: string}
                     hasBegun:
@@ -271,10 +271,10 @@ spec:
                         description: The cause in a sentence.
                         type: string
                       madeRoomFor:
-                        description: The kind, namespace and name of the workload for which the job was evicted.
+                        description: The kind, namespace and name of the workload for which the job was evicted. One of another namespace has its UID and queue instead.
                         type: string
                       preemptor:
-                        description: The namespace and name of a pod of that workload.
+                        description: The namespace and name of a pod of that workload, or its UID if it is in another namespace.
                         type: string
                       pods:
                         description: The first 16 of the evicted pods.

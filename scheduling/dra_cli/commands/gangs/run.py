@@ -55,7 +55,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     groups = {one.key: _Listed(as_seen(snapshot, one), line.places.get(one.key)) for one in gang_states(cluster, {})}
     # Programs take each record of the list for a group.
     is_for_program = chosen_format(arguments.output, sys.stdout) in {"json", "yaml"} and not arguments.name
-    others = {} if is_for_program else dict(_other_jobs(cluster, line, groups))
+    others = {} if is_for_program else dict(_other_jobs(snapshot, line, groups))
     known, found, is_selected = [], dict[str, _Listed](), job_selection(snapshot)
     for key, one in (groups | others).items():
         if arguments.namespace in {None, key.namespace} and is_selected(key):
@@ -82,12 +82,15 @@ def _listing(snapshot: Snapshot) -> Listing:
     return Listing(items, blocks_of, [*hints, *other_schedulers(cluster, arguments.namespace)], [nothing])
 
 
-def _other_jobs(cluster: Cluster, line: QueuePositions, groups: Container[JobKey]) -> Iterator[tuple[JobKey, _Listed]]:
+def _other_jobs(
+    snapshot: Snapshot, line: QueuePositions, groups: Container[JobKey]
+) -> Iterator[tuple[JobKey, _Listed]]:
     """Yield the waiting jobs that have no PodGroup."""
     for key, one in line.jobs.items():
-        member = cluster.jobs.membership(one.pods[0])
+        member = snapshot.cluster.jobs.membership(one.pods[0])
         if member is None or member.job not in groups:
-            yield key, _Listed(state_of_pods(cluster, one.job, one.pods), line.places.get(key), first_of(one.pods))
+            state = as_seen(snapshot, state_of_pods(snapshot.cluster, one.job, one.pods))
+            yield key, _Listed(state, line.places.get(key), first_of(one.pods))
 
 
 def _item(cluster: Cluster, one: _Listed) -> GangRecord:

@@ -18,6 +18,7 @@ from dra_cli.reports.explain.wait_summary import WaitSummary, summary_in
 from dra_cli.reports.fault_rows import FaultRecord, fault_records
 from dra_cli.reports.gang_states import GangState, job_state
 from dra_cli.reports.queue_positions import bounded_positions
+from dra_cli.sources.known_uids import with_known_names
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.basics.refusals import Refusal
@@ -148,12 +149,13 @@ def _with_wait(snapshot: Snapshot, report: JobReport, pending: Sequence[Pod]) ->
         line = position_row(cluster, pod, now, bounded_positions(snapshot))
         explanation = explain_briefly(kept, pod, now, snapshot.settings.eviction if is_searched else None)
     found = msgspec.structs.replace(explanation or Explanation(pod=pod), line=line)
+    written = written_reason([pod, *pending])
     return msgspec.structs.replace(
         report,
         summary=summary_in(snapshot, found, pending, PAGE_EFFORT if is_searched else 0),
         waiting=pod,
         line=line,
-        written=written_reason([pod, *pending]),
+        written=written and msgspec.structs.replace(written, message=with_known_names(snapshot, written.message)),
         promise=promise_text(cluster, pod),
         explanation=explanation,
         is_searched=is_searched,

@@ -45,8 +45,16 @@ from dra_cli.reports.instance_type_tables import reasons_text
 from dra_cli.reports.job_list.overruns import OVERRUN_TEXT, has_overrun, idle_text, idleness
 from dra_cli.reports.queue_states import use_text
 from dra_cli.reports.wait_causes import asked_devices, cause_of
+from dra_cli.sources.known_uids import with_known_names
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import has_queues, published, published_queue, why_no_position, written_reason
+from dra_cli.sources.written_state import (
+    awaited_bind,
+    has_queues,
+    published,
+    published_queue,
+    why_no_position,
+    written_reason,
+)
 from dra_scheduling.allocation.claims.validation import CLASS_MISSING
 from dra_scheduling.basics.refusals import Refusal, did_you_mean, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -174,6 +182,7 @@ def summary_in(
     else:
         kept, eviction = explain_cache(snapshot), snapshot.settings.eviction
         summary = wait_summary(kept, found, snapshot.now, eviction, siblings=siblings, effort=effort)
+        summary = replace(summary, cause=with_known_names(snapshot, summary.cause))
     # A node that a NodePool offers is not planned yet in files.
     may_search = effort > 0 and not (found.supply and not found.supply.refusals)
     summary = replace(summary, within_quota=quota_wait_of(snapshot, pod, may_search=may_search))
@@ -189,8 +198,10 @@ def summary_in(
 
 def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
     cluster, line = snapshot.cluster, found.line
+    if bind := awaited_bind(snapshot, [found.pod]):
+        return WaitSummary(subject="", cause=bind.message, start="once that wait is over")
     written, job = written_reason([found.pod]), cluster.jobs.job_of(found.pod)
-    message = written.message or written.reason if written else UNDECIDED
+    message = with_known_names(snapshot, written.message) or written.reason if written else UNDECIDED
     _, brief = cause_of(
         written.reason if written else "", message, lambda: True, partial(asked_devices, cluster, found.pod)
     )

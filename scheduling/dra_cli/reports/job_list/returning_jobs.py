@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from dra_cli.reports.explain.recorded_evictions import recorded_evictions
+from dra_cli.reports.explain.recorded_evictions import readable, recorded_evictions
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -47,7 +47,9 @@ def _recent_entries(snapshot: Snapshot) -> Iterator[tuple[ObjectKey, PastEvictio
     for key, record in snapshot.by_key(EvictionRecord).items():
         for entry in record.status.history:
             owners = {pod.owner.partition("/")[::2] for pod in entry.pods} if since <= entry.until else set()
-            yield from ((ObjectKey(key.namespace, name), entry) for kind, name in owners if kind == "Job")
+            yield from (
+                (ObjectKey(key.namespace, name), readable(snapshot, entry)) for kind, name in owners if kind == "Job"
+            )
 
 
 def _cause(entry: PastEviction) -> str:

@@ -22,10 +22,11 @@ from dra_scheduling.basics.short_texts import LONGEST_CLAUSE, SHORTEST_PART, Cla
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.decisions import Decisions, PodCondition
+from dra_scheduling.cycle.decisions import BindGroup, Decisions, PodCondition
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.status.fault_messages import faulty_nodes_text, lost_to_faults
 from dra_scheduling.cycle.status.partial_jobs import MissingGang, partial_job
+from dra_scheduling.cycle.status.reader_texts import without_foreign_names
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_ON_NODE, NOT_SERVED, extended_names
 from dra_scheduling.fit.plugins.device_plugin_migration import ANNOUNCED_TWICE
@@ -46,6 +47,7 @@ from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
 from dra_scheduling.queues.queue_tree import NO_QUEUE, no_other_shard
 from dra_scheduling.queues.quota_waits import EXPECTED_START
 from dra_scheduling.state.assignments import (
+    Assignment,
     Nominated,
     OutOfBudget,
     RefusalRemark,
@@ -93,21 +95,36 @@ _POINTER = (Form(Keep.ESSENTIAL, "see `dra explain`"), Form(Keep.REST, "`dra exp
 
 
 def for_people(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf = no_other_shard) -> Decisions:
-    """Return the decisions with the texts that are written to conditions, Events and the log."""
-    if not (decisions.conditions or decisions.stale or decisions.notices or decisions.disruption):
+    """Return the decisions with the texts that are written to conditions and Events.
+
+    A pod's message has no name of another namespace. The other texts lose theirs with the Event, since they are logged.
+    """
+    if not (decisions.conditions or decisions.stale or decisions.notices or decisions.disruption or decisions.promises):
         return decisions
-    jobs, message_of = cluster.jobs, message_maker(cluster, other_shard)
+    jobs, message_of = cluster.jobs, message_maker(cluster, other_shard, hides_names=True)
     steps = decisions.disruption
     return replace(
         decisions,
         conditions=tuple(replace(one, message=message_of(one)) for one in decisions.conditions),
+        promises=tuple(
+            BindGroup(tuple(_with_queue(cluster, one) for one in group.members)) for group in decisions.promises
+        ),
         stale=tuple(replace(one, message=jobs.named(one.message, one.job.namespace)) for one in decisions.stale),
         notices=tuple(replace(one, message=jobs.named(one.message, one.namespace)) for one in decisions.notices),
         disruption=tuple(replace(one, notice=jobs.named(one.notice)) if type(one) is Stay else one for one in steps),
     )
 
 
-def message_maker(cluster: Cluster, other_shard: OtherShardOf = no_other_shard) -> Callable[[PodCondition], str]:
+def _with_queue(cluster: Cluster, promised: Assignment) -> Assignment:
+    """Return a promise with the job's queue, which is all that the binder may tell victims of another namespace."""
+    member = promised.promise.spare_for if promised.promise else ""
+    pod = cluster.pod(ObjectKey(promised.pod.key.namespace, member)) if member else promised.pod
+    return replace(promised, queue=cluster.jobs.queue_to_keep(pod)) if pod else promised
+
+
+def message_maker(
+    cluster: Cluster, other_shard: OtherShardOf = no_other_shard, *, hides_names: bool = False
+) -> Callable[[PodCondition], str]:
     """Return `wait_message` for a cluster that does not change meanwhile. Thousands of equal pods wait at once."""
     known: dict[object, str] = {}
     counted: KnownRoom = {}
@@ -133,7 +150,7 @@ def message_maker(cluster: Cluster, other_shard: OtherShardOf = no_other_shard) 
             (absent := cluster.blocked.absence(one.pod)) and absent.message,
         )
         if key not in known:
-            known[key] = wait_message(cluster, one, other_shard, counted)
+            known[key] = wait_message(cluster, one, other_shard, counted, hides_names=hides_names)
         return known[key]
 
     return message_of
@@ -144,22 +161,31 @@ def wait_message(
     outcome: PodCondition,
     other_shard: OtherShardOf = no_other_shard,
     counted: KnownRoom | None = None,
+    *,
+    hides_names: bool = False,
 ) -> str:
-    """Return the message of the pod's condition `PodScheduled`."""
+    """Return the message of the pod's condition `PodScheduled`. One that is to be stored `hides_names` of others."""
     pod, reason = outcome.pod, outcome.reasons[0].reason if outcome.reasons else ""
     if reason == NO_QUEUE:
         mistake = in_other_shard(cluster, pod, other_shard) or MissingQueue.of(cluster.jobs, pod)
         return shortened(str(mistake), LONGEST_MESSAGE)
-    named = partial(cluster.jobs.named, namespace=pod.metadata.namespace, reason=reason)
+    namespace = pod.metadata.namespace
+    hidden: Callable[[str], str] = partial(without_foreign_names, cluster, namespace) if hides_names else str
+
+    def named(text: str) -> str:
+        return cluster.jobs.named(hidden(text), namespace, reason)
+
     if not isinstance(outcome, Refused):
         until = _awaited_until(cluster, outcome)
         text, start = named(_of_template(cluster, outcome)), until and f"; {EXPECTED_START} {until}"
         room = LONGEST_MESSAGE - len(start)
         if len(text) > room and outcome.reasons and outcome.reasons[0].facts.wordings:
-            text = in_words(outcome.reasons[0], Wording.BRIEF)
+            text = hidden(in_words(outcome.reasons[0], Wording.BRIEF))
         return shortened(text, room) + start
-    clauses = list(_clauses(cluster, _with_names(outcome, named), counted))
-    return fitted(_with_room_for_the_end(clauses), LONGEST_MESSAGE)
+    clauses = _with_room_for_the_end(list(_clauses(cluster, _with_names(outcome, named), counted)))
+    text = fitted(clauses, LONGEST_MESSAGE)
+    # The other wordings of a reason may have names too.
+    return text if hidden(text) == text else fitted(clauses, LONGEST_MESSAGE, hidden)
 
 
 def without_pointer(message: str) -> str:
@@ -214,7 +240,9 @@ def _with_names(outcome: Refused, named: Callable[[str], str]) -> Refused:
         return replace(remark, parts=tuple(parts))
 
     reasons = tuple(replace(reason, message=named(reason.message)) for reason in with_asides_once(outcome.reasons))
-    return replace(outcome, reasons=reasons, remarks=tuple(map(of_remark, outcome.remarks)))
+    gang = outcome.gang
+    gang = gang and replace(gang, obstacle=replace(gang.obstacle, detail=named(gang.obstacle.detail)))
+    return replace(outcome, reasons=reasons, remarks=tuple(map(of_remark, outcome.remarks)), gang=gang)
 
 
 def _clauses(cluster: Cluster, outcome: Refused, counted: KnownRoom | None) -> Iterator[Clause]:
@@ -258,8 +286,7 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
     lead, gang = f"{_AT_ITS_LIMIT}: " if isinstance(outcome, OutOfBudget) else "", outcome.gang
     if gang is not None:
         job = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short
-        obstacle = replace(gang.obstacle, detail=cluster.jobs.named(gang.obstacle.detail, outcome.pod.key.namespace))
-        gang, reasons = replace(gang.without_steps(), job=job, obstacle=obstacle), reasons[1:]
+        gang, reasons = replace(gang.without_steps(), job=job), reasons[1:]
         if not reasons or gang.obstacle.kind is not ObstacleKind.NODES:
             yield Clause([*_in_part(gang.brief(), Keep.ESSENTIAL), Form(Keep.FIGURES, gang.text())])
             return

@@ -151,10 +151,14 @@ class JobLookup:
 
     def name_of(self, key: JobKey) -> WorkloadName:
         """Return the name that people know a job by: that of its workload, if its group was made for one."""
+        return job_name(key, self.owner_of(key))
+
+    def owner_of(self, key: JobKey) -> OwnerReference | None:
+        """Return the workload that a job's group was made for, also if no PodGroup is stored."""
         if (group := self.groups.get(key)) is not None:
-            return job_name(key, next(iter(group.metadata.owner_references), None))
+            return next(iter(group.metadata.owner_references), None)
         member = next(iter(self._members.get(key, ())), None)
-        return job_name(key, None if member is None else self._memberships[member].owner)
+        return None if member is None else self._memberships[member].owner
 
     def named(self, text: str, namespace: str = "", reason: str = "") -> str:
         """Return a text of the loop with workloads in place of derived PodGroups, for a reader in this namespace."""

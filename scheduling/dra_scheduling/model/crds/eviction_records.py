@@ -21,7 +21,7 @@ class DecidedEviction(Value, frozen=True, kw_only=True):
 
 
 class EvictedFor(Value, frozen=True, kw_only=True):
-    """A job that this one was evicted for, by `NAMESPACE/NAME` of its `record`.
+    """A job that this one was evicted for, by `NAMESPACE/NAME` of its `record`, or in another namespace by an alias.
 
     It `is_in_turn` if it had been evicted for this one before.
     """
@@ -32,7 +32,10 @@ class EvictedFor(Value, frozen=True, kw_only=True):
 
 
 class AwaitedStart(Value, frozen=True, kw_only=True):
-    """An eviction that counts once it `has_begun`, unless one of the `pods` (`NAMESPACE/NAME`) starts."""
+    """An eviction that counts once it `has_begun`, unless one of the `pods` starts.
+
+    Each is `NAMESPACE/NAME`, or in another namespace a UID.
+    """
 
     beneficiary: EvictedFor = EvictedFor()
     pods: tuple[str, ...] = ()
@@ -126,6 +129,7 @@ class PastEviction(Value, frozen=True, kw_only=True):
     """Pods that went for one cause, from `time` to `until`. The next pod of the workload got a node at `resumed_at`.
 
     They `made_room_for` a workload such as `Job team-b/train`, whose pod is the `preemptor` (`NAMESPACE/NAME`).
+    In another namespace, these are `Job UID of queue research` and the pod's UID.
     """
 
     time: str = ""

@@ -4,17 +4,20 @@ Only the binder may write claims, and a pod that fits nowhere has no BindRequest
 
 Before it binds more pods, the binder changes the claim's annotation `dra-scheduler.dev/last-decision`, so that a late
 release fails.
+
+The claim of another namespace is not named. Of those that are reserved for the group, only one has that version.
 """
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
 RELEASE_REQUESTED = "dra-scheduler.dev/ClaimReleaseRequested"
-_RELEASE = re.compile(r"ResourceClaim ([\w-]+)/(\w[\w.-]*) at version (\d+) from PodGroup ([\w-]+)")
+_RELEASE = re.compile(r"ResourceClaim (?:([\w-]+)/(\w[\w.-]*) )?at version (\d+) from PodGroup ([\w-]+)")
 
 
 class ClaimRelease(Value, frozen=True):
@@ -25,20 +28,26 @@ class ClaimRelease(Value, frozen=True):
     group_uid: str
 
 
-def releases_text(releases: Iterable[ClaimRelease]) -> str:
-    """Return the message of the condition."""
-    return ", ".join(
-        f"ResourceClaim {one.claim} at version {one.version} from PodGroup {one.group_uid}" for one in releases
-    )
+def releases_text(releases: Iterable[ClaimRelease], namespace: str) -> str:
+    """Return the message of the condition for a pod of that namespace."""
+    named = ((f"{one.claim} " if one.claim.namespace == namespace else "", one) for one in releases)
+    return ", ".join(f"ResourceClaim {key}at version {one.version} from PodGroup {one.group_uid}" for key, one in named)
 
 
-def releases_of(pod: Pod) -> list[ClaimRelease]:
-    """Return what is requested for a pending pod. The status of a bound one is written by its kubelet, too."""
+def requested_releases(pod: Pod) -> str:
+    """Return the message of a pending pod's condition. The status of a bound one is written by its kubelet, too."""
     if pod.spec.node_name:
-        return []
-    return [
-        ClaimRelease(ObjectKey(namespace, name), version, uid)
-        for one in pod.status.conditions
-        if one.type == RELEASE_REQUESTED
-        for namespace, name, version, uid in _RELEASE.findall(one.message)
-    ]
+        return ""
+    return next((one.message for one in pod.status.conditions if one.type == RELEASE_REQUESTED), "")
+
+
+def releases_of(pod: Pod, claims: Callable[[], Iterable[ResourceClaim]]) -> list[ClaimRelease]:
+    """Return what is requested for a pod; for a claim without a name, the release of each of the group's `claims`."""
+    found: list[ClaimRelease] = []
+    for namespace, name, version, uid in _RELEASE.findall(requested_releases(pod)):
+        if name:
+            found.append(ClaimRelease(ObjectKey(namespace, name), version, uid))
+        else:
+            reserved = (one for one in claims() if any(user.uid == uid for user in one.status.reserved_for))
+            found += (ClaimRelease(claim.key, version, uid) for claim in reserved)
+    return found

@@ -9,15 +9,19 @@ from typing import NamedTuple
 
 from dra_operator.host import wall_time
 from dra_operator.watch.cache import Cache
+from dra_operator.watch.identities import identity_in, without_foreign_names
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
 from dra_scheduling.cycle.evictions.past_evictions import LONGEST_MESSAGE, PodEvicted, workload_of
+from dra_scheduling.jobs.job_names import Identity
 from dra_scheduling.jobs.members.tenures import started_at
 from dra_scheduling.model import eviction_events as events
+from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.bindrequests import FAILED, PREEMPT, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictedPod, PastEviction
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod, PodCondition
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
 
@@ -36,6 +40,8 @@ class _Intent(NamedTuple):
     preemptor: ObjectKey | None
     until: float
     may_delete: bool = False
+    queue: str = ""
+    """That of the preemptor."""
 
 
 def preemption_messages(cluster: Cluster, decisions: Decisions) -> Iterator[tuple[str, str]]:
@@ -82,7 +88,9 @@ class EvictedPods:
         for one in promise.victims:
             reason = promise.reason_for(one)
             message = (reason == PREEMPT and self._preemptions.get(one.uid)) or events.MEANINGS.get(reason, "")
-            self._intents[one.uid] = _Intent(reason, message, preemptor, float("inf"), one.may_be_deleted)
+            self._intents[one.uid] = _Intent(
+                reason, message, preemptor, float("inf"), one.may_be_deleted, kept_queue(request)
+            )
 
     def removed(self, pod: Pod) -> None:
         """Forget a pod."""
@@ -112,21 +120,22 @@ class EvictedPods:
         is_deleted = said is None or said.reason == events.AGAINST_BUDGET.reason
         is_by_api = said is not None and said.reason == events.BY_EVICTION_API
         if intent is not None and (is_by_api or (is_deleted and intent.may_delete)):
-            reason, message, preemptor = intent.reason, intent.message, intent.preemptor
+            reason, message = intent.reason, intent.message
         elif said is not None:
-            (reason, message), preemptor, intent = self._outside_cause(pod, said, is_fresh=is_fresh), None, None
+            (reason, message), intent = self._outside_cause(pod, said, is_fresh=is_fresh), None
         else:
             return None
         began = now if is_fresh else min(_began(pod, said), now)
         time, places = time_of(began // 1), events.victim_annotations(pod)
         owner, group = (places.get(name, "")[:LONGEST_MESSAGE] for name in (events.VICTIM_OWNER, events.VICTIM_GROUP))
+        workload, preemptor = self._made_room_for(intent, pod.key.namespace)
         eviction = PastEviction(
             time=time,
             until=time,
             reason=reason[:LONGEST_MESSAGE],
-            message=message[:LONGEST_MESSAGE],
-            made_room_for=self._name_of(preemptor)[:LONGEST_MESSAGE] if preemptor else "",
-            preemptor=str(preemptor or ""),
+            message=without_foreign_names(self._cache, pod.key.namespace, message)[:LONGEST_MESSAGE],
+            made_room_for=workload[:LONGEST_MESSAGE],
+            preemptor=preemptor,
             pods=(EvictedPod(name=pod.key.name, uid=uid, node=pod.spec.node_name, owner=owner, group=group),),
         )
         return PodEvicted(eviction, min(started_at(pod), time), is_guessed=intent is None)
@@ -145,11 +154,17 @@ class EvictedPods:
             return said.reason, "The Eviction API was called before this scheduler started. The cause is unknown."
         return said.reason, "The Eviction API was called, as by a descheduler. The node was not cordoned."
 
-    def _name_of(self, preemptor: ObjectKey) -> str:
-        if (pod := self._cache.get(Pod, preemptor)) is None:
-            return f"Pod {preemptor}"
-        workload = workload_of(pod, self._cache.get)
-        return f"{workload.kind} {preemptor.namespace}/{workload.name}"
+    def _made_room_for(self, intent: _Intent | None, namespace: str) -> tuple[str, str]:
+        """Return the workload and the pod that an eviction is for, as a record of that namespace may have them."""
+        if intent is None or (preemptor := intent.preemptor) is None:
+            return "", ""
+        pod = self._cache.get(Pod, preemptor)
+        workload = workload_of(pod, self._cache.get) if pod else OwnerReference(kind="Pod", name=preemptor.name)
+        key = ObjectKey(preemptor.namespace, workload.name)
+        if preemptor.namespace == namespace:
+            return f"{workload.kind} {key}", str(preemptor)
+        uid = workload.uid or (identity_in(self._cache, workload.kind, key) or Identity()).uid
+        return Identity(uid, intent.queue).as_a(workload.kind), pod.metadata.uid if pod else ""
 
 
 def _began(pod: Pod, said: PodCondition | None) -> float:

@@ -24,6 +24,7 @@ from dra_operator.logs import log
 from dra_operator.metrics import PENDING
 from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
 from dra_operator.watch.cache import Cache
+from dra_operator.watch.identities import without_foreign_names
 from dra_operator.watch.writer import Writer
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.short_texts import shortened
@@ -173,6 +174,7 @@ class PodStatusWriter(Writer):
 
     def refused(self, pod: Pod, reason: str, message: str) -> None:
         """Say on a pod that something else than a cycle keeps it from being placed."""
+        message = without_foreign_names(self._cache, pod.metadata.namespace, message)
         report = self._report(pod, reason, message, summary=reason)
         if report.message != message:
             # The end of an error of the API server is often what matters.
