@@ -279,6 +279,55 @@ spec:
         oldObject != null && variables.seconds <= oldObject.spec.?terminationGracePeriodSeconds.orValue(0) ||
         authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
 ---
+# The scheduler keeps other namespaces' waiting pods out of a tenant's queue. But it believes what a running pod says.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: dra-scheduler-tenant-neighbours
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: dra-scheduler.dev/queue
+          operator: DoesNotExist
+        - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}
+    resourceRules:
+      - apiGroups: [""]
+        resources: [pods]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+  matchConditions:
+    - name: scheduler-name
+      expression: >-
+        object.spec.schedulerName in ["dra-scheduler"]
+  variables:
+    - name: resources
+      expression: >-
+        ["*/*gpu*","nvidia.com/*","amd.com/*","gpu.intel.com/*","habana.ai/*","aws.amazon.com/neuron*","google.com/tpu","huawei.com/Ascend*"]
+    - name: devices
+      expression: >-
+        '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
+    - name: hasDevices
+      expression: >-
+        size(object.spec.?resourceClaims.orValue([])) > 0 ||
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
+        asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    - name: isAdministrator
+      expression: >-
+        authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
+  validations:
+    - message: only the scheduler writes the annotations dra-scheduler.dev/granted and dra-scheduler.dev/queue
+      expression: >-
+        ['dra-scheduler.dev/granted', 'dra-scheduler.dev/queue'].all(key,
+        object.metadata.?annotations[key] == (oldObject == null ? optional.none() : oldObject.metadata.?annotations[key])) ||
+        !variables.hasDevices || variables.isAdministrator
+    - message: a pod with devices that names this scheduler cannot have a nodeName. Choose its node by a nodeSelector
+      expression: >-
+        oldObject != null || object.spec.?nodeName.orValue('') == '' || !variables.hasDevices || variables.isAdministrator
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
@@ -297,4 +346,14 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
 spec:
   policyName: dra-scheduler-tenant-deletions
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: dra-scheduler-tenant-neighbours
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  policyName: dra-scheduler-tenant-neighbours
   validationActions: [Deny]

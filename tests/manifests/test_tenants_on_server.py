@@ -208,6 +208,28 @@ def test_each_owner_is_checked_as_the_table_says(admin: Administrator, tenant: A
     assert not refusal(tenant, merged(new("Pod", {}), owned))
 
 
+def test_another_namespace_cannot_forge_a_running_pod(admin: Administrator) -> None:
+    admin.run("kubectl create ns outside && kubectl create rolebinding e -n outside --clusterrole=edit --user=out")
+    user = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_user("out"))
+
+    def pod(more: Json) -> Json:
+        return merged(merged(new("Pod", {}), {"metadata": {"namespace": "outside"}}), more)
+
+    on_node = {"spec": {"nodeName": "absent"}}
+    wait_until(lambda: not refusal(user, pod(GPU)), "the rights to apply")
+    stored = user.create(pod(GPU))
+
+    assert "cannot have a nodeName" in refusal(user, pod(merged(GPU, on_node)))
+    assert not refusal(user, pod(on_node))
+    assert not refusal(user, pod(merged(GPU, {"spec": {"nodeName": "absent", "schedulerName": "default-scheduler"}})))
+    for key, value in (("queue", "own"), ("granted", "non-preemptible")):
+        mark = {"metadata": {"annotations": {f"dra-scheduler.dev/{key}": value}}}
+        assert "only the scheduler writes" in refusal(user, pod(merged(GPU, mark)))
+        assert "only the scheduler writes" in edit_refusal(user, stored, mark)
+        assert not edit_refusal(admin.api, stored, mark)
+    admin.api.request("DELETE", path_of("v1/pods", namespace="outside") + "?gracePeriodSeconds=0")
+
+
 POD_FIELDS = {"schedulerName": "volcano", "nodeName": "absent", "terminationGracePeriodSeconds": 3601}
 
 

@@ -78,7 +78,7 @@ def test_without_fractions_nothing_is_left_that_an_old_server_refuses() -> None:
     objects = printed("--no-crds", "--without=fractions")
 
     policies = {(one["kind"], one["metadata"]["name"]) for one in objects if one["kind"].endswith("AdmissionPolicy")}
-    names = ("jobs", "queues", "tenant-deletions", "tenants")
+    names = ("jobs", "queues", "tenant-deletions", "tenant-neighbours", "tenants")
     assert policies == {("ValidatingAdmissionPolicy", f"dra-scheduler-{name}") for name in names}
     assert '"allDevices":true' not in str(objects)
 

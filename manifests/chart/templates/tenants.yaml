@@ -219,6 +219,48 @@ kind: ValidatingAdmissionPolicyBinding
 spec:
   policyName: dra-scheduler-tenant-deletions
   validationActions: [Deny]
+---
+# The scheduler keeps other namespaces' waiting pods out of a tenant's queue. But it believes what a running pod says.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+{{ include "dra.metadata" (dict "name" "dra-scheduler-tenant-neighbours") }}
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: {{ $tenants.namespaceLabel }}
+          operator: DoesNotExist
+        - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}
+    resourceRules:
+      - apiGroups: [""]
+        resources: [pods]
+        {{- $writes | nindent 8 }}
+  matchConditions:
+    - name: scheduler-name
+      expression: >-
+        object.spec.schedulerName in {{ include "dra.schedulerNames" . }}
+  variables:
+    {{- include "dra.optionVariables" (dict "root" . "names" (list "resources")) | trim | nindent 4 }}
+    {{- include "dra.deviceVariables" "object" | nindent 4 }}
+    - name: isAdministrator
+      expression: >-
+        authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
+  validations:
+    - message: only the scheduler writes the annotations dra-scheduler.dev/granted and dra-scheduler.dev/queue
+      expression: >-
+        ['dra-scheduler.dev/granted', 'dra-scheduler.dev/queue'].all(key,
+        object.metadata.?annotations[key] == (oldObject == null ? optional.none() : oldObject.metadata.?annotations[key])) ||
+        !variables.hasDevices || variables.isAdministrator
+    - message: a pod with devices that names this scheduler cannot have a nodeName. Choose its node by a nodeSelector
+      expression: >-
+        oldObject != null || object.spec.?nodeName.orValue('') == '' || !variables.hasDevices || variables.isAdministrator
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+{{ include "dra.metadata" (dict "name" "dra-scheduler-tenant-neighbours") }}
+spec:
+  policyName: dra-scheduler-tenant-neighbours
+  validationActions: [Deny]
 {{- if ne $tenants.namespaceLabel "dra-scheduler.dev/queue" }}
 ---
 # Waiting pods follow an edit of their namespace's queue, long after they were admitted.

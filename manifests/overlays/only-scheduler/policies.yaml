@@ -404,3 +404,12 @@ spec:
     expression: request.resource.resource == 'pods'
   - name: isExempt
     expression: namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: dra-scheduler-tenant-neighbours
+spec:
+  matchConditions:
+  - name: scheduler-name
+    expression: object.spec.schedulerName in ["default-scheduler","dra-scheduler"]

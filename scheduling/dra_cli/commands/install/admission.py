@@ -14,7 +14,7 @@ from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
 
 FRACTIONS_POLICY = "dra-scheduler-fractions"
 """The name of both admission policies for fractions of GPUs, and of their bindings."""
-TENANTS_POLICIES = ("dra-scheduler-tenants", "dra-scheduler-tenant-deletions")
+TENANTS_POLICIES = ("dra-scheduler-tenants", "dra-scheduler-tenant-deletions", "dra-scheduler-tenant-neighbours")
 OLD_VERSIONS = "docs/operate/other-schedulers.md#on-kubernetes-134-and-135"
 
 
