@@ -27,7 +27,7 @@ def broken(reason: str) -> list[str]:
 def test_seeds_draw_every_reason_that_needs_no_other_pods():
     steps = (one for seed in range(600) for one in plan_of(seed).steps if one.verb == BLOCK)
 
-    assert {dict(one.fields)["reason"] for one in steps} == REASONS.keys() - {"HostPortTaken"}
+    assert {dict(one.fields)["reason"] for one in steps} == REASONS.keys() - {"HostPortTaken", "QueueNotAllowed"}
 
 
 def test_the_invariants_hold_beside_each():

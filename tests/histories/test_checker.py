@@ -355,6 +355,7 @@ LIMITED = [A._replace(max_run_time=100), B, *running("v", gpus=4, queue="a"), *p
 CASES = SERVICE_CASES | {
     "a job runs on in a paused queue": ("", [A, *GANG, HELD, 100, LATER]),
     "it does so in a drained one": ("pause", [A, *GANG, A._replace(stop_policy=ev.DRAIN), 100, LATER]),
+    "a stranger starts in a team's queue": ("tenant", [A, ev.Trespassed("stranger", "a")]),
     "a job starts in a paused queue": ("pause", [HELD, 100, *GANG]),
     "the user who has least goes first": ("", second_turn("bob")),
     "the other user does": ("turn", second_turn("ann")),

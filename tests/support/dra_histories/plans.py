@@ -93,6 +93,7 @@ class Wish(NamedTuple):
     leaves_launcher: bool = False
     """The launcher of an MPIJob names no scheduler, so the second one places it."""
     is_queued_by_namespace: bool = False
+    project: str = ""
     is_pinned: bool = False
     """Its pods are not safe to disrupt."""
     memory: int = 0

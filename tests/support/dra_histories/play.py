@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from functools import partial
 
+from dra_histories import namespace_plans
 from dra_histories.as_manifests import AsManifests
 from dra_histories.autoscaler import Autoscaler
 from dra_histories.blocked_plans import BLOCK, blocked_objects
@@ -150,7 +151,7 @@ class Outside:
             self._workloads[wish.name] = CONTROLLERS[wish.kind](world, wish)
             self._workloads[wish.name].sync()
             self._workloads[wish.name].wake()
-        elif step.verb in {BLOCK, "relabel"}:
+        elif step.verb in {BLOCK, *namespace_plans.VERBS}:
             self._unknown_to_checker(step)
         elif step.verb == "restart":
             world.note(ev.Acted(step.verb))
@@ -174,8 +175,8 @@ class Outside:
         if step.verb == BLOCK:
             for raw in blocked_objects(step):
                 world.stage.api.put(read(raw))
-        elif all(one.node for one in world.pods.values() if one.owner.wish.is_queued_by_namespace):
-            world.label_namespace(step.target)
+        else:
+            namespace_plans.act(world, step)
 
     def _on_queue(self, step: Step, queue: ev.QueueSet) -> None:
         parent = self._parents[queue.name]

@@ -11,7 +11,8 @@ from msgspec.structs import replace
 from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_histories.checker import events as ev
 from dra_histories.failed_starts import FailedStarts
-from dra_histories.manifests import DRIVER, NAMESPACE, RACK, START, classes, manifest, node_objects, reference
+from dra_histories.manifests import DRIVER, NAMESPACE, RACK, START, classes, node_objects, reference
+from dra_histories.namespace_plans import KEPT, STRANGER, in_wrong_queue, namespace_object
 from dra_histories.stage import RESERVATIONS, Stage
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.inventory.nominations import nominees_of
@@ -143,8 +144,11 @@ class World:
             owners += [one for one in below if reference(raw) in one["metadata"].get("ownerReferences", ())]
 
     def label_namespace(self, queue: str) -> None:
-        labels = {"dra-scheduler.dev/queue": queue} if queue else {}
-        self.save(manifest("v1", "Namespace", NAMESPACE, {"labels": labels}))
+        self.save(namespace_object(NAMESPACE, queue))
+
+    def label_pod(self, pod: LivePod, labels: dict[str, str]) -> None:
+        stored = self._object(pod)
+        self.stage.api.put(replace(stored, metadata=replace(stored.metadata, labels=stored.metadata.labels | labels)))
 
     def set_node(self, node: ev.NodeSet) -> None:
         self.note(node)
@@ -261,7 +265,10 @@ class World:
             self.note(held)
 
     def _note_object(self, value) -> None:
-        if isinstance(value, Node) and value.spec.provider_id and value.name not in self.racks:
+        if isinstance(value, Pod | BindRequest) and value.key.namespace == STRANGER:
+            if isinstance(value, BindRequest) or value.spec.node_name:
+                self.note(ev.Trespassed(STRANGER, value.metadata.annotations.get(KEPT, "")))
+        elif isinstance(value, Node) and value.spec.provider_id and value.name not in self.racks:
             self.racks[value.name] = value.metadata.labels[RACK]
             self.note(self.machine._replace(name=value.name))
         elif isinstance(value, NodeClaim):
@@ -305,6 +312,8 @@ class World:
         wish = pod.owner.wish
         if value.spec.node_name and not pod.node:
             pod.node = value.spec.node_name
+            for event in in_wrong_queue(pod.made.pod, wish, value.metadata.annotations):
+                self.note(event)
             is_struck = self.failed_starts.strike(pod)
             pod.is_ready = not (wish.warm_up or pod.made.is_broken or is_struck)
             allocations = filter(None, (one.status.allocation for one in self.stage.api.claims_of(value)))

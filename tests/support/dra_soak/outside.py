@@ -7,6 +7,7 @@ from dra_histories.checker.books import card
 from dra_histories.controllers.pods import LonePod
 from dra_histories.controllers.workload import Workload
 from dra_histories.manifests import mig_classes
+from dra_histories.namespace_plans import STRANGER
 from dra_histories.plans import TRAIN, Step, Wish
 from dra_histories.play import Outside
 from dra_soak.cluster_objects import MACHINE_GPUS, instance_type, node_pool
@@ -77,6 +78,7 @@ class SoakOutside(Outside):
     def clear(self) -> None:
         """Delete all workloads, also the jobs of streams, and let the dead nodes come back to end their pods."""
         world = self._world
+        world.drop_workload(STRANGER)
         for name in self._planned:
             self.act(Step(0, "cancel", name))
         for name in [one for one in world.books.workloads if one not in self._wishes]:

@@ -10,6 +10,7 @@ from dra_histories.guest_plans import with_guests
 from dra_histories.manifests import DRIVER, GPU, MIG
 from dra_histories.mixed_plans import MONTH, mixed_plan, resident
 from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
+from dra_histories.namespace_plans import with_namespace_queue
 from dra_histories.node_fault_plans import FIRST_NODE_FAULTS, with_node_faults
 from dra_histories.plans import (
     ANNOTATION,
@@ -196,6 +197,8 @@ def _work(seed: int) -> SoakPlan:
 def _alone(seed: int) -> SoakPlan:
     plan = _work(seed)
     if seed >= FIRST_DAY_TWO:
+        # A watch may lag, so a pod could start before an edited label is corrected.
+        plan = with_namespace_queue(plan, seed, is_edited=False)
         plan = plan._replace(settings=(*plan.settings, ("DRA_USAGE_DAYS", "400")))
     if seed < FIRST_FULL or plan.is_sharded:
         return plan

@@ -10,7 +10,8 @@ from random import Random
 from dra_apiserver.object_store import key_of
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
-from dra_histories.manifests import DRIVER, RACK, classes, node_objects
+from dra_histories.manifests import DRIVER, NAMESPACE, RACK, classes, node_objects
+from dra_histories.namespace_plans import KEPT, STRANGER, in_wrong_queue, namespace_object
 from dra_histories.plans import TRAIN
 from dra_histories.world import OWNER_KINDS, LivePod
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
@@ -60,6 +61,8 @@ class SoakWorld:
         self._planned: set[str] = set()
         """The UIDs of the pods that a NodeClaim has named."""
         stored.listen("NodeClaim", self._claim_changed)
+        for kind in ("Pod", "BindRequest"):
+            stored.listen(kind, self._note_stranger)
         stored.listen("Pod", self._pod_changed)
         stored.listen("Node", self._node_changed)
         ClaimController(stored, self.soon)
@@ -109,6 +112,13 @@ class SoakWorld:
         for raw in list(self.stored.of("Pod").values()):
             if raw["metadata"]["labels"]["app"] == name and is_finished(raw):
                 self.stored.delete(raw, grace=0)
+
+    def label_namespace(self, queue: str) -> None:
+        self.save(namespace_object(NAMESPACE, queue))
+
+    def label_pod(self, pod: LivePod, labels: dict[str, str]) -> None:
+        if raw := self._object(pod):
+            self.stored.patch(raw, {"metadata": {"labels": labels}})
 
     def set_node(self, node: ev.NodeSet) -> None:
         was_dead = self._is_dead(node.name)
@@ -227,6 +237,10 @@ class SoakWorld:
             pod.is_disrupted = True
             self.end(pod, "Failed")
 
+    def _note_stranger(self, _: dict | None, new: dict | None) -> None:
+        if new and new["metadata"]["namespace"] == STRANGER and new["spec"].keys() & {"nodeName", "selectedNode"}:
+            self.note(ev.Trespassed(STRANGER, new["metadata"].get("annotations", {}).get(KEPT, "")))
+
     def _pod_changed(self, old: dict | None, new: dict | None) -> None:
         meta = (new or old)["metadata"]
         pod = self.pods.get(meta["name"])
@@ -250,6 +264,8 @@ class SoakWorld:
 
     def _bound(self, pod: LivePod, raw: dict) -> None:
         pod.node = raw["spec"]["nodeName"]
+        for event in in_wrong_queue(pod.made.pod, pod.owner.wish, raw["metadata"].get("annotations", {})):
+            self.note(event)
         devices = [one for claim in self.stored.claims_of(raw) if claim for one in devices_of(claim)]
         gpus = tuple(name for driver, _, name in devices if driver == DRIVER)
         self.note(ev.Bound(pod.made.pod, pod.node, gpus, was_planned=raw["metadata"]["uid"] in self._planned))

@@ -312,6 +312,13 @@ class Acted(NamedTuple):
     target: str = ""
 
 
+class Trespassed(NamedTuple):
+    """A pod got a place or a promise in a `queue` that is not its namespace's."""
+
+    pod: str
+    queue: str
+
+
 IN_QUEUES = "queues of "
 ROOMLESS = {"queue-spec", "paused-size"}
 """The kinds of holds that keep no room, but what a Queue was before an edit, or a workload before a pause."""
@@ -392,6 +399,7 @@ Event = (
     | BacksOff
     | Ended
     | Acted
+    | Trespassed
     | Down
     | Stopped
 )

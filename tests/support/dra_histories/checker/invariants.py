@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterator
-from itertools import groupby
+from itertools import chain, groupby
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member
@@ -37,6 +37,7 @@ INVARIANTS = {
     "start": "a gang that has room starts",
     "leak": "a node is reserved only for a job that waits",
     "limit": "no queue and no NodePool exceeds its limit",
+    "tenant": "a namespace's queue takes no stranger's pod, and its own whatever their label project says",
     "device": "no device is given out twice",
     "reject": "no pod goes to a node that keeps rejecting its like",
     "maintenance": "a node takes no pod that may run into its maintenance, but for a running gang or a service",
@@ -72,6 +73,11 @@ def violations(history: ev.History, waited: Counter | None = None) -> list[ev.Vi
         for invariant, text in reader.read(time, kind, [event for _, event in run]):
             found.setdefault(invariant, ev.Violation(invariant, time, text))
     return list(found.values())
+
+
+def trespasses(event: ev.Event) -> Iterator[tuple[str, str]]:
+    if isinstance(event, ev.Trespassed):
+        yield "tenant", f"{event.pod} is placed in queue {event.queue}"
 
 
 def _step_of(entry: tuple[float, ev.Event]) -> tuple[float, type, bool]:
@@ -114,7 +120,7 @@ class _Reader:
         yield from self._turns.see(events)
         yield from overlong_starts(books, [books.pods[one.pod] for one in events if kind is ev.Bound])
         for event in events:
-            yield from self._cards.see(event)
+            yield from chain(trespasses(event), self._cards.see(event))
             yield from node_fault_violations(books, event)
             yield from self._pauses.see(event)
             yield from self._places.see(event)

@@ -113,7 +113,7 @@ class Workload:
         wish = self.wish
         labels = {"kai.scheduler/queue": self.named_queue, "kai.scheduler/preemptibility": SEMI * wish.is_semi}
         labels["dra-scheduler.dev/serves"] = wish.serves_label
-        labels["user"] = wish.user
+        labels["user"], labels["project"] = wish.user, wish.project
         return {name: value for name, value in labels.items() if value}
 
     @property

@@ -47,7 +47,7 @@ INVARIANTS = {
     QUIET: invariants.INVARIANTS[QUIET],
     **{
         name: invariants.INVARIANTS[name]
-        for name in (*PATIENCE, "failure", "launch", "outage", "pause", "maintenance", "turn", "promise")
+        for name in (*PATIENCE, "failure", "launch", "outage", "pause", "maintenance", "turn", "tenant", "promise")
     },
     "crash": "nothing raises an exception",
 }
@@ -82,7 +82,7 @@ class SoakChecker:
         self._maintenance = Maintenance(world.books, lag=30.0)
         world.readers.append(self._judge_maintenance)
         self._cards = Cards()
-        world.readers.append(self._judge_cards)
+        world.readers += self._judge_cards, self._judge_tenants
         self.waiting: Waiting | None = None
         world.stored.listen("EvictionRecord", self._record_changed)
 
@@ -136,6 +136,10 @@ class SoakChecker:
 
     def _judge_cards(self, event: ev.Event) -> None:
         for fault in self._cards.see(event):
+            self.broken(*fault)
+
+    def _judge_tenants(self, event: ev.Event) -> None:
+        for fault in invariants.trespasses(event):
             self.broken(*fault)
 
     def _judge_maintenance(self, event: ev.Event) -> None:
