@@ -4,7 +4,7 @@ from functools import partial
 
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.jobs.job_names import Identity, hidden_from
+from dra_scheduling.jobs.job_names import Pseudonym, hidden_from
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.podgroups import PodGroup
@@ -24,12 +24,12 @@ def without_foreign_names(cache: Cache, namespace: str, text: str) -> str:
     return hidden_from(namespace, text, partial(identity_in, cache))
 
 
-def identity_in(cache: Cache, kind: str, key: ObjectKey) -> Identity | None:
+def identity_in(cache: Cache, kind: str, key: ObjectKey) -> Pseudonym | None:
     """Return UID and queue of the object that a text names after this word, None if the cache has none."""
     word = kind.partition(".")[0].lower()
     kinds: list[ApiKind] = _KINDS.get(_SHORT_WORDS.get(word, word), [])
     value = next(filter(None, (cache.get(one.model, key) for one in kinds)), None)
-    return None if value is None else Identity(value.metadata.uid, _queue_of(cache, value, key))
+    return None if value is None else Pseudonym(value.metadata.uid, _queue_of(cache, value, key))
 
 
 def _queue_of(cache: Cache, value: KubernetesObject | None, key: ObjectKey) -> str:

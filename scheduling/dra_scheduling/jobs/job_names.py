@@ -32,7 +32,7 @@ _SELECTOR = re.compile(r" keeps (?!ResourceClaim )[^;]*? out of ")
 _HIDDEN = re.compile(rf"(?<!\S)(\S+) of (?:queue [-.\w]*\w|{ELSEWHERE})")
 
 
-class Identity(NamedTuple):
+class Pseudonym(NamedTuple):
     """What other namespaces may know of an object; nothing if it is gone. A `kind` replaces that in the text."""
 
     uid: str = ""
@@ -49,7 +49,7 @@ class Identity(NamedTuple):
         return f"{'an' if kind[0] in 'AEIOU' else 'a'} {kind.partition('.')[0]} of {ELSEWHERE}"
 
 
-Identify = Callable[[str, ObjectKey], Identity | None]
+Identify = Callable[[str, ObjectKey], Pseudonym | None]
 """Looks an object up by the word before its name, which may be empty. None if nothing says that there is one."""
 
 
@@ -122,7 +122,7 @@ def hidden_from(namespace: str, text: str, identify: Identify = identify_nothing
         identity = identify(word, ObjectKey(found["namespace"], found["name"]))
         if identity is None and not (is_name or "..." in found["namespace"]):
             continue
-        gap, hidden = text[done : start - len(kind[0] if kind else "")], (identity or Identity()).as_a(word)
+        gap, hidden = text[done : start - len(kind[0] if kind else "")], (identity or Pseudonym()).as_a(word)
         kept, done = _after_quotation(text, end, is_victim=is_victim)
         # Several objects that are gone would read the same.
         if gap not in _NEXT_IN_LIST or parts[-1:] != [hidden + kept]:

@@ -111,7 +111,9 @@ def test_a_budget_without_anything_left_keeps_a_node(stage: Stage) -> None:
     stage.leaves("free", free)
     stage.until_gone(free)
     assert stage.node_of("kept") == kept
-    stage.world.told(kept, "Unconsolidatable", "kept allows no eviction of pod")
+    budget = stage.world.api.get(BUDGETS, "kept", namespace=stage.world.namespace)["metadata"]["uid"]
+    # The Event is in the namespace `default`.
+    stage.world.told(kept, "Unconsolidatable", f"{budget} of another namespace allows no eviction of pod")
 
     stage.world.remove(BUDGETS, "kept")
     stage.leaves("kept", kept)

@@ -150,7 +150,7 @@ def test_a_budget_holds_a_node_until_its_pod_may_go(machines: Machines) -> None:
     world.create({"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": meta, "spec": budget})
     world.patch_status("policy/v1/poddisruptionbudgets", "worker", budget_status(allowed=0))
     machines.api.delete(NODE_CLAIMS, name)
-    world.told(name, "EvictionBlocked", f"{world.namespace}/worker")
+    world.told(name, "EvictionBlocked", f"pod {world.find_pod('worker')['metadata']['uid']} of another namespace")
     assert machines.condition(name, "Drained")["status"] == "Unknown"
     assert "karpenter.sh/disrupted" in machines.taints(name)
     world.patch_status("policy/v1/poddisruptionbudgets", "worker", budget_status(allowed=1))

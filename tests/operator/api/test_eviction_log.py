@@ -10,7 +10,7 @@ from dra_builders.values import pod
 from dra_kube.errors import ThrottledError
 from dra_operating.clock import ManualClock
 from dra_operating.objects import bind_request
-from dra_operator.api.events import Recorder
+from dra_operator.api.events import Recorder, Regarding, warning
 from dra_operator.metrics import REGISTRY
 from dra_operator.roles.binder.role import EventReport
 from dra_operator.roles.nodeclaims.writer import StepWriter
@@ -99,3 +99,14 @@ async def test_a_refused_eviction_is_neither_logged_nor_counted(api, evict, caus
         await evict(api, cause)
 
     assert ([one for one in logs if one["event"] == "evicted pod"], counted(cause)) == ([], before)
+
+
+def test_the_log_has_the_names_that_the_event_of_a_node_lacks() -> None:
+    recorder = Recorder(MemoryApi(), "tester", ManualClock())
+    node = Regarding(api_version="v1", kind="Node", namespace="", name="n1", uid="1")
+
+    with capture_logs() as lines:
+        for message in ("pod lab/train stays", "pod default/web stays"):
+            recorder.report(warning(node, "Unconsolidatable", message))
+
+    assert [(one["name"], one["message"]) for one in lines] == [("n1", "pod lab/train stays")]

@@ -2,10 +2,10 @@
 
 import pytest
 
-from dra_scheduling.jobs.job_names import Identity, hidden_from, revealed
+from dra_scheduling.jobs.job_names import Pseudonym, hidden_from, revealed
 from dra_scheduling.model.ids import ObjectKey
 
-KNOWN = {ObjectKey("lab", "train-0"): Identity("1a", "research"), ObjectKey("lab", "web.1"): Identity("2b")}
+KNOWN = {ObjectKey("lab", "train-0"): Pseudonym("1a", "research"), ObjectKey("lab", "web.1"): Pseudonym("2b")}
 HIDDEN = {
     "Evicted pod lab/train-0 to run on n1": "Evicted pod 1a of queue research to run on n1",
     "collides with pod lab/web.1.": "collides with pod 2b of another namespace.",

@@ -12,7 +12,7 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cycle.evictions.past_evictions import history_key, workload_of
 from dra_scheduling.jobs.job import LONE_POD, POD_GROUP, JobKey
-from dra_scheduling.jobs.job_names import UNKNOWN_KIND, Identity
+from dra_scheduling.jobs.job_names import UNKNOWN_KIND, Pseudonym
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionRecordSpec, PastEviction
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -43,7 +43,7 @@ def recorded_evictions(snapshot: Snapshot, record: EvictionRecordSpec | None) ->
     return [
         RecordedEviction(one.time, *known)
         if (known := jobs.get(alias_in(cluster, one)))
-        else RecordedEviction(one.time, one.record.rpartition("-")[0] or Identity().as_a(UNKNOWN_KIND))
+        else RecordedEviction(one.time, one.record.rpartition("-")[0] or Pseudonym().as_a(UNKNOWN_KIND))
         for one in reversed(record.evicted_for)
     ]
 

@@ -14,7 +14,7 @@ from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
 from dra_scheduling.cycle.evictions.past_evictions import LONGEST_MESSAGE, PodEvicted, workload_of
-from dra_scheduling.jobs.job_names import Identity
+from dra_scheduling.jobs.job_names import Pseudonym
 from dra_scheduling.jobs.members.tenures import started_at
 from dra_scheduling.model import eviction_events as events
 from dra_scheduling.model.base import OwnerReference
@@ -163,8 +163,8 @@ class EvictedPods:
         key = ObjectKey(preemptor.namespace, workload.name)
         if preemptor.namespace == namespace:
             return f"{workload.kind} {key}", str(preemptor)
-        uid = workload.uid or (identity_in(self._cache, workload.kind, key) or Identity()).uid
-        return Identity(uid, intent.queue).as_a(workload.kind), pod.metadata.uid if pod else ""
+        uid = workload.uid or (identity_in(self._cache, workload.kind, key) or Pseudonym()).uid
+        return Pseudonym(uid, intent.queue).as_a(workload.kind), pod.metadata.uid if pod else ""
 
 
 def _began(pod: Pod, said: PodCondition | None) -> float:
