@@ -1,12 +1,13 @@
 """The manual's Helm command works on what `dra install` and `dra uninstall` have left, with real Helm and kubectl."""
 
 import json
+import shutil
 from collections.abc import Iterator
 
 import pytest
 
 from dra_builders import manifests
-from dra_controlplane.installation import DEFINITIONS, await_crds
+from dra_controlplane.installation import DEFINITIONS, OPERATOR_NAMESPACE, await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator, documented
@@ -14,8 +15,10 @@ from dra_manifests.chart import CHART
 
 pytestmark = pytest.mark.controlplane
 
+TRIAL = documented("dra install --no-operator", "README.md").splitlines()[0]
 # Without kubelets no pod gets ready, so nothing waits for that.
 BY_HELM = documented("--create-namespace").strip().replace(" --wait", "")
+UPGRADE = documented("helm upgrade", "docs/operate/upgrading.md").strip().replace(" --wait", "")
 BY_KUBECTL = documented("dra install --image").strip()
 USAGES = "dra-scheduler.dev/v1alpha1/deviceusages"
 
@@ -24,6 +27,34 @@ USAGES = "dra-scheduler.dev/v1alpha1/deviceusages"
 def admin() -> Iterator[Administrator]:
     with ControlPlane() as plane:
         yield Administrator(plane)
+
+
+def policies(admin):
+    kinds = [one for one in admin.run("kubectl api-resources -o name").split() if "admissionpolic" in one]
+    found = json.loads(admin.run(f"kubectl get {','.join(kinds)} -o json"))["items"]
+    return {(one["kind"], one["metadata"]["name"]): one["spec"] for one in found}
+
+
+@pytest.mark.parametrize(
+    "values", ["", "--set tenants.sharedQueues={spare},optIn.allDevices=false"], ids=["defaults", "other values"]
+)
+def test_the_chart_after_the_readmes_trial_leaves_what_it_leaves_on_an_empty_cluster(admin, values, tmp_path):
+    assert "dra install --crds" not in admin.run("dra doctor --pre")
+    admin.run(TRIAL)
+    assert "--take-ownership" not in admin.run("dra doctor --pre")
+
+    admin.run(f"{BY_HELM} {values}")
+
+    adopted = policies(admin)
+    newer = shutil.copytree(CHART, tmp_path / "chart")
+    queues = newer / "files/crds/scheduling.run.ai_queues.yaml"
+    queues.write_text(queues.read_text().replace("  displayName:", "  laterField:"))
+    admin.run(UPGRADE.replace("manifests/chart", str(newer)))
+    assert "laterField" in str(admin.api.get(DEFINITIONS, "queues.scheduling.run.ai")["spec"])
+    admin.run(f"helm uninstall dra-scheduler -n {OPERATOR_NAMESPACE}")
+    assert policies(admin) == {}
+    admin.run(f"{BY_HELM} {values}")
+    assert policies(admin) == adopted
 
 
 def test_helm_still_refuses_to_replace_an_operator_that_kubectl_has_deployed(admin):

@@ -161,6 +161,7 @@ def test_a_queue_with_figures_is_named_if_they_count_something_else(changes, res
         (1, {}, {"no longer keeps borrowed": ["default/web (queue vision)"]}),
         (2, {}, {}),
         (1, {"DRA_BUDGETS": "best-effort"}, {}),
+        (1, {"DRA_BUDGETS": "respect"}, {}),
     ],
 )
 def test_a_budget_is_named_if_its_queue_borrows(changes, quota, variables, expected):
