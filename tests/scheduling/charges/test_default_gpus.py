@@ -196,6 +196,8 @@ def test_a_pod_whose_charge_changed_while_it_ran_is_not_reclaimed(resource, sinc
     world = *gpu_node("n", 2, resource), record, team("a", 0), team("b", 1), *borrowers, *pods("b", 1, {resource: 1})
 
     assert victims(*world) == (not is_spared)
+    explained = dra("explain", "pod", "b-0", "-f", "-", "-o", "json", text=as_list(world)).out
+    assert ("older than DRA_GPU" in explained) == is_spared
 
 
 @pytest.mark.parametrize(

@@ -225,7 +225,12 @@ class _Trial:
         if found := self._limit() or self._first_of(self._without_maintenance, self._with_unavailable_nodes):
             return found
         excess = self._excess()
-        held_by = (self._without_former_terms, self._without_protected, self._without_other_schedulers)
+        held_by = (
+            self._without_former_terms,
+            self._without_recounted,
+            self._without_protected,
+            self._without_other_schedulers,
+        )
         if not excess and (found := self._first_of(self._without_other_way, *held_by)):
             return found
         tainted = () if excess else self._free_behind_taints()
@@ -604,6 +609,22 @@ class _Trial:
             )
             return _Obstacle(QuotaWaitCause.FORMER_TERMS, detail)
 
+        return gone and (lambda room: blame(gone(room)))
+
+    def _without_recounted(self) -> _Blame | None:
+        recounts, staying = self._cluster.charges.protection.recounts, self._table.charges.staying
+
+        def is_spared(one: Occupant) -> bool:
+            is_kept = one.attributes.protection is Protection.FROM_RECLAIM and recounts.spare(one.pod)
+            return is_kept and self._is_above(staying(one.job.queue), one.job.queue)
+
+        def blame(pods: Sequence[Occupant]) -> _Obstacle:
+            held = f"its room is held by {_named(one.pod for one in pods)}"
+            return _Obstacle(
+                QuotaWaitCause.FORMER_TERMS, f"{held}, and cannot be reclaimed from pods older than DRA_GPU"
+            )
+
+        gone = self._remove(is_spared) if recounts else None
         return gone and (lambda room: blame(gone(room)))
 
     def _without_protected(self) -> _Blame | None:
