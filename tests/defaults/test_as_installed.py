@@ -68,12 +68,11 @@ def test_of_two_pods_that_race_for_a_plugins_last_gpu_one_gets_it(story):
     ours, theirs = story.stranger("ours"), story.stranger("theirs")
     for number, node in enumerate(story.nodes(RACES, {GPU: 1})):
         rivals = [(ours, pod("race", 1, on=node)), (theirs, pod("race", 1, on=node, schedulerName=KUBE))]
+        (first, early), (second, late) = reversed(rivals) if number % 4 == 0 else rivals
+        first.create(merged(early, {"metadata": {"name": node}}))
         # The gap is this story's input: kube-scheduler binds at once, and this scheduler a little later.
-        for (team, body), gap in zip(
-            reversed(rivals) if number % 4 == 0 else rivals, (WIDEST_GAP_SECONDS * number / RACES, 0), strict=True
-        ):
-            team.create(merged(body, {"metadata": {"name": node}}))
-            time.sleep(gap)
+        time.sleep(WIDEST_GAP_SECONDS * number / RACES)
+        second.create(merged(late, {"metadata": {"name": node}}))
 
     def decided():
         pods = [one for team in (ours, theirs) for one in team.pods("race")]
@@ -173,9 +172,8 @@ def test_a_namespace_without_a_queue_cannot_spend_a_teams_quota(story):
         team.start(pod("train", 4))
 
     other.create(labelled(pod("intruder", 4, priorityClassName="urgent"), {QUEUE: speech.queue}))
-    (intruder,) = other.until("intruder", waiting=1)
 
-    assert speech.queue in why_waiting(intruder)
+    other.await_reason("intruder", "takes pods only from")
     assert (speech.lost(), vision.lost()) == ([], [])
     # Nor does it get GPUs that are free.
     story.node(4)
@@ -205,8 +203,8 @@ def test_a_budget_protects_only_what_is_within_the_quota(story):
     assert vision.lost() == ["train"]
 
     vision.create(pod("hurried", 4, priorityClassName="urgent"))
-    (hurried,) = vision.until("hurried", waiting=1)
-    assert vision.lost() == ["train"], why_waiting(hurried)
+    vision.await_reason("hurried", "budget")
+    assert vision.lost() == ["train"]
 
 
 # An eviction does not fail a Job
@@ -292,7 +290,7 @@ def test_a_fraction_that_kueue_has_not_counted_waits_and_says_why(story):
 
     other.create(merged(job("train", 1), {"spec": {"template": {"metadata": marks}}}))
 
-    wait_until(lambda: "Kueue does not count" in why_waiting(*other.until("train", waiting=1)), "the reason")
+    other.await_reason("train", "Kueue does not count")
 
 
 # No leak, no loss

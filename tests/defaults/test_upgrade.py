@@ -1,5 +1,6 @@
-"""The last release that trusted its users is upgraded while pods run, one of each kind whose meaning changes."""
+"""Release 0.31.0 is upgraded while pods run, one of each kind whose meaning changes."""
 
+import json
 import os
 import subprocess
 import sys
@@ -7,6 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from dra_cases.command import dra
 from dra_checkout import ROOT, git
 from dra_checkout.other_commits import unpacked
 from dra_cluster.mirror import PODS
@@ -15,7 +17,6 @@ from dra_controlplane.client import path_of
 from dra_defaults.operator_pods import variables_for
 from dra_defaults.site import IMAGE, new_site
 from dra_defaults.story import played_on
-from dra_defaults.teams import why_waiting
 from dra_defaults.workloads import KUBE, OURS, QUEUE, annotated, job, labelled, pod
 
 RELEASE = "4e3c2ad0"
@@ -54,6 +55,7 @@ def upgraded(site):
         world.borrower.protect("budgeted", 2)
         story.nodes(1, {"nvidia.com/gpu": 10, SLICE: 7, INTEL: 5})
         start_under_the_old_rules(world)
+        world.foretold = dra("doctor", "--pre", "-o", "json", f"--kubeconfig={site.plane.kubeconfig}").out
 
         site.install()
         story.await_defaults()
@@ -85,6 +87,21 @@ def nothing_is_evicted(upgraded):
     assert {team.namespace: lost for team in teams if (lost := team.lost())} == {}
 
 
+def test_the_doctor_has_named_what_changes(upgraded):
+    findings = [one for one in json.loads(upgraded.foretold) if one["check"] == "upgrade"]
+    expected = {
+        "may not use that queue": f"{upgraded.vision.namespace}/foreign",
+        "closed": upgraded.speech.queue,
+        "label project": f"{upgraded.vision.namespace}/project",
+        "MIG": upgraded.sliced.queue,
+        INTEL: upgraded.intel.queue,
+        "PodDisruptionBudget": f"{upgraded.borrower.namespace}/budgeted",
+    } | ({"guests": upgraded.other.namespace} if is_at_least("1.36") else {})
+
+    for change, name in expected.items():
+        assert name in str([one["details"] for one in findings if change in one["message"]]), change
+
+
 def test_users_can_still_edit_the_pods_that_would_now_be_refused(site, upgraded):
     for team in (upgraded.vision, upgraded.other):
         for running in site.mirror.items(PODS, team.namespace):
@@ -98,7 +115,7 @@ def test_new_pods_stay_in_their_own_queue(upgraded):
     for queue in (speech.queue, "default-queue"):
         assert "may not use that queue" in vision.refusal(labelled(pod("new", 1), {QUEUE: queue}))
     other.create(labelled(pod("intruder", 1), {QUEUE: speech.queue}))
-    assert speech.queue in why_waiting(*other.until("intruder", waiting=1))
+    other.await_reason("intruder", "takes pods only from")
     (started,) = vision.start(labelled(job("new-project", 1, 1), {"project": speech.queue}))
     assert vision.queue in started["metadata"]["annotations"].values()
 
@@ -117,7 +134,7 @@ def test_new_pods_are_charged_by_the_new_rules(upgraded):
     upgraded.sliced.start(job("more-slices", 3, 1, resource=SLICE))
     upgraded.intel.create(pod("fifth", 1, resource=INTEL))
 
-    assert "limit" in why_waiting(*upgraded.intel.until("fifth", waiting=1))
+    upgraded.intel.await_reason("fifth", "limit")
     upgraded.sliced.await_charge(1)
 
 

@@ -88,6 +88,12 @@ class Team:
             found, f"{running} running and {waiting} waiting pods of {self.namespace}/{name}"
         )
 
+    def await_reason(self, name: str, words: str) -> None:
+        """Waits until a pod is told, in these words, why it waits."""
+        self._site.mirror.until(
+            lambda: any(words in why_waiting(one) for one in self.pods(name)), f"{name} to wait with {words!r}"
+        )
+
     def told(self, reason: str) -> str:
         """Waits for an Event of that reason, and returns its message."""
 
