@@ -173,7 +173,7 @@ def test_a_namespace_without_a_queue_cannot_spend_a_teams_quota(story):
 
     other.create(labelled(pod("intruder", 4, priorityClassName="urgent"), {QUEUE: speech.queue}))
 
-    other.await_reason("intruder", "takes pods only from")
+    other.await_reason("intruder", "belongs to other namespaces")
     assert (speech.lost(), vision.lost()) == ([], [])
     # Nor does it get GPUs that are free.
     story.node(4)
@@ -203,8 +203,11 @@ def test_a_budget_protects_only_what_is_within_the_quota(story):
     assert vision.lost() == ["train"]
 
     vision.create(pod("hurried", 4, priorityClassName="urgent"))
-    vision.await_reason("hurried", "budget")
+    vision.await_reason("hurried", "pods that stay")
     assert vision.lost() == ["train"]
+
+    vision.api.delete("policy/v1/poddisruptionbudgets", "train", namespace=vision.namespace)
+    vision.until("hurried", running=1)
 
 
 # An eviction does not fail a Job

@@ -115,7 +115,7 @@ def test_new_pods_stay_in_their_own_queue(upgraded):
     for queue in (speech.queue, "default-queue"):
         assert "may not use that queue" in vision.refusal(labelled(pod("new", 1), {QUEUE: queue}))
     other.create(labelled(pod("intruder", 1), {QUEUE: speech.queue}))
-    other.await_reason("intruder", "takes pods only from")
+    other.await_reason("intruder", "belongs to other namespaces")
     (started,) = vision.start(labelled(job("new-project", 1, 1), {"project": speech.queue}))
     assert vision.queue in started["metadata"]["annotations"].values()
 
