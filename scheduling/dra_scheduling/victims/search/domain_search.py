@@ -9,7 +9,7 @@ affinity or spread an eviction can make a node worse, so a failure is then no pr
 
 import heapq
 from bisect import bisect_left
-from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -50,6 +50,8 @@ class DomainSearch:
     ) -> None:
         self._preemptor, self._trials, self._nodes, self._bounds = preemptor, trials, nodes, bounds
         self._now = now
+        self.violations: Mapping[Unit, int] = {}
+        """How many pods of a unit would go against a budget, where fewer of those come before any other price."""
         self._counted: set[Unit] = set()
         self._tried: dict[frozenset[Unit], tuple[Assignment, ...]] = {} if preemptor.is_undecided else {frozenset(): ()}
 
@@ -233,7 +235,7 @@ class DomainSearch:
         """Release units until the bound is met, always on the node where room for another pod is cheapest."""
         places = {unit: place for place, unit in enumerate(units)}
         by_node = grouped((node, unit) for unit in units for node in {one.node for one in unit.occupants})
-        heap: list[tuple[tuple[Tier, int, int], str, int]] = []
+        heap: list[tuple[float, tuple[Tier, int, int], str, int]] = []
         dearest: tuple[Tier, int, int] | None = None
 
         def offer(node: str) -> None:
@@ -242,14 +244,15 @@ class DomainSearch:
             if some:
                 gained = min(bound.slots, bound.count) - before
                 price = max(unit.tier for unit in some), loss_by(some, self._now) // gained, places[some[-1]]
-                heapq.heappush(heap, (price, node, gained))
+                violations = sum(self.violations.get(unit, 0) for unit in some) / gained if self.violations else 0
+                heapq.heappush(heap, (violations, price, node, gained))
                 self._restore(some)
 
         for node in () if bound.is_met else by_node:
             if among is None or node in among:
                 offer(node)
         while heap and not bound.is_met:
-            price, node, gained = heapq.heappop(heap)
+            _, price, node, gained = heapq.heappop(heap)
             dearest = max(dearest or price, price)
             # A gang is dearer than it was if less of its room is needed by now.
             if gained <= bound.count - bound.slots:

@@ -287,7 +287,11 @@ class VictimSearch:
         self._trials.check()
         units = self._allowed(units)
         self._count_reading(nodes, len(units))
-        return DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds, self._now), units
+        search = DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds, self._now)
+        if self._rule.is_last_resort:
+            violating = self._budgets.violations(occupants_of(units))
+            search.violations = {unit: sum(one in violating for one in unit.occupants) for unit in units}
+        return search, units
 
     def _allowed(self, units: list[Unit]) -> list[Unit]:
         units, tier = self._by_budgets(self._protections.unprotected(units)), self._lone_tier
