@@ -7,13 +7,18 @@ import pytest
 from dra_builders import manifests, nvidia
 from dra_builders.shorthand import merged
 from dra_cases.command import as_list, dra
+from dra_cases.published import settings_record
 from dra_cases.replays import gpu_node, machine, node_pool, objects_of, team
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure
-from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, FORMER_GPU_TEXT, gpu_named
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, FORMER_GPU, FORMER_GPU_TEXT, gpu_named
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.changed_charges import changed_charges
+from dra_scheduling.cycle.recording.file_format import header_line, read_header
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.crds.device_usage import EARLIER_GPU
+from dra_scheduling.settings.table import KueueFractions
 
 SLICE, INTEL = "nvidia.com/mig-1g.10gb", "gpu.intel.com/xe"
 UPGRADE = 1_800_000_000
@@ -216,3 +221,20 @@ def test_the_queues_whose_charges_an_upgrade_changes(objects, setting, expected)
     cluster = cluster_of(*objects, team("bounded", 2), team("user", 0), team("idle", 0))
 
     assert changed_charges(cluster, setting) == expected
+
+
+def test_a_recording_keeps_the_defaults_of_its_release():
+    header = json.loads(header_line(DEFAULT_SETTINGS, Scheduler(DEFAULT_SETTINGS).state))
+    now = read_header(json.dumps(header).encode()).settings
+    del header["settings"]["gpu"], header["settings"]["kueueFractions"]
+    before = read_header(json.dumps(header).encode()).settings
+
+    assert (now.gpu, now.kueue_fractions) == (DEFAULT_GPU, KueueFractions.REFUSE)
+    assert (before.gpu, before.kueue_fractions) == (FORMER_GPU, KueueFractions.WARN)
+
+
+def test_commands_count_partitions_as_the_release_that_has_published_its_setting():
+    world = *gpu_node("n", 7, SLICE), team("a", 1, 1), *pods("a", 7, {SLICE: 1})
+
+    assert waiting(*world, settings_record(DRA_GPU=SLICE)) == 0
+    assert waiting(*world, settings_record(text=json.dumps({"DRA_GPU": SLICE}))) == 6

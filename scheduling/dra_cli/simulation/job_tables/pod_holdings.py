@@ -140,7 +140,7 @@ class PodHoldings:
             amounts = self._measure.of_results(replace(held, results=(one,)), pools.device, pools.counters, models)
             device = pools.device(one.device_id)
             model = self._models_among(amounts) or (device_model(device.attributes)[0] if device else "")
-            may_be_part = self._gpu.counter or (self._gpu.capacity and one.consumed_capacity)
+            may_be_part = bool(self._gpu.counter or (self._gpu.capacity and one.consumed_capacity))
             may_be_part = may_be_part or self._measure.names_partition(held, one)
             doubt = HoldingDoubt.SIZE if may_be_part and device is None else HoldingDoubt.NONE
             sizes[model or one.driver, doubt] += amounts.get(GPU, 0)
