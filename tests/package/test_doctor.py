@@ -338,7 +338,7 @@ def test_a_namespace_that_has_opted_in_needs_the_policy_or_another_engine(plane)
     assert has(usual, "opt-in warning", "no effect on namespace kube-public", "the value true")
     assert has(renamed, "opt-in warning", "gives pods to other, but the scheduler is dra-scheduler")
     assert has(missing, "opt-in warning", "namespace default has the label", "dra-scheduler-opt-in is missing")
-    assert has(missing, "opt-in warning", "run `dra install --no-operator | kubectl apply -f -`")
+    assert has(missing, "opt-in warning", "apply `dra install` again, with the same flags")
     assert has(by_engine, "opt-in ok")
 
 
@@ -370,7 +370,7 @@ def test_the_common_mistakes_are_read_from_the_server(plane) -> None:
     template = {"spec": manifests.pod("", limits={"nvidia.com/gpu": 1}, restartPolicy="Never")["spec"]}
     job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata}
     api = plane.client()
-    api.create(job | {"spec": {"parallelism": 2, "template": template}})
+    api.create(job | {"spec": {"parallelism": 2, "backoffLimit": 0, "template": template}})
     wait_until(lambda: len(api.items("v1/pods", namespace="default")) == 2, "the Job's pods")
     api.create(manifests.device_class("gpu.nvidia.com"))
     with existing(plane, queue):

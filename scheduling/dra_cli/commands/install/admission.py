@@ -43,7 +43,7 @@ def with_admission(objects: Sequence[Json], arguments: argparse.Namespace, targe
         identity = value["kind"], value["metadata"]["name"]
         if is_policy(value):
             set_variables(value, DEFAULT_OPTIONS | options | {"addsRule": mutates})
-        if identity == ("Deployment", "dra-scheduler") or _is_shard(value):
+        if _is_scheduler(value):
             _set_settings(value, arguments, options)
         if identity == (f"{MUTATING_POLICY}Binding", GUESTS_POLICY) and arguments.no_operator:
             # An operator outside the cluster has no endpoint to wait for.
@@ -64,8 +64,8 @@ def _options(arguments: argparse.Namespace, *, mutates: bool) -> Json:
     return options
 
 
-def _is_shard(value: Json) -> bool:
-    return value["kind"] == "Deployment" and value["metadata"]["name"].startswith("dra-scheduler-")
+def _is_scheduler(value: Json) -> bool:
+    return bool(value["kind"] == "Deployment" and value["metadata"]["name"].startswith("dra-scheduler"))
 
 
 def _set_settings(deployment: Json, arguments: argparse.Namespace, options: Json) -> None:
