@@ -76,13 +76,13 @@ def test_of_two_pods_that_race_for_a_plugins_last_gpu_one_gets_it(story):
 
     def decided():
         pods = [one for team in (ours, theirs) for one in team.pods("race")]
-        return pods if sum(bool(one["spec"].get("nodeName") or why_waiting(one)) for one in pods) == 2 * RACES else None
+        bound, told = sum("nodeName" in one["spec"] for one in pods), len(list(filter(why_waiting, pods)))
+        return pods if bound >= RACES and bound + told == 2 * RACES else None
 
-    story.site.mirror.until(decided, "each pod to be bound or told why not")
-    story.site.mirror.until(lambda: sum("nodeName" in one["spec"] for one in decided()) >= RACES, "a pod on each node")
+    pods = story.site.mirror.until(decided, "a pod on each node, and a reason for each other pod")
 
     assert story.given_twice() == []
-    assert schedulers(decided()) == {OURS}
+    assert schedulers(pods) == {OURS}
 
 
 @with_mutation
