@@ -439,7 +439,7 @@ def test_the_replicas_of_a_service_share_a_row_that_links_to_each(example):
     (cells,) = rows(example, "/jobs?q=guardrail", "jobs").values()
     link = re.search(r'href="[^"]*(jobs\?of=[^"]*)"', example.get("/jobs?q=guardrail").html)[1]
 
-    assert cells[:5] == ["guardrail Deployment in serving · List all 7", "serving", "125", "7", "7 gpu"]
+    assert cells[:5] == ["guardrail Deployment in serving · List all 7", "serving", "125", "7", "1.75 gpu"]
     assert len(rows(example, f"/{html.unescape(link)}", "jobs")) == 7
 
 

@@ -54,7 +54,7 @@ SUBMISSIONS = (
     Submission(31, "vision", "world-model", "Gang", 3, 8, "H100", "10h"),
     Submission(26, "speech", "tts-finetune", "Gang", 1, 4, "H100", "6h"),
     Submission(22, "notebooks", "notebook-5", "Pod", 1, 4, "H200", priority="build"),
-    Submission(19, "notebooks", "notebook-6", "Pod", 1, 4, "H100", priority="build"),
+    Submission(19, "notebooks", "notebook-6", "Pod", 1, 6, "H100", priority="build"),
     Submission(17, "speech", "legacy-asr", "Pod", 1, 1, "V100", "2h"),
     Submission(12, "speech", "translate", "Gang", 1, 4, "H200", "3h"),
     Submission(6, "language", "moe-train", "Gang", 2, 8, "B200", "24h"),
