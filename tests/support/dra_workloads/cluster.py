@@ -36,6 +36,7 @@ PROFILE = Profile(
         "--advertise-address=127.0.0.1",
         "--endpoint-reconciler-type=none",
     ),
+    has_controller_accounts=True,
 )
 PRIORITY_CLASSES = ROOT / "manifests/overlays/queues/priority-classes.yaml"
 ROLES = ("scheduler", "binder", "podgroups")

@@ -11,6 +11,7 @@ from dra_controlplane.client import Json
 from dra_controlplane.free_ports import free_port
 from dra_controlplane.installation import apply_crds, documents
 from dra_controlplane.server import ControlPlane
+from dra_workloads.account import controller_login
 from dra_workloads.build import SUITE
 from dra_workloads.webhooks import is_open, register, serving_settings
 
@@ -27,7 +28,7 @@ MPI_HEALTH_PORT = 8080
 
 
 def start_controllers(plane: ControlPlane, names: Collection[str], dashboard: str) -> None:
-    """Returns when those of the four run that are named. They are administrators, and end with the control plane."""
+    """Returns when those of the four run that are named. They end with the control plane."""
     sources = {name: SUITE.source_folder(name) for name in CRDS if name in names}
     if not sources:
         return
@@ -44,13 +45,14 @@ def start_controllers(plane: ControlPlane, names: Collection[str], dashboard: st
 
 
 def _command(plane: ControlPlane, name: str, port: int, dashboard: str) -> list[str]:
-    program, login = str(SUITE.programs()[name].target), f"--kubeconfig={plane.kubeconfig}"
+    kubeconfig = controller_login(plane, name)
+    program, login = str(SUITE.programs()[name].target), f"--kubeconfig={kubeconfig}"
     if name == "kuberay":
         ray = ["--metrics-addr=0", f"--health-probe-bind-address=127.0.0.1:{port}", "--qps=500"]
         ray += ["--enable-leader-election=false", "--reconcile-concurrency=4"]
         return [shutil.which("env"), f"HTTP_PROXY={dashboard}", "NO_PROXY=", program, login, *ray]
     if name == "mpi-operator":
-        mpi = [f"--kubeConfig={plane.kubeconfig}", "--lock-namespace=default", "--controller-queue-rate-limit=500"]
+        mpi = [f"--kubeConfig={kubeconfig}", "--lock-namespace=default", "--controller-queue-rate-limit=500"]
         return [program, *mpi, "--kube-api-qps=500", "--kube-api-burst=500"]
     path = plane.folder / name / "configuration.yaml"
     serving = serving_settings(plane, name, port, path.parent)

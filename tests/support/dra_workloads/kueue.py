@@ -11,6 +11,7 @@ from dra_controlplane.client import Json
 from dra_controlplane.free_ports import free_port
 from dra_controlplane.installation import await_crds, documents
 from dra_controlplane.server import ControlPlane
+from dra_workloads.account import controller_login
 from dra_workloads.build import KUEUE, SUITE
 from dra_workloads.ground import DRIVER, GPU
 from dra_workloads.isolation import with_own_etc
@@ -50,7 +51,8 @@ def start_kueue(plane: ControlPlane, setup: KueueSetup) -> None:
     # Without the shipped numbers of workers, all Jobs wait for a single one.
     shipped = documents(components / "manager/controller_manager_config.yaml")[0]
     path.write_text(yaml.safe_dump(serving | {"controller": shipped["controller"]} | _configuration(setup)))
-    command = [str(SUITE.programs()[KUEUE].target), f"--kubeconfig={plane.kubeconfig}", f"--config={path}"]
+    login = f"--kubeconfig={controller_login(plane, KUEUE)}"
+    command = [str(SUITE.programs()[KUEUE].target), login, f"--config={path}"]
     plane.run(KUEUE, with_own_etc(etc, [*command, "--zap-log-level=2"]))
     plane.wait_for(KUEUE, partial(is_open, port), "Kueue to listen")
 
