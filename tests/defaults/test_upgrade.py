@@ -47,12 +47,14 @@ def site(tmp_path_factory):
 def upgraded(site):
     """The teams after the upgrade. Their pods were started under the old rules."""
     with played_on(site) as story:
-        quotas = {"vision": 4, "speech": 4, "borrower": 2, "owner": 2}
+        quotas = {"vision": 4, "speech": 4, "borrower": 2, "owner": 2, "patient": 2}
         teams = {name: story.team(name, quota=quota) for name, quota in quotas.items()}
         teams |= {"sliced": story.team("sliced", quota=4, limit=4), "intel": story.team("intel", quota=2, limit=2)}
         world = SimpleNamespace(**teams, other=story.stranger(), story=story, lent=story.node(4))
         world.borrower.start(job("budgeted", 2, 2))
         world.borrower.protect("budgeted", 2)
+        world.patient.create(pod("waiting", 2, on=world.lent))
+        world.patient.await_reason("waiting", "PodDisruptionBudget")
         story.nodes(1, {"nvidia.com/gpu": 10, SLICE: 7, INTEL: 5})
         start_under_the_old_rules(world)
         world.foretold = dra("doctor", "--pre", "-o", "json", f"--kubeconfig={site.plane.kubeconfig}").out
@@ -139,6 +141,7 @@ def test_new_pods_are_charged_by_the_new_rules(upgraded):
 
 
 def test_a_budget_yields_only_to_a_new_pod_within_its_quota(upgraded):
+    upgraded.patient.await_reason("waiting", "submit the job again")
     assert upgraded.borrower.lost() == []
 
     upgraded.owner.start(pod("notebook", 2, on=upgraded.lent))

@@ -13,12 +13,14 @@ from dra_scheduling.charges.gpu_setting import (
     with_partitions,
 )
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS, SchedulingOptions
+from dra_scheduling.victims.settings import BudgetPolicy
 
 PUBLISHED_SETTINGS = "dra-scheduler.dev/settings"
 """The annotation with that text, on the scheduler's DeviceUsage."""
 SHARD_VARIABLE, SHARD_LABEL_VARIABLE = "DRA_SHARD", "DRA_SHARD_LABEL"
 GPU_VARIABLE = "DRA_GPU"
 """It always says how partitions count. A text without that is from a release in which each counted as 1."""
+_BUDGETS_VARIABLE = "DRA_BUDGETS"
 
 
 def published_text(options: SchedulingOptions, shard: str, shard_label: str) -> str:
@@ -38,6 +40,21 @@ def published_variables(text: str) -> dict[str, str]:
     except msgspec.DecodeError as error:
         raise ValueError("expected a JSON object of texts") from error
     return found | {GPU_VARIABLE: with_partitions(found[GPU_VARIABLE], AS_WHOLE)} if GPU_VARIABLE in found else found
+
+
+def begins_last_resort(stored: str, own: str) -> bool:
+    """Whether budgets yield to a job within its quota by the `own` text, and to nobody by the `stored` one.
+
+    A release before 0.29 has stored none. It is taken to have had its default.
+    """
+    try:
+        before = published_variables(stored)[_BUDGETS_VARIABLE] if stored else BudgetPolicy.RESPECT
+        return (before, published_variables(own)[_BUDGETS_VARIABLE]) == (
+            BudgetPolicy.RESPECT,
+            BudgetPolicy.WITHIN_QUOTA,
+        )
+    except KeyError, ValueError:
+        return False
 
 
 def replaced_gpu(stored: str, own: str) -> str:

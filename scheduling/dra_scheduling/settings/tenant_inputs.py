@@ -138,6 +138,7 @@ TENANT_INPUTS = (
     TenantInput(Where.ELSEWHERE, Guard.RBAC, """
         dra-scheduler.dev/opt-in dra-scheduler.dev/exempt dra-scheduler.dev/queue resource.kubernetes.io/admin-access
         dra-scheduler.dev/GPUIdle dra-scheduler.dev/device-quotas dra-scheduler.dev/remainder-since
+        dra-scheduler.dev/last-resort-since
     """, "other rules for the whole team"),
     TenantInput(Where.FIELD, Guard.SCHEDULER, "PodDisruptionBudget.spec", "no eviction"),
     TenantInput(Where.FIELD, Guard.OPEN, "Pod.spec.priorityClassName", "a later turn among the victims"),

@@ -14,6 +14,7 @@ from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.job_checks import quota_findings
 from dra_cli.reports.explain import quota_waits
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.crds.device_usage import LAST_RESORT_SINCE
 from dra_scheduling.wire import read
 
 RESPECT = "--budgets=respect"
@@ -317,3 +318,15 @@ def test_a_running_pod_is_told_how_far_its_budget_protects_it(policy, quota, tex
     said = dra("explain", "pod", "x", f"--budgets={policy}", "-o", "table", "-f", "-", text=found).out
 
     assert f"a PodDisruptionBudget limits that{text}" in " ".join(said.split())
+
+
+@pytest.mark.parametrize("is_stored", [True, False], ids=["waiting since before", "not yet submitted"])
+def test_a_job_older_than_the_last_resort_is_told_to_be_submitted_again(is_stored):
+    upgrade = merged(settings_record(), {"metadata": {"annotations": {LAST_RESORT_SINCE: time_of(NOW - 5)}}})
+    found = manifests()
+    if not is_stored:
+        del next(one for one in found if one["metadata"]["name"] == "job")["metadata"]["creationTimestamp"]
+
+    said = " ".join(dra("explain", "pod", "job", "-o", "table", "-f", "-", text=as_list([*found, upgrade])).out.split())
+
+    assert (f"{BUDGET['detail']}; submit the job again" in said, "(DisruptionBudget" in said) == (is_stored,) * 2, said

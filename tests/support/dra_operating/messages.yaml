@@ -331,7 +331,7 @@ withinQuota:
   NoSuitableNode: The job would not fit even on empty nodes. A Queue names its other waiting jobs first.
   NodesUnavailable: The room is on nodes that are cordoned, faulty or not ready.
   Maintenance: "The room is on nodes with a [maintenance](placement.md#maintenance). Once that has begun, only waiting helps."
-  DisruptionBudget: A PodDisruptionBudget protects pods in the way that have borrowed no GPUs, or `DRA_BUDGETS` is `respect`.
+  DisruptionBudget: A PodDisruptionBudget protects pods in the way that have borrowed no GPUs, or `DRA_BUDGETS` is `respect`. A job that already waited under `respect`, as before an upgrade, has to be submitted again.
   MinRuntime: The victims are within the minimum runtime of their queue.
   GracePeriod: The pods in the way are terminating, or their queue is drained.
   EvictionBackoff: The borrower was evicted again and again, and is spared for a while.

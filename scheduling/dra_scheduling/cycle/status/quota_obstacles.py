@@ -65,7 +65,7 @@ from dra_scheduling.victims.actions import SearchAttempt, find_victims, ineligib
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of, waiting_preemptor
-from dra_scheduling.victims.search.budget_rule import borrowed_pods
+from dra_scheduling.victims.search.budget_rule import SUBMIT_AGAIN, borrowed_pods, is_too_old
 from dra_scheduling.victims.search.trials import EVICTION_STEPS
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
@@ -87,6 +87,8 @@ class _Room(NamedTuple):
     victims: Sequence[Occupant] = ()
     borrowed: Callable[[], Collection[Occupant]] = tuple
     """Returns the victims that their budgets would not keep."""
+    is_too_old: bool = False
+    """Whether they keep those too, until the job is submitted again."""
 
     @property
     def running(self) -> list[Occupant]:
@@ -301,7 +303,12 @@ class _Trial:
             if found := result.victims:
                 policy, placed = self._settings.budgets, found.assignments
                 borrowed = partial(borrowed_pods, self._occupants, job, policy, found.lost, placed)
-                return _Room(frozenset(one.node for one in placed), found.pods, borrowed)
+                return _Room(
+                    frozenset(one.node for one in placed),
+                    found.pods,
+                    borrowed,
+                    is_too_old(self._occupants, job, policy),
+                )
             if not (attempt := SearchAttempt(searched=result.searched)).searched:
                 break
         self._is_cut = bool(attempt.searched) or job.is_undecided or gave_up
@@ -450,7 +457,12 @@ class _Trial:
         def blame(room: _Room) -> _Obstacle:
             borrowed = room.borrowed()
             found = _budget(budgets, [one.pod for one in room.running if one not in borrowed])
-            found = found or (None if gone else _budget(budgets, [one.pod for one in room.running]))
+            if (
+                not (found or gone)
+                and (found := _budget(budgets, [one.pod for one in room.running]))
+                and room.is_too_old
+            ):
+                found = found._replace(detail=f"{found.detail}; {SUBMIT_AGAIN}")
             return found or (self._undrained[gone(room)[0]] if gone else self._as_it_is(room))
 
         return blame

@@ -391,7 +391,7 @@ def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause
 
 
 def _of_victims(part: RemarkPart) -> Clause:
-    if part.topic is Topic.REPLICAS:
+    if part.topic in {Topic.REPLICAS, Topic.LAST_RESORT}:
         return Clause([Form(Keep.OTHER_CAUSE, part.forms[0])])
     if part.topic is Topic.REPORTED_VICTIMS:
         # Nothing else names them.

@@ -10,6 +10,8 @@ REMAINDER_SINCE = "dra-scheduler.dev/remainder-since"
 """On a DeviceUsage: since when work without a written quota can be reclaimed (RFC 3339). Older pods cannot."""
 EARLIER_GPU = "dra-scheduler.dev/earlier-gpu"
 """On a DeviceUsage: the earlier values of `DRA_GPU` by the time until which each held, as a JSON object."""
+LAST_RESORT_SINCE = "dra-scheduler.dev/last-resort-since"
+"""On a DeviceUsage: when `DRA_BUDGETS=respect` ended (RFC 3339). Jobs that waited by then still respect budgets."""
 
 
 def earlier_gpu(annotations: dict[str, str]) -> dict[str, str]:

@@ -1,7 +1,8 @@
 """Which victims of a job may go against a PodDisruptionBudget. Searches, the final check and explanations ask this.
 
 Tenants write budgets, so one must not keep borrowed GPUs from the queue that owns them. A job within its quota that has
-found no other victims therefore searches once more, as its *last resort*.
+found no other victims therefore searches once more, as its *last resort*. A job that already waited when this
+rule came into force has none, or an upgrade would evict running pods.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -11,15 +12,22 @@ from dra_scheduling.model.crds.bindrequests import OVERRUNS
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_units import AllowanceDraw, Unit, occupants_of
 from dra_scheduling.victims.occupants import Occupant, Occupants
-from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.preemptor import Preemptor, predates_last_resort
 from dra_scheduling.victims.protections import Budgets
 from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.settings import BudgetPolicy
 
+SUBMIT_AGAIN = "submit the job again: only newer ones may reclaim against a PodDisruptionBudget"
+
+
+def is_too_old(occupants: Occupants, preemptor: Preemptor, policy: BudgetPolicy) -> bool:
+    """Whether the job has to be submitted again to have a last resort."""
+    return policy is BudgetPolicy.WITHIN_QUOTA and predates_last_resort(occupants.cluster, preemptor.pods)
+
 
 def has_last_resort(occupants: Occupants, preemptor: Preemptor, policy: BudgetPolicy, reclaim: Reclaim) -> bool:
-    """Whether the job may reclaim against budgets, and one selects a pod that it could reclaim."""
+    """Whether the job may reclaim against budgets unless it `is_too_old`, and one selects a pod that it could take."""
     if not (occupants.cluster.budgets and reclaim.victim_attributes and _is_owed(occupants, preemptor, policy)):
         return False
     return any(map(Budgets(occupants).selects, occupants.having(set(reclaim.victim_attributes))))
@@ -28,7 +36,7 @@ def has_last_resort(occupants: Occupants, preemptor: Preemptor, policy: BudgetPo
 def borrowed_pods(
     occupants: Occupants, preemptor: Preemptor, policy: BudgetPolicy, lost: Sequence[Unit], placed: Sequence[Assignment]
 ) -> Collection[Occupant]:
-    """Return those of a plan's victims that no budget would keep from the job in the end."""
+    """Return those of a plan's victims that no budget would keep from the job in the end, unless it `is_too_old`."""
     if not _is_owed(occupants, preemptor, policy):
         return ()
     return set(occupants_of(_plain_reclaim(occupants, preemptor).at(placed).borrowed(lost)))
@@ -51,7 +59,9 @@ class BudgetRule:
     ) -> None:
         self._occupants, self._preemptor, self._rights = occupants, preemptor, rights
         self.budgets = Budgets(occupants)
-        self.is_last_resort = is_last_resort and _is_owed(occupants, preemptor, policy)
+        self.is_last_resort = (
+            is_last_resort and _is_owed(occupants, preemptor, policy) and not is_too_old(occupants, preemptor, policy)
+        )
         is_best_effort = policy is BudgetPolicy.BEST_EFFORT and not (is_last_resort or rights.keeps_budgets)
         self.may_violate = self.is_last_resort or is_best_effort
         """Whether any victim may go against a budget."""

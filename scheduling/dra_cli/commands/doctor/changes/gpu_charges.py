@@ -65,7 +65,7 @@ CHARGE_CHANGES = (
     ChangedMeaning(
         SINCE,
         _budgets_of_borrowers,
-        "PodDisruptionBudget {} no longer keeps borrowed GPUs from a job within its quota",
+        "PodDisruptionBudget {} no longer keeps borrowed GPUs from a new job within its quota",
         "raise the queue's quota, or set DRA_BUDGETS=respect",
     ),
 )

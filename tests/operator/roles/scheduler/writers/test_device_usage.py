@@ -13,9 +13,10 @@ from dra_operator.roles.scheduler.writers import device_usage
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageWriter
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.gpu_setting import FORMER_GPU_TEXT
-from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage, earlier_gpu
+from dra_scheduling.model.crds.device_usage import LAST_RESORT_SINCE, REMAINDER_SINCE, DeviceUsage, earlier_gpu
 from dra_scheduling.settings.published import PUBLISHED_SETTINGS, published_text
 from dra_scheduling.settings.table import SchedulingOptions
+from dra_scheduling.victims.settings import BudgetPolicy
 from dra_scheduling.wire import read, read_as
 
 PATH = "/apis/dra-scheduler.dev/v1alpha1/deviceusages/default"
@@ -146,6 +147,40 @@ async def test_a_setting_that_counted_otherwise_is_kept_with_its_end(replicas, m
         assert heard[-1] == expected, "before the first decision"
         await replica.sample(now, 0)
         assert earlier_gpu(api.objects[PATH]["metadata"]["annotations"]) == expected
+
+
+def with_budgets(policy):
+    return published_text(SchedulingOptions(budgets=BudgetPolicy(policy)), "", "")
+
+
+@pytest.mark.parametrize(
+    ("published", "policy", "since"),
+    [
+        (with_budgets("respect"), "within-quota", time_of(2000)),
+        ("", "within-quota", time_of(2000)),
+        (None, "within-quota", None),
+        (with_budgets("best-effort"), "within-quota", None),
+        (with_budgets("respect"), "best-effort", None),
+    ],
+    ids=["0.31", "0.28", "a fresh installation", "from best-effort", "to best-effort"],
+)
+async def test_the_beginning_of_the_last_resort_is_kept(replicas, monkeypatch, published, policy, since):
+    api, first, second = replicas
+    if published is not None:
+        first.writer.settings = published
+        await take_over(first, monkeypatch, 1000)
+
+    for replica, now in ((second, 2000), (Replica(api), 3000)):
+        heard = {}
+        monkeypatch.setattr(device_usage, "wall_time", lambda now=now: now)
+        replica.writer.settings = with_budgets(policy)
+        replica.writer.on_since = lambda record, heard=heard: heard.update(record.metadata.annotations)
+        if PATH in api.objects:
+            replica.writer.changed(read(api.objects[PATH]))
+        await replica.writer.take_over(lambda: True)
+        assert heard.get(LAST_RESORT_SINCE) == since, "before the first decision"
+        await replica.sample(now, 0)
+        assert api.objects[PATH]["metadata"]["annotations"].get(LAST_RESORT_SINCE) == since
 
 
 @pytest.mark.parametrize("fails", [False, True])
